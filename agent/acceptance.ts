@@ -2,7 +2,8 @@
 // Owns: the tries to save the last one.
 //
 // C1. A set that cannot be saved is obeyed as far as it stops something: that may be what fills the disk. Nothing of it is
-//     started before it is saved; each replica that waits for that is reported, once, as failed.
+//     started before it is saved; each replica that waits for that is reported, once, as failed, and as stopped if it should not run any
+//     more.
 // C2. The session goes on meanwhile: another one would bring the same set, and cost an entry in every log.
 
 import { messageOf } from '../src/lib/errors.ts';
@@ -16,6 +17,8 @@ type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 export interface AcceptanceOptions {
   readonly desired: DesiredSet;
   readonly run: (set: readonly Assigned[]) => void;
+  /** Whether a replica is on this node, and so reported by itself. */
+  readonly isHere: (assignmentId: string) => boolean;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
   /** Between two tries to save a set, in milliseconds. */
@@ -26,8 +29,8 @@ export interface AcceptanceOptions {
 export class Acceptance {
   readonly #options: AcceptanceOptions;
   #retry: NodeJS.Timeout | undefined;
-  /** C1: ids of what was reported to wait. */
-  readonly #waiting = new Set<string>();
+  /** C1: what was asked for when it was reported, by id. */
+  readonly #reported = new Map<string, Assigned['desired']>();
 
   constructor(options: AcceptanceOptions) {
     this.#options = options;
@@ -37,7 +40,7 @@ export class Acceptance {
   onSet(message: Assignments): string | undefined {
     const refusal = this.#options.desired.accept(message);
     if (refusal !== undefined) return refusal;
-    if (message.complete) this.#waiting.clear(); // A new session: what was reported may be lost.
+    if (message.complete) this.#reported.clear(); // A new session: what was reported may be lost.
     this.#follow();
     return undefined;
   }
@@ -51,7 +54,7 @@ export class Acceptance {
     const { desired, run, log, retryMs } = this.#options;
     try {
       desired.save();
-      this.#waiting.clear();
+      this.#reported.clear();
     } catch (error) {
       log({ error: messageOf(error) }, 'the set cannot be saved');
       this.#report(`the agent cannot save what this node shall run: ${messageOf(error)}`);
@@ -61,22 +64,22 @@ export class Acceptance {
   }
 
   #report(message: string): void {
-    const { desired, nextSequence, onStatus } = this.#options;
-    const known = new Set(desired.set?.map(({ assignmentId }) => assignmentId));
+    const { desired, isHere, nextSequence, onStatus } = this.#options;
     for (const { assignmentId, desired: wanted } of desired.unsaved ?? []) {
-      if (wanted === 'stopped' || known.has(assignmentId) || this.#waiting.has(assignmentId)) continue;
-      this.#waiting.add(assignmentId);
-      const sequence = nextSequence();
-      onStatus({
+      if (isHere(assignmentId) || this.#reported.get(assignmentId) === wanted) continue;
+      this.#reported.set(assignmentId, wanted);
+      const common = {
         type: 'status',
         assignmentId,
-        sequence,
-        state: 'failed',
+        sequence: nextSequence(),
         ports: {},
         restarts: 0,
-        reason: 'SET_NOT_SAVED',
-        message,
-      });
+      } as const;
+      onStatus(
+        wanted === 'stopped'
+          ? { ...common, state: 'exited', reason: 'STOPPED' }
+          : { ...common, state: 'failed', reason: 'SET_NOT_SAVED', message },
+      );
     }
   }
 }

@@ -3,15 +3,19 @@
 // A1. Accepted only if its (epoch, term, version) is not below the highest one accepted; in `set` once it is durable.
 // A2. Accepted only from the cluster that this agent belongs to; it joins the first that speaks to it.
 // A3. Changes are applied to exactly the set that they were made for; anything else asks for a complete set.
+// A4. It is kept as the leader said it. Everybody else gets the paths that files of services have on this node.
 
 import { join } from 'node:path';
 import type { AgentDown, Assigned, SetVersion } from '../src/protocol/agent.ts';
 import { desiredSchema, type Desired } from '../src/protocol/agent-directory.ts';
 import { readWhole, writeWhole } from './files.ts';
+import { placed } from './sources/versions.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 
 export class DesiredSet {
+  /** The agent's. */
+  readonly #directory: string;
   readonly #path: string;
   /** A cluster that this agent may move to, whatever it belonged to. */
   readonly #acceptCluster: string | undefined;
@@ -21,6 +25,7 @@ export class DesiredSet {
 
   /** Throws CONFIG_INVALID when the file is damaged. */
   constructor(directory: string, acceptCluster: string | undefined) {
+    this.#directory = directory;
     this.#path = join(directory, 'desired.json');
     this.#acceptCluster = acceptCluster;
     this.#desired = readWhole(this.#path, desiredSchema);
@@ -28,12 +33,17 @@ export class DesiredSet {
 
   /** Undefined: no leader has ever said anything. */
   get set(): readonly Assigned[] | undefined {
-    return this.#desired?.set;
+    return this.#desired?.set.map((assigned) => placed(this.#directory, assigned)); // A4
   }
 
   /** Accepted, and not saved: it takes the place of `set` then. */
   get unsaved(): readonly Assigned[] | undefined {
-    return this.#unsaved?.set;
+    return this.#unsaved?.set.map((assigned) => placed(this.#directory, assigned)); // A4
+  }
+
+  /** The one that this agent belongs to; undefined before the first. */
+  get clusterId(): string | undefined {
+    return this.#desired?.clusterId;
   }
 
   get version(): SetVersion | undefined {

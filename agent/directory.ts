@@ -4,7 +4,9 @@
 //   identity.json  the agent's id, and how often it was started
 //   peers.json     where peers were last known to be
 //   desired.json   the last accepted set of assignments
+//   hooks.json     which runs of hooks this agent has started, and how they ended
 //   replicas/      for each assignment its record, and what the keeper of its process wrote down
+//   sources/       files of services that the cluster distributes (sources/versions.ts)
 //   logs/          one file for each assignment, and beside it when its parts were read; in previous/ those of replicas that are gone
 //
 // L1. The lock is a file that appears with its whole content (link), and names a process by pid, start time and boot id.

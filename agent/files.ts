@@ -1,8 +1,8 @@
 // Small files that must be whole: an agent that dies while it writes finds the old one or the new one.
 
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
 import { makeDirectories } from '../src/lib/directories.ts';
+import { writeDurably } from '../src/lib/durable-file.ts';
 import { OrionError, messageOf } from '../src/lib/errors.ts';
 
 /** Makes a directory and its missing parents; one that exists is fine. Throws CONFIG_INVALID. */
@@ -20,16 +20,7 @@ export function makeDirectory(path: string): void {
 
 /** Replaces the file at `path`; durable when it returns. Its directory exists. */
 export function writeWhole(path: string, value: unknown): void {
-  const temporary = `${path}.new`;
-  const file = fs.openSync(temporary, 'w', 0o600);
-  try {
-    fs.writeFileSync(file, `${JSON.stringify(value)}\n`);
-    fs.fsyncSync(file);
-  } finally {
-    fs.closeSync(file);
-  }
-  fs.renameSync(temporary, path);
-  syncDirectory(dirname(path));
+  writeDurably(path, `${JSON.stringify(value)}\n`);
 }
 
 /** What a schema of zod offers; the schemas themselves stand in src/protocol. */
@@ -65,14 +56,5 @@ function parseJson(text: string): unknown {
     return JSON.parse(text);
   } catch {
     return undefined;
-  }
-}
-
-function syncDirectory(path: string): void {
-  const directory = fs.openSync(path, 'r');
-  try {
-    fs.fsyncSync(directory);
-  } finally {
-    fs.closeSync(directory);
   }
 }

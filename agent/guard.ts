@@ -14,10 +14,13 @@ export interface GuardOptions {
   /** Of everything that runs for the replica. */
   readonly mark: number;
   readonly assignmentId: string;
+  /** Program and arguments that kill it where its user is another one. */
+  readonly killer?: readonly string[];
 }
 
 const script = `
 lease=$1 mark=$2 pid=$3 start=$4 own=$5
+shift 5
 trap '' HUP INT QUIT TERM USR1 USR2 PIPE
 cd /
 echo $$ > "$own"
@@ -36,7 +39,7 @@ while is_alive; do
   read -r owner < "$own" && [ "$owner" = $$ ] || exit
   read -r told < "$lease" && end=\${told:-$end}
   read -r now rest < /proc/uptime
-  if [ "\${now%.*}\${now#*.}" -gt "$end" ]; then kill -9 "$pid"; kill_marked; kill_marked; fi
+  if [ "\${now%.*}\${now#*.}" -gt "$end" ]; then kill -9 "$pid" || "$@"; kill_marked; kill_marked; fi
   sleep 0.25
 done
 rm -f "$own"
@@ -49,11 +52,12 @@ export function endGuard(leaseFile: string, assignmentId: string): void {
   rmSync(ownFileOf(leaseFile, assignmentId), { force: true });
 }
 
-export function startGuard({ process: guarded, leaseFile, mark, assignmentId }: GuardOptions): void {
+export function startGuard(options: GuardOptions): void {
+  const { process: guarded, leaseFile, mark, assignmentId, killer = [] } = options;
   const words = [leaseFile, mark, guarded.pid, guarded.startTime, ownFileOf(leaseFile, assignmentId)].map(
     String,
   );
-  const guard = spawn('/bin/sh', ['-c', script, 'orion-guard', ...words], {
+  const guard = spawn('/bin/sh', ['-c', script, 'orion-guard', ...words, ...killer], {
     stdio: 'ignore',
     detached: true,
     env: { PATH: process.env['PATH'] },

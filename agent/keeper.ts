@@ -11,11 +11,17 @@
 // K3. Nothing that happens to the log blocks or ends a service. The process holds the pipe open for reading, too, so that
 //     it never receives SIGPIPE; a relay that cannot write (a full disk) drops output for a second and tries again.
 // K4. Keeper and relay ignore the signals that ask a service to stop: they end when the service has ended.
-// K5. Only the process and its descendants carry the mark (process-table.ts).
+// K5. Only the process and its descendants carry the mark (process-table.ts), and are in the control groups of the start. If the
+//     process cannot join a group, it runs without.
+// K6. Secrets are opened in the process that becomes the program, so that the keeper never has them, and before it joins a control group:
+//     what opens them needs memory of its own.
 
 import * as fs from 'node:fs';
 import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
+import { shellNames } from '../src/protocol/manifest-rules.ts';
+import type { ControlGroup } from './control-groups.ts';
 import { bootId, identityOf } from './process-table.ts';
+import { unopenedWord } from './secrets/opening.ts';
 
 export interface KeeperOptions {
   /** Program and arguments. */
@@ -25,6 +31,9 @@ export interface KeeperOptions {
   readonly logFile: string;
   /** See `markOf`. */
   readonly mark: number;
+  readonly groups: readonly ControlGroup[];
+  /** Prints what sets further variables (secrets/opening.ts); empty: none. */
+  readonly opening: readonly string[];
 }
 
 /** What the run file says about the last start of a replica. */
@@ -36,6 +45,10 @@ export interface Run {
   readonly process: ProcessIdentity | undefined;
   /** K5: whether the shell could set the mark. */
   readonly isMarked: boolean;
+  /** Path of the control group that limits its memory. */
+  readonly memoryGroup: string | undefined;
+  /** Why its secrets could not be opened. */
+  readonly unopened: string | undefined;
   /** `notExecuted`: the shell's code for a program that it could not load, 126 or 127. */
   readonly end: { readonly kind: 'exited' | 'notExecuted'; readonly code: number } | undefined;
 }
@@ -46,17 +59,19 @@ export const keeperReadyDescriptor = 3;
 /** Where the pipe of the output stands until the keeper has opened it. */
 export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
 
-/**
- * Names that some shells do not let a script set. They are not secret, and so may appear for a moment among the
- * arguments of `env`.
- */
-const shellNames =
-  /^(BASH.*|DIRSTACK|E?UID|FUNCNAME|GROUPS|IFS|LINENO|OPTARG|OPTIND|PPID|RANDOM|SECONDS|SHELLOPTS|_)$/;
-
 /** The script of one start. The whole of it is one compound command: a shell that reads only a part runs nothing. */
-export function keeperScript({ argv, environment, runFile, logFile, mark }: KeeperOptions): string {
+export function keeperScript({
+  argv,
+  environment,
+  runFile,
+  logFile,
+  mark,
+  groups,
+  opening,
+}: KeeperOptions): string {
   const variables = Object.entries(environment);
   const exported = variables.filter(([name]) => !shellNames.test(name));
+  // These are not secret, and so may appear for a moment among the arguments of `env`.
   const passed = variables.filter(([name]) => shellNames.test(name));
   const program = [
     ...(passed.length === 0 ? [] : ['/usr/bin/env', ...passed.map(([name, value]) => `${name}=${value}`)]),
@@ -92,6 +107,8 @@ fi
   echo ready >&${keeperReadyDescriptor}
   trap - PIPE
   exec ${keeperReadyDescriptor}>&-
+${opening.length === 0 ? '' : openingScript(opening)}\
+${groups.map(joining).join('')}\
   trap 'echo "notExecuted $?" >> "$__run"' EXIT
   shopt -s execfail
 ${exported.map(([name, value]) => `  export ${name}=${quote(value)}\n`).join('')}\
@@ -103,6 +120,20 @@ echo "exited $__code" >> "$__run"
 exit $__code
 }
 `;
+}
+
+/** K6. */
+const openingScript = (opening: readonly string[]): string => `\
+  __secrets=$(${opening.map(quote).join(' ')} < /dev/null 2>> "$__run") ||
+    { echo 'notExecuted 126' >> "$__run"; exit 126; }
+  eval "$__secrets"
+  unset __secrets
+`;
+
+/** A process that writes 0 joins a group by itself. */
+function joining({ path, limited }: ControlGroup): string {
+  const note = limited.includes('memory') ? `echo ${quote(`memoryGroup ${path}`)} >> "$__run"` : ':';
+  return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; fi\n`;
 }
 
 /**
@@ -131,6 +162,7 @@ export function readRun(runFile: string): Run | undefined {
     return stat === undefined ? undefined : identityOf(stat, boot);
   };
   const notExecuted = rest('notExecuted');
+  const unopened = rest(unopenedWord);
   const exited = rest('exited');
   return {
     boot,
@@ -138,6 +170,8 @@ export function readRun(runFile: string): Run | undefined {
     relay: identity('relay'),
     process: identity('process'),
     isMarked: lines.includes('marked'),
+    memoryGroup: rest('memoryGroup'),
+    unopened,
     end:
       notExecuted !== undefined
         ? { kind: 'notExecuted', code: Number(notExecuted) }

@@ -1,13 +1,16 @@
-// From a replica that should run to a process that does: its ports, its files, its record, its start, in this order.
+// From a replica that should run to a process that does: its version of the program, its ports, its files, its hooks, its record, its
+// start, in this order.
 
 import { messageOf } from '../src/lib/errors.ts';
 import type { Replica } from '../src/protocol/agent-directory.ts';
 import type { ReplicaReason } from '../src/protocol/replica.ts';
+import type { Hooks } from './hooks/hooks.ts';
 import type { Logs } from './logs.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import type { Handle, StartOptions } from './runtime.ts';
 import type { Runtimes } from './runtimes.ts';
+import type { Sources } from './sources/sources.ts';
 import { writeFiles } from './workload-files.ts';
 
 type Ports = Readonly<Record<string, number>>;
@@ -17,6 +20,14 @@ export interface LauncherOptions {
   readonly ports: PortBook;
   readonly logs: Logs;
   readonly records: Records;
+  readonly hooks: Pick<Hooks, 'beforeStart'>;
+  readonly sources: Pick<Sources, 'prepare'>;
+}
+
+interface Failed {
+  readonly kind: 'failed';
+  readonly reason: ReplicaReason;
+  readonly message: string;
 }
 
 export type Launched =
@@ -26,13 +37,23 @@ export type Launched =
       readonly startedAt: string;
       readonly ports: Ports;
     }
-  | { readonly kind: 'failed'; readonly reason: ReplicaReason; readonly message: string };
+  | Failed;
 
 export class Launcher {
   readonly #options: LauncherOptions;
 
   constructor(options: LauncherOptions) {
     this.#options = options;
+  }
+
+  /** Comes before `launch`, and may take minutes: its secrets and addresses may change meanwhile. Answers why it cannot start. */
+  async prepare({ assigned }: Replica, isWanted: () => boolean): Promise<Failed | undefined> {
+    const problem = await this.#options.sources.prepare(assigned, isWanted);
+    if (!isWanted()) return unwanted();
+    if (problem !== undefined) return failed('SOURCE_FAILED', problem);
+    const missing = await this.#options.runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted);
+    if (!isWanted()) return unwanted();
+    return missing === undefined ? undefined : failed('IMAGE_FAILED', missing);
   }
 
   /**
@@ -45,17 +66,23 @@ export class Launcher {
     readonly isWanted: () => boolean;
     readonly onExit: StartOptions['onExit'];
   }): Promise<Launched> {
-    const { runtimes, logs, records } = this.#options;
+    const { runtimes, logs, records, hooks } = this.#options;
     const { replica, held, onExit } = request;
     const { assigned } = replica;
     const { assignmentId, workload } = assigned;
     try {
       const reserved = await this.#options.ports.reserve({ assignmentId, wanted: workload.ports, held });
       if (reserved.kind === 'inUse') return failed('PORT_IN_USE', reserved.message);
-      if (!request.isWanted()) return failed('STOPPED', 'it is not wanted any more');
-      const problem = writeFiles(assigned);
+      if (!request.isWanted()) return unwanted();
+      // Those of a container stand in that one.
+      const problem = workload.image === undefined ? writeFiles(assigned) : undefined;
       if (problem !== undefined) return failed('FILE_FAILED', problem);
       const { ports } = reserved;
+      if (!records.hasStarted(assignmentId)) {
+        const obstacle = await hooks.beforeStart({ assigned, ports }, request.isWanted);
+        if (!request.isWanted()) return unwanted();
+        if (obstacle !== undefined) return failed('HOOK_FAILED', obstacle);
+      }
       const runtime = runtimes[workload.runtime];
       runtime.prepare(assigned);
       records.save({ format: 1, replica, ports }); // Before the start: no process is ever without a record.
@@ -70,4 +97,6 @@ export class Launcher {
   }
 }
 
-const failed = (reason: ReplicaReason, message: string): Launched => ({ kind: 'failed', reason, message });
+const failed = (reason: ReplicaReason, message: string): Failed => ({ kind: 'failed', reason, message });
+
+const unwanted = (): Failed => failed('STOPPED', 'it is not wanted any more');

@@ -5,6 +5,8 @@
 // C2. If that is not enough, the oldest lines go, until the file is half full.
 // C3. At most `logScanBytesMax` are read. A file that grew further than that, while no agent was there, loses its middle, whose lines
 //     are not counted.
+// C4. Of a flood only the end is looked at line by line, if that is enough to fill half the file. The lines before it are counted in
+//     samples: an agent has other things to do.
 
 import * as fs from 'node:fs';
 import { limits } from '../src/lib/limits.ts';
@@ -13,6 +15,9 @@ import { limits } from '../src/lib/limits.ts';
 export const cutMark = ' [...] (too long, cut)';
 
 const newline = 0x0a;
+/** C4: so much of the bound is looked at; more than half, since lines are given up in groups. */
+const floodPart = 5 / 8;
+const countedBytesMax = 2 * 1024 * 1024;
 /** Parts of the bound in which lines are given up. */
 const groupsPerBound = 64;
 
@@ -44,6 +49,8 @@ export function planCut(
   file: number,
   { size, bytesMax }: { readonly size: number; readonly bytesMax: number },
 ): CutPlan {
+  const flood = size > bytesMax * 2 ? planFlood(file, { size, bytesMax }) : undefined;
+  if (flood !== undefined) return flood;
   const groups = new Groups(file, bytesMax);
   let start = 0;
   for (const end of newlinesIn(file, spansOf(size, bytesMax))) {
@@ -53,6 +60,39 @@ export function planCut(
   if (start < size) groups.add({ from: start, to: size, isWhole: false });
   const linesGone = groups.dropOldest(bytesMax / 2);
   return { kept: groups.ranges, size, linesGone };
+}
+
+/** C4. Undefined: its end is too little, once long lines are shortened. */
+function planFlood(
+  file: number,
+  { size, bytesMax }: { readonly size: number; readonly bytesMax: number },
+): CutPlan | undefined {
+  const groups = new Groups(file, bytesMax);
+  let first: number | undefined;
+  let start = size;
+  for (const end of newlinesIn(file, [[Math.floor(size - bytesMax * floodPart), size]])) {
+    if (first !== undefined) groups.add({ from: start, to: end + 1, isWhole: true });
+    first ??= end + 1;
+    start = end + 1;
+  }
+  if (first === undefined || groups.bytes < bytesMax / 2) return undefined;
+  if (start < size) groups.add({ from: start, to: size, isWhole: false });
+  const linesGone = estimateLines(file, first) + groups.dropOldest(bytesMax / 2);
+  return { kept: groups.ranges, size, linesGone };
+}
+
+/** C4. Lines in the first `end` bytes: exact up to `countedBytesMax`. */
+function estimateLines(file: number, end: number): number {
+  const samples = Math.ceil(countedBytesMax / limits.logReadBytes);
+  const every = Math.max(1, Math.ceil(end / limits.logReadBytes / samples)) * limits.logReadBytes;
+  let lines = 0;
+  let looked = 0;
+  for (let from = 0; from < end; from += every) {
+    const to = Math.min(from + limits.logReadBytes, end);
+    for (const _newline of newlinesIn(file, [[from, to]])) lines += 1;
+    looked += to - from;
+  }
+  return every === limits.logReadBytes ? lines : Math.round((lines * end) / looked);
 }
 
 /** C3. */
@@ -92,6 +132,10 @@ class Groups {
     this.#lineBytesMax = Math.max(cutMark.length * 2, Math.min(limits.logLineBytesMax, bytesMax / 4));
   }
 
+  get bytes(): number {
+    return this.#groups.reduce((sum, group) => sum + group.bytes, 0);
+  }
+
   get ranges(): readonly KeptRange[] {
     return this.#groups.flatMap((group) => group.ranges);
   }
@@ -119,7 +163,7 @@ class Groups {
 
   /** C2. Answers how many lines went. */
   dropOldest(bytesMax: number): number {
-    let bytes = this.#groups.reduce((sum, group) => sum + group.bytes, 0);
+    let { bytes } = this;
     let lines = 0;
     let count = 0;
     for (const group of this.#groups.slice(0, -1)) {

@@ -5,6 +5,7 @@
 // G3. Streams belong to a session: they end with it, and the reader opens new ones.
 // G4. A file that cannot be read ends its streams with the reason, and nothing else.
 // G5. A reader that is too slow for a log is told, in a line of its own, how many lines went before they could be sent.
+// G6. After `logTurnMs` everything else has its turn. Then the streams go on that have waited longest.
 
 import { assert } from '../src/lib/assert.ts';
 import { messageOf } from '../src/lib/errors.ts';
@@ -12,32 +13,23 @@ import { limits } from '../src/lib/limits.ts';
 import type { AgentDown, AgentUp } from '../src/protocol/agent.ts';
 import type { LogFile } from './log-file.ts';
 import { LogReader } from './log-reader.ts';
+import { type LogSource, MergedLogs, OneLog } from './log-source.ts';
 import type { Logs } from './logs.ts';
 import type { AssignedRun } from './supervisor.ts';
 
-type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' }>;
+type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' | 'logs.access' }>;
 type Chunk = Extract<AgentUp, { type: 'logs.chunk' }>;
-type Line = Chunk['lines'][number];
 export type LogsMessage = Extract<
   AgentDown,
-  { type: 'logs.open' | 'logs.previous' | 'logs.credit' | 'logs.close' }
+  { type: 'logs.open' | 'logs.previous' | 'logs.access' | 'logs.credit' | 'logs.close' }
 >;
-
-/** One log of a stream. */
-interface Source {
-  /** Of the replica. */
-  readonly index: number;
-  readonly reader: LogReader;
-  /** More may be written to it, and the reader waits for that. */
-  readonly goesOn: () => boolean;
-}
 
 interface Stream {
   readonly streamId: number;
-  source: Source | undefined;
-  /** Opened one after the other. */
-  readonly later: (() => Source)[];
+  readonly source: LogSource;
   credit: number;
+  /** The reader is still to be told that it has what there was. */
+  isBehind: boolean;
 }
 
 /** Lines in one chunk: with each at its longest, and each byte of it escaped as six, a chunk is within one message. */
@@ -50,6 +42,8 @@ export interface LogStreamsOptions {
   readonly indexOf: (assignmentId: string) => number | undefined;
   /** The assignments of a service that are here now. */
   readonly runsOf: (service: string, replica: number | undefined) => readonly AssignedRun[];
+  /** With the newest lines. */
+  readonly accessLogOf: (service: string) => LogFile;
   readonly send: (chunk: Chunk) => void;
   /** False while too much waits to be sent; lines stay in their files meanwhile. */
   readonly hasRoom: () => boolean;
@@ -59,7 +53,9 @@ export interface LogStreamsOptions {
 
 export class LogStreams {
   readonly #options: LogStreamsOptions;
+  /** The one that has waited longest first. */
   readonly #streams = new Map<number, Stream>();
+  #next: NodeJS.Immediate | undefined;
 
   constructor(options: LogStreamsOptions) {
     this.#options = options;
@@ -70,11 +66,12 @@ export class LogStreams {
     switch (message.type) {
       case 'logs.open':
       case 'logs.previous':
+      case 'logs.access':
         return this.#attempt(message.streamId, () => this.#open(message));
       case 'logs.credit':
         if (stream === undefined) return;
         stream.credit = Math.min(stream.credit + message.credit, limits.logCreditLines);
-        return this.#attempt(stream.streamId, () => this.#pump(stream));
+        return this.#attempt(stream.streamId, () => this.#pump(stream, turnEndMs()));
       case 'logs.close':
         this.#streams.delete(message.streamId);
     }
@@ -82,14 +79,26 @@ export class LogStreams {
 
   /** Sends what there is, on every stream. */
   pump(): void {
+    const endMs = turnEndMs();
     for (const stream of this.#streams.values()) {
-      this.#attempt(stream.streamId, () => this.#pump(stream));
+      if (performance.now() > endMs) return this.#goOnSoon();
+      this.#attempt(stream.streamId, () => this.#pump(stream, endMs));
     }
   }
 
   /** G3 */
   clear(): void {
     this.#streams.clear();
+    clearImmediate(this.#next);
+    this.#next = undefined;
+  }
+
+  // G6
+  #goOnSoon(): void {
+    this.#next ??= setImmediate(() => {
+      this.#next = undefined;
+      this.pump();
+    });
   }
 
   // G4
@@ -102,78 +111,76 @@ export class LogStreams {
   }
 
   #open(open: Open): void {
-    const sources = open.type === 'logs.open' ? this.#liveSource(open) : this.#previousSources(open);
-    if (sources === undefined) return this.#end(open.streamId, 'not on this node');
+    const source = this.#sourceOf(open);
+    if (source === undefined) return this.#end(open.streamId, 'not on this node');
     if (this.#streams.size >= limits.logStreamsMax) return this.#end(open.streamId, 'too many log streams');
     const credit = Math.min(open.credit, limits.logCreditLines);
-    const stream = { streamId: open.streamId, source: undefined, later: [...sources], credit };
+    const stream = { streamId: open.streamId, source, credit, isBehind: open.select !== undefined };
     this.#streams.set(open.streamId, stream);
-    this.#pump(stream);
+    this.#pump(stream, turnEndMs());
   }
 
-  #liveSource(open: Extract<Open, { type: 'logs.open' }>): readonly (() => Source)[] | undefined {
-    const { assignmentId, tail, follow } = open;
+  #sourceOf(open: Open): LogSource | undefined {
+    if (open.type === 'logs.open') return this.#liveLog(open);
+    return open.type === 'logs.previous' ? this.#previousLogs(open) : this.#accessLog(open);
+  }
+
+  #accessLog({ service, tail, follow, select }: Extract<Open, { type: 'logs.access' }>): LogSource {
+    const fileNow = (): LogFile => this.#options.accessLogOf(service);
+    const file = fileNow();
+    const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
+    return this.#logOf(0, reader, () => follow && fileNow() === file);
+  }
+
+  #liveLog(open: Extract<Open, { type: 'logs.open' }>): LogSource | undefined {
+    const { assignmentId, tail, follow, select } = open;
     const { logs } = this.#options;
     const index = this.#options.indexOf(assignmentId);
     const file = logs.get(assignmentId);
     if (index === undefined || file === undefined) return undefined;
     logs.poll(assignmentId);
-    const reader = new LogReader(file, { tail, until: follow ? undefined : file.end });
-    return [() => ({ index, reader, goesOn: () => follow && logs.get(assignmentId) === file })];
+    const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
+    return this.#logOf(index, reader, () => follow && logs.get(assignmentId) === file);
   }
 
-  /** Replaced replicas first, then earlier runs of those that are here. */
-  #previousSources({ service, replica, tail }: Extract<Open, { type: 'logs.previous' }>): (() => Source)[] {
+  /** Replaced replicas, and earlier runs of those that are here. */
+  #previousLogs({ service, replica, tail, select }: Extract<Open, { type: 'logs.previous' }>): LogSource {
     const { logs } = this.#options;
-    const source = (index: number, file: LogFile, until?: number): Source => ({
-      index,
-      reader: new LogReader(file, { tail, until }),
-      goesOn: () => false,
-    });
-    const replaced = logs.previous.of(service, replica).map(
-      ({ index, file }) =>
-        () =>
-          source(index, file),
-    );
-    const earlier = this.#options.runsOf(service, replica).map(({ assignmentId, index, startedAt }) => () => {
+    const logOf = (index: number, file: LogFile, until?: number): LogSource =>
+      this.#logOf(index, new LogReader(file, { tail, until, select }), () => false);
+    const replaced = logs.previous.of(service, replica).map(({ index, file }) => logOf(index, file));
+    const earlier = this.#options.runsOf(service, replica).map(({ assignmentId, index, startedAt }) => {
       const file = logs.open(assignmentId);
-      return source(index, file, startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt)));
+      return logOf(index, file, startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt)));
     });
-    return [...replaced, ...earlier];
+    return new MergedLogs([...replaced, ...earlier]);
   }
 
-  #pump(stream: Stream): void {
+  #logOf(index: number, reader: LogReader, goesOn: () => boolean): LogSource {
+    return new OneLog({ index, reader, goesOn, isTolerant: this.#options.isTolerant });
+  }
+
+  #pump(stream: Stream, endMs: number): void {
+    const { streamId, source } = stream;
     while (stream.credit > 0 && this.#options.hasRoom()) {
-      stream.source ??= stream.later.shift()?.();
-      const { source } = stream;
-      if (source === undefined) return this.#end(stream.streamId, undefined);
-      const goesOn = source.goesOn();
-      const lines = this.#nextLines(source, {
-        linesMax: Math.min(stream.credit, chunkLinesMax),
-        withRest: !goesOn,
-      });
-      if (lines.length === 0 && goesOn) return;
-      if (lines.length === 0) stream.source = undefined;
-      else this.#options.send({ type: 'logs.chunk', streamId: stream.streamId, lines, end: false });
+      const { lines, state } = source.next(Math.min(stream.credit, chunkLinesMax));
       stream.credit -= lines.length;
+      if (lines.length > 0)
+        this.#options.send({ type: 'logs.chunk', streamId, lines: [...lines], end: false });
+      if (state === 'ended') return this.#end(streamId, undefined);
+      if (stream.isBehind && source.isCurrent) this.#tellCurrent(stream);
+      if (state === 'waiting') return;
+      if (performance.now() < endMs) continue;
+      this.#streams.delete(streamId);
+      this.#streams.set(streamId, stream);
+      return this.#goOnSoon();
     }
   }
 
-  #nextLines(
-    { index, reader }: Source,
-    { linesMax, withRest }: { readonly linesMax: number; readonly withRest: boolean },
-  ): Line[] {
-    const { skipped, lines } = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest });
-    const sent = lines.map(({ text, timeMs }) => ({
-      index,
-      time: new Date(timeMs).toISOString(),
-      line: text,
-    }));
-    if (skipped === 0) return sent;
-    // G5. Before the next line, so that a reader that goes on by the time of its last one finds its place.
-    const time = new Date((lines[0]?.timeMs ?? Date.now()) - 1).toISOString();
-    const line = `[orion] ${skipped} line(s) of replica ${index} were skipped: they were written faster than they could be sent`;
-    return [{ index, time, line, ...(this.#options.isTolerant() && { skipped }) }, ...sent];
+  #tellCurrent(stream: Stream): void {
+    stream.isBehind = false;
+    const { streamId } = stream;
+    this.#options.send({ type: 'logs.chunk', streamId, lines: [], current: true, end: false });
   }
 
   // G2
@@ -188,3 +195,5 @@ export class LogStreams {
     });
   }
 }
+
+const turnEndMs = (): number => performance.now() + limits.logTurnMs;

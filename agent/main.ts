@@ -2,36 +2,55 @@
 
 import { randomInt } from 'node:crypto';
 import * as os from 'node:os';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
+import { ArchiveClient } from '../src/client/archives.ts';
+import { Discovery } from '../src/discovery/discovery.ts';
+import { machineAddresses } from '../src/discovery/machine-addresses.ts';
 import { LookupProcess } from '../src/dns/lookup-process.ts';
 import { Resolver } from '../src/dns/resolver.ts';
-import { isLoopback } from '../src/lib/address.ts';
+import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { OrionError } from '../src/lib/errors.ts';
 import { limits } from '../src/lib/limits.ts';
+import { nodeHttp } from '../src/lib/node-http.ts';
 import { Prng } from '../src/lib/prng.ts';
 import { agentProtocolVersion, type AgentUp } from '../src/protocol/agent.ts';
 import { nameSchema } from '../src/protocol/name-schema.ts';
-import { labelsSchema, type Resources, type Runtime } from '../src/protocol/objects.ts';
+import { labelsSchema, type Resources } from '../src/protocol/objects.ts';
+import { AgentRenewal } from '../src/security/agent-renewal.ts';
+import { CredentialFile } from '../src/security/credentials.ts';
 import { Acceptance } from './acceptance.ts';
 import { HealthFiles } from './checks/health-files.ts';
+import { Equipment } from './equipment.ts';
+import { EventLoops } from './event-loops.ts';
+import { ControlGroups } from './control-groups.ts';
 import { Departure } from './departure.ts';
 import { DesiredSet } from './desired.ts';
 import { openDirectory, type AgentDirectory } from './directory.ts';
+import { Hooks } from './hooks/hooks.ts';
+import { Inventory } from './inventory.ts';
 import { Lease } from './lease.ts';
 import type { AgentLog } from './log.ts';
 import { LogStreams } from './log-streams.ts';
 import { Logs } from './logs.ts';
+import { Machine } from './machine.ts';
+import { Network } from './network/network.ts';
+import { chooseProxyPorts, type ProxyPorts } from './network/ports.ts';
 import { addressOf, capacityOf, createLoadMeter } from './node-facts.ts';
 import { PeerBook } from './peers.ts';
 import { PortBook } from './ports.ts';
 import { hasProc } from './process-table.ts';
+import { AccessLogs } from './network/access-logs.ts';
 import { Records } from './records.ts';
-import { createRuntimes, findInstalled } from './runtimes.ts';
+import { createRuntimes } from './runtimes.ts';
+import { SecretOpening } from './secrets/opening.ts';
 import { Session } from './session.ts';
+import { Sources } from './sources/sources.ts';
 import { createSequence, type Status, withoutReadiness } from './status.ts';
 import { Supervisor } from './supervisor.ts';
 import { defaultTiming, type AgentTiming } from './timing.ts';
+import { Tunnels } from './tunnels/tunnels.ts';
+import { UsageMeter } from './usage/meter.ts';
 
 export interface AgentOptions {
   /** URLs of peers; one that answers is enough, it names the others. */
@@ -47,10 +66,12 @@ export interface AgentOptions {
   readonly name?: string;
   /** Default: all that the machine has. */
   readonly capacity?: Resources;
-  /** Speak to peers on other machines, though nothing is encrypted yet. Default false. */
+  /** Speak to peers on other machines without credentials: in plain text. Default false. */
   readonly insecure?: boolean;
   /** Id of a cluster that this agent may move to, whatever it belonged to. */
   readonly acceptCluster?: string;
+  /** Where the proxy of this machine serves routes and names; default 80, 443 and 53, or higher ones for a user who may not open these. */
+  readonly proxyPorts?: Partial<ProxyPorts>;
   readonly timing?: Partial<AgentTiming>;
   /** Bound of one log file in bytes; default `limits.logFileBytesMax`. */
   readonly logFileBytesMax?: number;
@@ -87,25 +108,79 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
   const prng = new Prng(randomInt(2 ** 32));
   const timing = { ...defaultTiming, ...options.timing };
   if (!hasProc) log({}, 'no /proc here: what started as an earlier agent died is not found again');
-  const peers = new PeerBook({ configured: options.peers, directory: directory.path, insecure, prng, log });
+  const credentials = new CredentialFile(directory.path);
+  const peers = new PeerBook({
+    configured: options.peers,
+    directory: directory.path,
+    mayLeaveMachine: () => insecure || credentials.current !== undefined,
+    prng,
+    log,
+  });
   const desired = new DesiredSet(directory.path, options.acceptCluster);
   const fileBytesMax = options.logFileBytesMax ?? limits.logFileBytesMax;
   const logs = new Logs({ directory: directory.path, fileBytesMax, pollMs: timing.logPollMs, log });
   const records = new Records(directory.path, log);
   const lease = new Lease(agentId, timing.lease, log);
+  const controlGroups = new ControlGroups(agentId);
+  const eventLoops = new EventLoops(agentId, directory.path);
+  const secrets = new SecretOpening(agentId, directory.path);
+  const machine = new Machine(join(directory.path, 'programs'));
   const runtimes = createRuntimes({
     agentId,
     nodeId,
     leaseFile: lease.file,
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
+    eventLoops,
+    controlGroups,
+    secrets,
+    machine,
   });
-  const installed = await findInstalled(runtimes);
+  const inventory = new Inventory({
+    machine,
+    runtimes,
+    lookMs: timing.lookMs,
+    onChange: () => session.reopen('this node can run something else now'),
+  });
+  await inventory.start();
   const nextSequence = createSequence(start);
-  const onStatus = (status: Status): void =>
-    void session.send(session.capabilities.has('health') ? status : withoutReadiness(status));
+  const onStatus = (status: Status): void => {
+    network.onReplicas();
+    tunnels.onReplicas();
+    session.send(session.capabilities.has('health') ? status : withoutReadiness(status));
+  };
+  const lookups = new LookupProcess();
+  const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
+  const hooks = new Hooks({
+    directory: directory.path,
+    agentId,
+    nodeId,
+    logs,
+    lookup: resolver.lookup,
+    placeOf: (assignmentId) => supervisor.placeOf(assignmentId),
+    send: (message) => session.capabilities.has('hooks') && session.send(message),
+    fraction: () => prng.fraction(),
+    secrets,
+    runtimes,
+    machine,
+    log,
+  });
+  const sources = new Sources({
+    directory: directory.path,
+    agentId,
+    nodeId,
+    machine,
+    logs,
+    archives: new ArchiveClient(nodeHttp, () =>
+      peers.anyFirst.map((target) => ({ target, security: credentials.current })),
+    ),
+    assigned: () => supervisor.assigned,
+    log,
+  });
   const supervisor = new Supervisor({
     runtimes,
+    hooks,
+    sources,
     lease,
     timing,
     prng,
@@ -115,58 +190,152 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
     healthFiles: new HealthFiles(directory.path, log),
     nextSequence,
     onStatus,
+    urlOf: (service) => network.urlOf(service),
     log,
   });
+  const network = new Network({
+    nodeId,
+    directory: directory.path,
+    clusterId: () => desired.clusterId,
+    credentials,
+    insecure,
+    ports: chooseProxyPorts(options.proxyPorts ?? {}, log),
+    replicas: () => supervisor.serving,
+    send: (message) => void (session.capabilities.has('network') && session.send(message)),
+    fraction: () => prng.fraction(),
+    log,
+  });
+  const isAssigned = (assignmentId: string): boolean => supervisor.indexOf(assignmentId) !== undefined;
   const acceptance = new Acceptance({
     desired,
     run: (set) => supervisor.apply(set),
+    isHere: isAssigned,
     nextSequence,
     onStatus,
     retryMs: timing.saveRetryMs,
     log,
   });
+  const accessLogs = new AccessLogs(directory.path, log);
   const streams = new LogStreams({
     logs,
+    accessLogOf: (service) => accessLogs.of(service),
     indexOf: (assignmentId) => supervisor.indexOf(assignmentId),
     send: (chunk) => session.send(chunk),
     runsOf: (service, replica) => supervisor.runsOf(service, replica),
     hasRoom: () => session.hasRoom,
     isTolerant: () => session.capabilities.has('tolerant'),
   });
+  const tunnels = new Tunnels({
+    agentId,
+    peer: () => peers.taken,
+    security: () => credentials.current,
+    lookup: resolver.lookup,
+    liveOf: (assignmentId) => supervisor.liveOf(assignmentId),
+    log,
+  });
   const measure = createLoadMeter();
-  const lookups = new LookupProcess();
-  const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
+  const usage = new UsageMeter({
+    running: () => supervisor.running,
+    onMemory: (replica, memory) => supervisor.checkMemory(replica, memory),
+    isAssigned,
+    directory: directory.path,
+    gpus: async () => (session.capabilities.has('hardware') ? machine.measureGpus() : undefined),
+    sampleMs: timing.usageSampleMs,
+    send: (message) => session.capabilities.has('usage') && session.send(message),
+    log,
+  });
+  let hasLocalPeers = hasOnlyLocalPeers(options.peers);
   const session = new Session({
     peers,
     lookup: resolver.lookup,
-    hello: (localAddress) =>
-      helloOf({ options, agentId, runtimes: installed, supervisor, desired, localAddress }),
+    security: () => credentials.current,
+    hello: (localAddress) => {
+      if (localAddress !== undefined) hasLocalPeers = isLoopback(localAddress);
+      const digest = session.capabilities.has('network') ? network.digest : undefined;
+      return {
+        ...helloOf({ options, agentId, supervisor, desired, localAddress }),
+        ...inventory.helloFor(session.capabilities),
+        ...(digest !== undefined && { network: digest }),
+      };
+    },
     heartbeat: () => ({ type: 'heartbeat', timestamp: Date.now(), metrics: measure() }),
     onWelcome: ({ clusterId }) => {
       const reason = desired.refuseCluster(clusterId);
       if (reason !== undefined) return reason;
       for (const status of supervisor.statuses) onStatus(status);
       departure.onWelcome();
+      hooks.onWelcome();
+      network.onWelcome();
       return undefined;
     },
     onMessage: (message) => {
       if (message.type === 'assignments') return acceptance.onSet(message);
       if (message.type === 'shutdown') return departure.onAnswer();
-      streams.onMessage(message);
+      if (message.type === 'usage.read') return usage.onRead(message);
+      if (message.type === 'credentials.ask' || message.type === 'credentials') equipment.onMessage(message);
+      else if (message.type === 'hook.run') hooks.onRun(message);
+      else if (message.type === 'tunnel') tunnels.onRequest(message);
+      else if (message.type === 'network' || message.type === 'network.secrets') network.onMessage(message);
+      else streams.onMessage(message);
       return undefined;
     },
     onHeard: (sentSeconds) => lease.renew(sentSeconds),
-    onClosed: () => streams.clear(),
+    onClosed: () => {
+      streams.clear();
+      tunnels.clear();
+    },
+    log,
+  });
+  const equipment = new Equipment({
+    directory: directory.path,
+    nodeId,
+    credentials,
+    send: (message) => void session.send(message),
+    onEquipped: () => {
+      session.reopen('this agent has other credentials');
+      renewal.start();
+    },
     log,
   });
   const departure = new Departure(session);
+  const renewal = new AgentRenewal({
+    credentials,
+    peers: () => peers.urls,
+    log,
+  });
+  const discovery = new Discovery({
+    clusterId: () => desired.clusterId,
+    interfaces: () => (hasLocalPeers ? [] : machineAddresses()),
+    self: () => undefined,
+    isSearching: () => peers.isLost,
+    onFound: ({ api }) => peers.found(api),
+    clock: systemClock,
+    report: log,
+  });
   await supervisor.start(desired.set);
+  controlGroups.prune();
+  eventLoops.prune(isAssigned);
+  secrets.prune(isAssigned);
+  sources.start();
   logs.start(() => streams.pump());
+  accessLogs.start();
+  network.start();
   session.start();
+  renewal.start();
+  usage.start();
+  discovery.start();
   const close = (): void => {
+    inventory.close();
+    renewal.stop();
+    discovery.stop();
+    usage.close();
     acceptance.close();
+    hooks.close();
+    sources.close();
+    network.close();
     supervisor.close();
     logs.stop();
+    accessLogs.stop();
     lookups.close();
     directory.release();
   };
@@ -178,11 +347,13 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
     stopAll: async () => {
       await session.stop();
       await supervisor.stopAll({ isReplaced: false });
+      await network.leave();
       close();
     },
     shutDown: async () => {
       const told = departure.begin();
       await supervisor.stopAll({ isReplaced: true });
+      await network.leave();
       await told;
       await session.stop();
       close();
@@ -193,12 +364,11 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
 function helloOf(parts: {
   readonly options: AgentOptions;
   readonly agentId: string;
-  readonly runtimes: readonly Runtime[];
   readonly supervisor: Supervisor;
   readonly desired: DesiredSet;
   readonly localAddress: string | undefined;
-}): AgentUp {
-  const { options, agentId, runtimes, supervisor, desired, localAddress } = parts;
+}): Omit<Extract<AgentUp, { type: 'hello' }>, 'runtimes'> {
+  const { options, agentId, supervisor, desired, localAddress } = parts;
   return {
     type: 'hello',
     protocol: agentProtocolVersion,
@@ -209,7 +379,6 @@ function helloOf(parts: {
       options.address ?? addressOf({ localAddress, hasOnlyLocalPeers: hasOnlyLocalPeers(options.peers) }),
     labels: { ...options.labels },
     capacity: options.capacity ?? capacityOf(),
-    runtimes: [...runtimes],
     running: supervisor.statuses.flatMap(({ assignmentId, pid, startedAt }) =>
       pid === undefined || startedAt === undefined ? [] : [{ assignmentId, pid, startedAt }],
     ),
@@ -218,7 +387,7 @@ function helloOf(parts: {
 }
 
 const hasOnlyLocalPeers = (urls: readonly string[]): boolean =>
-  urls.every((url) => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')));
+  urls.every((url) => isLoopback(addressOfUrl(url).host));
 
 function checkNames({ nodeId, labels }: AgentOptions): void {
   const checked = [nameSchema.safeParse(nodeId), labelsSchema.safeParse(labels)];

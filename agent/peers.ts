@@ -1,13 +1,15 @@
 // Where the leader may be: the peers that the agent was given or told of, which one to try next, and when.
 //
-// B1. A leader that was named is tried at once, a few times in a row at most; then the others, in turn.
+// B1. A leader that was named is tried at once, a few times in a row at most; then the others, in turn: the one that
+//     was asked longest ago comes first, since each peer names them in another order.
 // B2. There is a wait only after every peer was tried, with jitter: short while any of them answers, since an election
 //     is over soon, growing while none does, or while the leader will not have this agent, or not for a heartbeat.
 // B3. With a leader that does not answer here, the agent speaks through a peer that still names it.
-// B4. A peer on another machine is not spoken to before there is encryption, unless that is asked for.
+// B4. Without credentials, a peer on another machine is spoken to only if that is asked for.
+// B5. While no peer answers, addresses at which peers were found by other means (src/discovery) are tried before the others.
 
 import { join } from 'node:path';
-import { isLoopback } from '../src/lib/address.ts';
+import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { backoffMs } from '../src/lib/backoff.ts';
 import { OrionError, messageOf } from '../src/lib/errors.ts';
 import { limits } from '../src/lib/limits.ts';
@@ -21,11 +23,15 @@ export interface PeerBookOptions {
   readonly configured: readonly string[];
   /** The agent's directory. */
   readonly directory: string;
-  readonly insecure: boolean;
+  /** B4. */
+  readonly mayLeaveMachine: () => boolean;
   /** For the jitter of waits. */
   readonly prng: Prng;
   readonly log: AgentLog;
 }
+
+/** So a node whose peers all moved is back before it counts as down, however many peers there are. */
+const lostAfterDials = 2;
 
 interface Dialled {
   readonly url: string;
@@ -36,12 +42,15 @@ interface Dialled {
 export class PeerBook {
   readonly #path: string;
   readonly #configured: readonly string[];
-  readonly #insecure: boolean;
+  readonly #mayLeaveMachine: () => boolean;
   readonly #prng: Prng;
   readonly #log: AgentLog;
   #urls: string[];
-  /** The next one to try in turn. */
-  #next = 0;
+  /** B5, the newest first. */
+  #found: readonly string[] = [];
+  #isLost = false;
+  /** By URL: in which turn it was tried last. */
+  readonly #turns = new Map<string, number>();
   #named: Dialled | undefined;
   #taken: Dialled = { url: '', relay: false };
   /** Those that did not answer since the last session (B3). */
@@ -59,7 +68,7 @@ export class PeerBook {
   /** Throws USAGE for a URL that is none, FORBIDDEN for one on another machine (B4). */
   constructor(options: PeerBookOptions) {
     this.#path = join(options.directory, 'peers.json');
-    this.#insecure = options.insecure;
+    this.#mayLeaveMachine = options.mayLeaveMachine;
     this.#prng = options.prng;
     this.#log = options.log;
     for (const url of options.configured) this.#check(url);
@@ -68,6 +77,18 @@ export class PeerBook {
       throw new OrionError('USAGE', 'an agent needs the URL of a peer; give --peers');
     const remembered = readWhole(this.#path, rememberedPeersSchema)?.peers ?? [];
     this.#urls = this.#known(remembered);
+  }
+
+  /** Those that it knows now, the last one that served first. */
+  get urls(): readonly string[] {
+    return [...new Set([this.#taken.url, ...this.#urls])].filter((url) => url !== '');
+  }
+
+  /** The same from any of them on: for what each peer can answer, agents do not all ask the same one. */
+  get anyFirst(): readonly string[] {
+    const { urls } = this;
+    const at = Math.floor(this.#prng.fraction() * urls.length);
+    return [...urls.slice(at), ...urls.slice(0, at)];
   }
 
   /** The URL to dial now. */
@@ -79,16 +100,42 @@ export class PeerBook {
     return this.#taken;
   }
 
+  /** The one that was dialled last. */
+  get taken(): Dialled {
+    return this.#taken;
+  }
+
+  /** Several peers in a row did not answer, or all of them. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** A peer may be at that URL. */
+  found(url: string): void {
+    if (!this.#isLost || !this.#isAllowed(url)) return;
+    const [known, origin] = [this.#inOrder, normalise(url)];
+    if (known.includes(origin)) return;
+    this.#found = [origin, ...this.#found].slice(0, limits.agentPeersFoundMax);
+  }
+
+  get #inOrder(): readonly string[] {
+    return [...this.#found, ...this.#urls];
+  }
+
   #inTurn(): Dialled {
     this.#tried += 1;
-    const url = this.#urls[this.#next % this.#urls.length] ?? '';
-    this.#next += 1;
+    const turnOf = (url: string): number => this.#turns.get(url) ?? 0;
+    const [url = ''] = this.#inOrder.toSorted((a, b) => turnOf(a) - turnOf(b));
+    const latest = Math.max(0, ...this.#turns.values());
+    for (const known of this.#turns.keys()) if (!this.#inOrder.includes(known)) this.#turns.delete(known);
+    this.#turns.set(url, latest + 1);
     return { url, relay: false };
   }
 
   /** A peer said who leads, or that nobody does. Answers the wait before the next `take`, in milliseconds. */
   redirected(leader: string | null, peers: readonly string[]): number {
     this.#answered = true;
+    this.#isLost = false;
     this.#learn(peers);
     const isTiresome = this.#refused || this.#redirects >= limits.agentRedirectsMax;
     if (leader === null || !this.#isAllowed(leader) || isTiresome) {
@@ -117,6 +164,8 @@ export class PeerBook {
 
   /** The last one taken leads, and says where its successor may be. */
   welcomed(peers: readonly string[]): void {
+    this.#isLost = false;
+    this.#found = [];
     this.#learn(peers);
     this.#isWelcome = true;
   }
@@ -131,7 +180,9 @@ export class PeerBook {
 
   // B2
   #wait(): number {
-    if (this.#tried < this.#urls.length) return 0;
+    const isOver = this.#tried >= this.#inOrder.length;
+    if (isOver || this.#tried >= lostAfterDials) this.#isLost = !this.#answered && !this.#refused;
+    if (!isOver) return 0;
     const isSoonOver = this.#answered && !this.#refused;
     const maxMs = isSoonOver ? limits.agentRetryAnsweredMaxMs : limits.agentRetryMaxMs;
     const delayMs = backoffMs(this.#rounds, this.#prng.fraction(), {
@@ -179,10 +230,10 @@ export class PeerBook {
     if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol)) {
       throw new OrionError('USAGE', `${url} is not the URL of a peer; it looks like http://127.0.0.1:6060`);
     }
-    if (this.#insecure || isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''))) return;
+    if (this.#mayLeaveMachine() || isLoopback(addressOfUrl(url).host)) return;
     throw new OrionError(
       'FORBIDDEN',
-      `${url} is on another machine, and nothing is encrypted yet; allow it with --insecure`,
+      `${url} is on another machine, and this agent has no credentials: let it join a locked cluster with \`orion cluster join\`, or allow plain text with --insecure`,
     );
   }
 }

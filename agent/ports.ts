@@ -7,9 +7,9 @@
 
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
+import { describeHolder, listenersOn } from '../src/lib/port-holder.ts';
 import type { Workload } from '../src/protocol/objects.ts';
 import { isErrno } from './files.ts';
-import { describeHolder, listenersOn } from './port-holder.ts';
 
 /** `[from, to)`, below the range from which the kernel (Linux: from 32768) takes ports for outgoing connections. */
 const range = { from: 20_000, to: 32_768 };

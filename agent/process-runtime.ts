@@ -2,11 +2,14 @@
 // (keeper.ts); a mark tells which processes belong to a replica (process-table.ts).
 // Its handle is the identity of the program's first process; its run file is the keeper's.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
-import { isAbsolute, resolve } from 'node:path';
+import type { Readable } from 'node:stream';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { Workload } from '../src/protocol/objects.ts';
+import { mebibytes } from '../src/protocol/quantity.ts';
+import type { ResourceLimits } from '../src/protocol/resource-limits.ts';
+import { memoryKillsIn } from './control-groups.ts';
+import { type Entries, programs } from './entries.ts';
 import { endGuard, startGuard } from './guard.ts';
 import { beginRun, pipePathOf, readRun, type Run } from './keeper.ts';
 import { endOfRun, environmentOf, launch } from './process.ts';
@@ -20,12 +23,18 @@ import {
   markOf,
   signalFamily,
 } from './process-table.ts';
+import { exactMemoryOf, usageOf } from './process-usage.ts';
 import { runProgram } from './program.ts';
+import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
 import type {
+  AttachOptions,
+  Attached,
   BesideEnd,
   BesideOptions,
   Found,
   Handle,
+  Measured,
+  Repeated,
   RunEnd,
   Runtime,
   RuntimeOptions,
@@ -33,33 +42,28 @@ import type {
   StartOptions,
 } from './runtime.ts';
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
+import { isFolder, readFiles, writeFiles } from './tunnels/folder-files.ts';
+import { attachProgram } from './tunnels/program.ts';
+import { attachTerminal } from './tunnels/terminal.ts';
 
-/** How long an interpreter may take to tell its version, in milliseconds. */
-const probeMs = 5_000;
 /** Between two looks at a relay that writes the last output of a process, in milliseconds. */
 const flushPollMs = 2;
 
 export class ProcessRuntime implements Runtime {
   readonly #options: RuntimeOptions;
-  readonly #interpreter: readonly string[];
+  readonly #entries: Entries;
   /** Ids of the assignments whose process this agent saw alive (T4 of process-table.ts). */
   readonly #seen = new Set<string>();
   /** Of each assignment, what was killed last, until it is over. */
   readonly #killed = new Map<string, readonly Handle[]>();
 
-  /** `interpreter`: program and arguments that run an `entry`; empty if that is a program itself. */
-  constructor(options: RuntimeOptions, interpreter: readonly string[]) {
+  constructor(options: RuntimeOptions, entries: Entries = programs) {
     this.#options = options;
-    this.#interpreter = interpreter;
+    this.#entries = entries;
   }
 
-  /** An interpreter with an absolute path is the agent's own; others are looked for on the PATH. */
-  async isInstalled(): Promise<boolean> {
-    const [program] = this.#interpreter;
-    if (program === undefined || isAbsolute(program)) return true;
-    return new Promise((settle) => {
-      execFile(program, ['--version'], { timeout: probeMs }, (error) => settle(error === null));
-    });
+  isInstalled(): Promise<boolean> {
+    return Promise.resolve(this.#entries.isInstalled());
   }
 
   prepare(assigned: Assigned): void {
@@ -70,17 +74,24 @@ export class ProcessRuntime implements Runtime {
 
   async start(options: StartOptions): Promise<Started> {
     const { assignmentId, workload } = options.assigned;
-    const { agentId, nodeId, logFileOf, runFileOf } = this.#options;
+    const { agentId, nodeId, machine, logFileOf, runFileOf } = this.#options;
+    const obstacle = this.#entries.obstacle(workload);
+    if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
     const runFile = runFileOf(assignmentId);
     const recorded = isRecorded(options.assigned) ? recording(runFile) : undefined;
+    const measured = this.#options.eventLoops.begin(options.assigned);
+    const limits = this.#limitsOf(workload);
     const started = await launch({
       ...options,
-      argv: this.#argvOf(workload, recorded?.options),
-      variables: recorded?.variables ?? {},
+      argv: this.#argvOf(workload, [...(measured?.options ?? []), ...(recorded?.options ?? [])]),
+      variables: { ...measured?.variables, ...recorded?.variables },
       agentId,
       nodeId,
+      machine,
       logFile: logFileOf(assignmentId),
       runFile,
+      groups: limits === undefined ? [] : this.#options.controlGroups.make(assignmentId, limits),
+      opening: this.#options.secrets.command(options.assigned),
     });
     if (started.kind === 'started') this.#seen.add(assignmentId);
     return started;
@@ -110,6 +121,24 @@ export class ProcessRuntime implements Runtime {
     return signalled.length > 0;
   }
 
+  measure({ assignmentId }: Assigned, handle: Handle): Measured | undefined {
+    const { agentId, eventLoops } = this.#options;
+    const used = usageOf(markOf(agentId, assignmentId), handle);
+    return used && { ...used, eventLoopLagMs: eventLoops.lagOf(assignmentId) };
+  }
+
+  /** A start without a control group is judged by what its processes use: first by a sum that counts shared memory several times. */
+  outOfMemory({ assignmentId, workload }: Assigned, memory: number): string | undefined {
+    const limit = this.#limitsOf(workload)?.memory;
+    if (limit === undefined) return undefined;
+    const run = this.#runOf(assignmentId);
+    if (run?.memoryGroup !== undefined) return killedIn(run, limit);
+    if (memory <= limit) return undefined;
+    const exact = exactMemoryOf(markOf(this.#options.agentId, assignmentId)) ?? memory;
+    if (exact <= limit) return undefined;
+    return `it used ${mebibytes(exact)} of memory, and its limit is ${mebibytes(limit)}`;
+  }
+
   guard({ assignmentId }: Assigned, handle: Handle): void {
     const { agentId, leaseFile } = this.#options;
     startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId });
@@ -125,15 +154,46 @@ export class ProcessRuntime implements Runtime {
   }
 
   endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
-    return endOfRun(this.#runOf(assignmentId), workload, this.#argvOf(workload));
+    const run = this.#runOf(assignmentId);
+    const end = endOfRun(run, workload, this.#argvOf(workload));
+    const outOfMemory = killedIn(run, this.#limitsOf(workload)?.memory);
+    return end?.kind !== 'exited' || outOfMemory === undefined ? end : { ...end, outOfMemory };
   }
 
   runBeside(options: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
-    const { agentId, nodeId } = this.#options;
-    const environment = environmentOf({ ...options, agentId, nodeId });
-    const { path } = options.assigned.workload;
-    const { argv, withOutput } = options;
-    return runProgram({ argv, cwd: path, environment, withOutput }, onEnd);
+    const { opening, argv, ...rest } = this.#besideOf(options);
+    return runProgram({ ...rest, argv: [...opening, ...argv] }, onEnd);
+  }
+
+  repeatBeside(options: BesideOptions): Repeated {
+    return new RepeatedProgram(this.#besideOf(options));
+  }
+
+  async attach(options: AttachOptions): Promise<Attached> {
+    const { opening, argv, ...rest } = this.#besideOf(options);
+    const program = { ...rest, argv: [...opening, ...argv] };
+    return options.terminal === undefined
+      ? attachProgram(program)
+      : attachTerminal(program, options.terminal);
+  }
+
+  isFolder({ workload }: Assigned, path: string): Promise<boolean> {
+    return isFolder(workload.path, path);
+  }
+
+  readPath({ workload }: Assigned, path: string): Promise<Readable> {
+    return readFiles(workload.path, path);
+  }
+
+  writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
+    return writeFiles(workload.path, path, tar);
+  }
+
+  #besideOf(options: BesideOptions): RepeatedProgramOptions {
+    const { agentId, nodeId, machine } = this.#options;
+    const environment = environmentOf({ ...options, agentId, nodeId, machine });
+    const opening = this.#options.secrets.prefix(options.assigned, 'again');
+    return { argv: options.argv, opening, cwd: options.assigned.workload.path, environment };
   }
 
   sentBy({ assignmentId }: Assigned): readonly string[] | undefined {
@@ -151,18 +211,30 @@ export class ProcessRuntime implements Runtime {
     this.#killed.delete(assignmentId);
   }
 
-  remove({ assignmentId }: Assigned): void {
+  release(assigned: Assigned): void {
+    const { assignmentId } = assigned;
+    this.#options.eventLoops.end(assignmentId);
+    this.#options.controlGroups.remove(assignmentId);
+    this.#options.secrets.release(assigned);
+  }
+
+  remove(assigned: Assigned): void {
+    const { assignmentId } = assigned;
+    this.#options.secrets.remove(assigned);
     this.#seen.delete(assignmentId);
     this.#killed.delete(assignmentId);
     fs.rmSync(this.#options.runFileOf(assignmentId), { force: true });
   }
 
-  /** Program and arguments; an `entry` is named absolutely, so that no name can be taken for an option. */
-  #argvOf(
-    { path, entry = '', command, args }: Workload,
-    interpreterOptions: readonly string[] = [],
-  ): readonly string[] {
-    return [...(command ?? [...this.#interpreter, ...interpreterOptions, resolve(path, entry)]), ...args];
+  #limitsOf({ resources: { limits } }: Workload): ResourceLimits | undefined {
+    const { ownMemory = 0 } = this.#entries;
+    return limits?.memory === undefined ? limits : { ...limits, memory: limits.memory + ownMemory };
+  }
+
+  /** Program and arguments. */
+  #argvOf(workload: Workload, interpreterOptions: readonly string[] = []): readonly string[] {
+    const { command, args } = workload;
+    return [...(command ?? this.#entries.command(workload, interpreterOptions)), ...args];
   }
 
   #runOf(assignmentId: string): Run | undefined {
@@ -182,4 +254,13 @@ export class ProcessRuntime implements Runtime {
       pipe: pipePathOf(this.#options.logFileOf(assignmentId)),
     };
   }
+}
+
+/** In words, whether the kernel killed processes of a start for memory. */
+function killedIn(run: Run | undefined, limit: number | undefined): string | undefined {
+  const kills = run?.memoryGroup === undefined ? undefined : memoryKillsIn(run.memoryGroup);
+  if (kills === undefined || limit === undefined) return undefined;
+  return kills.wasAtLimit
+    ? `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`
+    : `the machine had no memory left, and the kernel killed it below its limit of ${mebibytes(limit)}`;
 }

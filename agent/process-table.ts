@@ -20,6 +20,11 @@ import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
 /** In the environment of each process that an agent starts, and of what that one starts in turn. */
 export const agentVariable = 'ORION_AGENT_ID';
 export const assignmentVariable = 'ORION_ASSIGNMENT_ID';
+/** Of a program that a person runs beside a replica (tunnels/program.ts): its pid. */
+export const attachedVariable = 'ORION_ATTACHED';
+
+/** Where `readOr` reads to: a look at all processes reads hundreds of small files, and `readFileSync` takes twice as long. */
+const block = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** True where the kernel tells of its processes in files. */
 export const hasProc = fs.existsSync('/proc/self/stat');
@@ -123,6 +128,7 @@ function readStarted(agentId: string): Map<string, ProcessIdentity> {
     const variable = environment.find((entry) => entry.startsWith(`${assignmentVariable}=`));
     const assignmentId = variable?.slice(assignmentVariable.length + 1);
     if (assignmentId === undefined) continue;
+    if (environment.some((entry) => entry.startsWith(`${attachedVariable}=`))) continue;
     const known = found.get(assignmentId);
     if (known === undefined || isOlder(listed, known)) found.set(assignmentId, listed);
   }
@@ -138,7 +144,9 @@ function membersOf(family: Family, all: readonly Listed[]): Listed[] {
   const mark = String(markOf(family.agentId, family.assignmentId));
   const isOurs = ({ pid, startTime }: Listed): boolean =>
     [keeper, relay].some((one) => one?.pid === pid && one.startTime === startTime);
-  const candidates = all.filter((one) => !one.isZombie && !isOurs(one) && one.parent !== relay?.pid);
+  // Nobody starts a process before itself.
+  const later = all.filter((one) => !(Number(one.startTime) < Number(leader.startTime)));
+  const candidates = later.filter((one) => !one.isZombie && !isOurs(one) && one.parent !== relay?.pid);
   const members = candidates.filter((one) => {
     if (one.mark !== undefined) return one.mark === mark; // T3
     return one.session === session || hasVariables(one.pid, family); // T4
@@ -202,7 +210,7 @@ interface Stat {
 
 interface Listed extends Stat {
   readonly pid: number;
-  /** Undefined: no limit, as everywhere but in replicas. */
+  /** Undefined: no limit, as everywhere but in replicas. Read when it is needed. */
   readonly mark: string | undefined;
 }
 
@@ -223,10 +231,22 @@ function readProcesses(): Listed[] {
     const pid = Number(name);
     const stat = Number.isInteger(pid) ? readStat(pid) : undefined;
     if (stat === undefined) return [];
-    const limit = /^Max file locks +(\d+)/m.exec(readOr(`/proc/${pid}/limits`))?.[1];
-    return [{ pid, ...stat, mark: limit }];
+    let mark: string | undefined | null = null;
+    return [
+      {
+        pid,
+        ...stat,
+        get mark() {
+          return mark === null ? (mark = readMark(pid)) : mark;
+        },
+      },
+    ];
   });
 }
+
+/** T3. */
+export const readMark = (pid: number): string | undefined =>
+  /^Max file locks +(\d+)/m.exec(readOr(`/proc/${pid}/limits`))?.[1];
 
 const readStat = (pid: number): Stat | undefined => parseStat(readOr(`/proc/${pid}/stat`));
 
@@ -263,9 +283,22 @@ function namesIn(directory: string): string[] {
 
 /** A file that may be gone, or not ours to read, at any moment. */
 function readOr(path: string): string {
+  let file: number;
   try {
-    return fs.readFileSync(path, 'latin1');
+    file = fs.openSync(path, 'r');
   } catch {
     return '';
+  }
+  try {
+    let text = '';
+    for (;;) {
+      const length = fs.readSync(file, block, 0, block.length, null);
+      if (length === 0) return text;
+      text += block.toString('latin1', 0, length);
+    }
+  } catch {
+    return '';
+  } finally {
+    fs.closeSync(file);
   }
 }

@@ -12,7 +12,10 @@ import type { Readable } from 'node:stream';
 import { present } from '../src/lib/assert.ts';
 import { messageOf } from '../src/lib/errors.ts';
 import type { Workload } from '../src/protocol/objects.ts';
+import { urlVariableOf } from '../src/protocol/service-address.ts';
+import type { ControlGroup } from './control-groups.ts';
 import { isErrno } from './files.ts';
+import type { Machine } from './machine.ts';
 import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run } from './keeper.ts';
 import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
 import type { RunEnd, Started, StartOptions } from './runtime.ts';
@@ -26,9 +29,13 @@ export interface LaunchOptions extends StartOptions {
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
   readonly nodeId: string;
+  readonly machine: Pick<Machine, 'pathFor' | 'gpuVariables'>;
   readonly logFile: string;
   /** Where the keeper records what becomes of the process; `beginRun` made it. */
   readonly runFile: string;
+  readonly groups: readonly ControlGroup[];
+  /** See `KeeperOptions`. */
+  readonly opening: readonly string[];
 }
 
 /** Starts the process. It never throws for what a workload can get wrong. */
@@ -52,6 +59,8 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       runFile,
       logFile,
       mark: markOf(agentId, assignmentId),
+      groups: options.groups,
+      opening: options.opening,
     });
     keeper = spawnKeeper(script, `${runFile}.sh`, workload.path);
   } catch (error) {
@@ -123,6 +132,7 @@ export function endOfRun(
 ): RunEnd | undefined {
   if (run?.end === undefined) return undefined;
   const { kind, code } = run.end;
+  if (run.unopened !== undefined) return { kind: 'notExecuted', message: run.unopened };
   if (kind === 'notExecuted') {
     const errno = code === 127 ? 'ENOENT' : 'EACCES';
     return { kind, message: explain(Object.assign(new Error(errno), { code: errno }), workload, argv) };
@@ -135,15 +145,21 @@ export function endOfRun(
   return { kind, code, signal };
 }
 
-/** `PORT` is the first port of the workload, `PORT_<NAME>` each by its name. */
-export function environmentOf({
-  assigned,
-  ports,
-  agentId,
-  nodeId,
-}: Pick<LaunchOptions, 'assigned' | 'ports' | 'agentId' | 'nodeId'>): Record<string, string> {
-  const environment = inheritedEnvironment();
-  Object.assign(environment, assigned.workload.env);
+type OwnOptions = Pick<LaunchOptions, 'assigned' | 'ports' | 'agentId' | 'nodeId' | 'machine'>;
+
+export function environmentOf(options: OwnOptions): Record<string, string> {
+  const inherited = inheritedEnvironment();
+  const path = options.machine.pathFor(options.assigned.workload, inherited['PATH']);
+  return variablesOf(options, { ...inherited, ...(path !== undefined && { PATH: path }) });
+}
+
+/** Without the variables that hold secrets. `PORT` is the first port of the workload, `PORT_<NAME>` each by its name. */
+export function variablesOf(
+  { assigned, ports, agentId, nodeId, machine }: OwnOptions,
+  inherited: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const environment: Record<string, string> = { ...inherited, ...assigned.workload.env };
+  for (const name of Object.keys(assigned.workload.usedSecrets?.env ?? {})) delete environment[name];
   for (const [i, { name }] of assigned.workload.ports.entries()) {
     const port = String(present(ports[name], 'every port of the workload was chosen'));
     if (i === 0) environment['PORT'] = port;
@@ -155,7 +171,11 @@ export function environmentOf({
     ORION_REPLICA_ID: `${assigned.service}-${assigned.index}`,
     ORION_REPLICA_INDEX: String(assigned.index),
     ORION_NODE_ID: nodeId,
+    ...machine.gpuVariables(assigned),
     ...(assigned.fence !== undefined && { ORION_FENCE: String(assigned.fence) }),
+    ...Object.fromEntries(
+      Object.entries(assigned.urls ?? {}).map(([name, url]) => [urlVariableOf(name), url]),
+    ),
     [assignmentVariable]: assigned.assignmentId,
     [agentVariable]: agentId,
   });

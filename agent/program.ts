@@ -6,7 +6,7 @@ import { messageOf } from '../src/lib/errors.ts';
 import { isErrno } from './files.ts';
 import type { BesideEnd } from './runtime.ts';
 
-const outputBytesMax = 2_048;
+export const outputBytesMax = 2_048;
 /** For what the program wrote last: a process that it left behind may keep its output open for ever. */
 const outputMs = 100;
 
@@ -15,12 +15,10 @@ export function runProgram(
     readonly argv: readonly string[];
     readonly cwd: string;
     readonly environment: Readonly<Record<string, string>>;
-    readonly withOutput: boolean;
   },
   onEnd: (end: BesideEnd) => void,
 ): () => void {
-  const { argv, cwd, environment, withOutput } = options;
-  const output = withOutput ? 'pipe' : 'ignore';
+  const { argv, cwd, environment } = options;
   const [program = '', ...args] = argv;
   let isOver = false;
   let written = Buffer.alloc(0);
@@ -34,7 +32,7 @@ export function runProgram(
     child = spawn(program, args, {
       cwd,
       env: environment,
-      stdio: ['ignore', output, output],
+      stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
   } catch (error) {

@@ -42,6 +42,11 @@ export class Records {
     fs.rmSync(this.#path(assignmentId), { force: true });
   }
 
+  /** Whether a process of it was ever started, or was about to be: `prepare` of its runtime makes this file. */
+  hasStarted(assignmentId: string): boolean {
+    return fs.existsSync(this.runFileOf(assignmentId));
+  }
+
   /** Where its runtime records what becomes of it (runtime.ts). */
   runFileOf(assignmentId: string): string {
     return join(this.#directory, `${encodeURIComponent(assignmentId)}.run`);

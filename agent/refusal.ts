@@ -1,16 +1,17 @@
-// What a peer says that will not open an agent's WebSocket: its problem in words, else the status of its answer.
+// What a peer says that refuses a request of an agent: its problem in words, else the status of its answer.
 
-import type { IncomingMessage } from 'node:http';
+import type { StreamAnswer } from '../src/lib/http.ts';
 import { limits } from '../src/lib/limits.ts';
 import { problemSchema } from '../src/protocol/api.ts';
 
-/** Reads `response` to its end, or to its bound. It never rejects. */
-export async function tellRefusal(response: IncomingMessage): Promise<string> {
-  const status = `answered ${response.statusCode}`;
+/** Reads the answer to its end, or to its bound. It never rejects. */
+export async function tellRefusal({ status: code, body }: StreamAnswer): Promise<string> {
+  const status = `answered ${code}`;
   try {
+    const decoder = new TextDecoder();
     let text = '';
-    for await (const chunk of response.setEncoding('utf8')) {
-      text += String(chunk);
+    for await (const chunk of body) {
+      text += decoder.decode(chunk, { stream: true });
       if (text.length > limits.agentReportChars) return status;
     }
     const { detail, help } = problemSchema.parse(JSON.parse(text));

@@ -12,6 +12,7 @@
 // S6. A program that shall never be restarted runs at most once: also if it was stopped, or if nothing says how it ended.
 // S7. A replica that serves is reported to be stopping before it is asked to: clients and proxies have `leaveMs` to turn to others.
 // S8. A replica that failed its live check is stopped like any other, and then counts as crashed.
+// S9. One that exceeds its limit of memory is killed at once, as the kernel does it, and counts as crashed.
 
 import { unreachable } from '../src/lib/assert.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
@@ -34,6 +35,8 @@ export interface Exit {
   readonly signal: string | undefined;
   /** The last lines that it wrote. */
   readonly lastLines: string;
+  /** In words: it was killed for memory. */
+  readonly outOfMemory?: string | undefined;
   /** What this node lacks, so that the program could not run. */
   readonly obstacle?: string | undefined;
   /** Processes that it started were still there, and were ended. */
@@ -60,6 +63,8 @@ export type ReplicaInput =
       readonly message: string;
       readonly isServing: boolean;
     }
+  /** It uses more memory than it may, or lost processes for that. */
+  | { readonly kind: 'outOfMemory'; readonly process: Handle; readonly message: string }
   /** After `stopping`: nothing of its group is left. */
   | { readonly kind: 'groupGone' }
   | { readonly kind: 'wake' };
@@ -77,6 +82,9 @@ export type ReplicaEffect =
   | { readonly kind: 'wakeAfter'; readonly delayMs: number }
   /** The same, after the back-off of this failure in a row; 0 is the first, which waits for nothing. */
   | { readonly kind: 'retry'; readonly attempt: number };
+
+/** S3, for one whose hook or build failed, which costs much and had its own retries: the back-off begins as if it had failed so often before. */
+const longPause = 5;
 
 export interface Step {
   readonly replica: Replica;
@@ -106,6 +114,8 @@ export function step(replica: Replica, input: ReplicaInput, timing: ReplicaTimin
       return isOf(replica.phase, input.process) ? onExited(replica, input.exit) : stay(replica); // S5
     case 'unhealthy':
       return isOf(replica.phase, input.process) ? onUnhealthy(replica, input, timing) : stay(replica);
+    case 'outOfMemory':
+      return isOf(replica.phase, input.process) ? onOutOfMemory(replica, input.message) : stay(replica);
     case 'groupGone':
       return onGroupGone(replica);
     case 'wake':
@@ -228,6 +238,17 @@ function onUnhealthy(
   return stop(replica, { ...phase, kind: 'stopping', end }, isServing ? timing.leaveMs : 0);
 }
 
+// S9
+function onOutOfMemory(replica: Replica, message: string): Step {
+  const { phase } = replica;
+  if (phase.kind !== 'starting' && phase.kind !== 'running') return stay(replica);
+  const end: ReplicaEnd = { state: 'failed', reason: 'OOM', message };
+  return {
+    replica: { ...replica, phase: { ...phase, kind: 'stopping', end } },
+    effects: [{ kind: 'signal', process: phase.process, signal: 'SIGKILL' }],
+  };
+}
+
 function onGroupGone(replica: Replica): Step {
   if (replica.phase.kind !== 'stopping') return stay(replica);
   const { end: unhealthy, exitCode } = replica.phase;
@@ -281,7 +302,12 @@ function settle(replica: Replica, ended: ReplicaEnd): Step {
       failures: replica.failures + 1,
       phase: { kind: 'waiting', end: waitsFor },
     },
-    effects: [{ kind: 'retry', attempt: replica.failures }],
+    effects: [
+      {
+        kind: 'retry',
+        attempt: replica.failures + (['HOOK_FAILED', 'SOURCE_FAILED'].includes(ended.reason) ? longPause : 0),
+      },
+    ],
   };
 }
 
@@ -303,7 +329,10 @@ function stop(replica: Replica, live: Live, leaveMs = 0): Step {
 const leaveMsAnew = ({ assigned }: Replica, { leaveMs }: ReplicaTiming): number =>
   assigned.workload.ports.length > 0 ? leaveMs : 0;
 
-function endOf({ assigned }: Replica, { code, signal, lastLines, obstacle, leftOthers }: Exit): ReplicaEnd {
+function endOf(
+  { assigned }: Replica,
+  { code, signal, lastLines, outOfMemory, obstacle, leftOthers }: Exit,
+): ReplicaEnd {
   const wrote = lastLines === '' ? '' : `; it wrote last:\n${lastLines}`;
   if (obstacle !== undefined) {
     return { state: 'failed', reason: 'SPAWN_FAILED', message: `${obstacle}${wrote}` };
@@ -321,6 +350,9 @@ function endOf({ assigned }: Replica, { code, signal, lastLines, obstacle, leftO
     const hint =
       leftOthers === true ? ' and left processes in the background: keep it in the foreground' : '';
     return { state: 'exited', reason: 'COMPLETED', exitCode: code, message: `${how}${hint}${wrote}` };
+  }
+  if (outOfMemory !== undefined) {
+    return { state: 'failed', reason: 'OOM', exitCode: code, message: `${outOfMemory}${wrote}` };
   }
   return { state: 'failed', reason: 'CRASHED', exitCode: code, message: `${how}${wrote}` };
 }

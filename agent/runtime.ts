@@ -12,10 +12,19 @@
 // U5. `signal` reaches everything that belongs to a start, and `isGone` waits for all of it.
 // U6. If a workload or its node lacks something, the runtime returns a message for the owner, and throws nothing.
 // U7. The program gets its arguments and the variables of docs/agents.md, "Processes".
+// U8. A start stays within `resources.limits`, and its end tells if it was killed for memory.
+// U9. The program gets its secrets as secrets/opening.ts says.
 
+import type { Readable, Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
+import type { TerminalSize } from '../src/protocol/tunnel.ts';
+import type { ControlGroups } from './control-groups.ts';
+import type { EventLoops } from './event-loops.ts';
+import type { Answer } from './hooks/command.ts';
+import type { Machine } from './machine.ts';
+import type { SecretOpening } from './secrets/opening.ts';
 
 /**
  * Names one start of a replica. The agent saves it in the replica's record, compares it, and shows its `pid`; the rest is
@@ -35,6 +44,20 @@ export interface RuntimeOptions {
   readonly logFileOf: (assignmentId: string) => string;
   /** The runtime's own file for an assignment, in a form of its choice. */
   readonly runFileOf: (assignmentId: string) => string;
+  readonly eventLoops: EventLoops;
+  readonly controlGroups: ControlGroups;
+  readonly secrets: SecretOpening;
+  readonly machine: Machine;
+}
+
+/** What a start uses, with everything that belongs to it. */
+export interface Measured {
+  /** Since it began. */
+  readonly cpuSeconds: number;
+  /** Resident, in bytes. */
+  readonly memory: number;
+  /** Of a Node program. */
+  readonly eventLoopLagMs: number | undefined;
 }
 
 export interface StartOptions {
@@ -62,7 +85,13 @@ export type RunEnd =
   /** The program could not be run: `message` names what is missing. */
   | { readonly kind: 'notExecuted'; readonly message: string }
   /** `code` is 128 + number for a signal, as shells have it. */
-  | { readonly kind: 'exited'; readonly code: number; readonly signal: string | undefined };
+  | {
+      readonly kind: 'exited';
+      readonly code: number;
+      readonly signal: string | undefined;
+      /** In words: processes of it were killed for memory. */
+      readonly outOfMemory?: string;
+    };
 
 /** A program that runs beside a workload, as a health check does. */
 export interface BesideOptions {
@@ -70,22 +99,58 @@ export interface BesideOptions {
   readonly ports: Readonly<Record<string, number>>;
   /** Program and arguments. */
   readonly argv: readonly string[];
-  /** False saves a third of what a start costs the agent. */
-  readonly withOutput: boolean;
 }
 
 export interface BesideEnd {
   /** `exited with code 1`, or why it could not be started. */
   readonly words: string;
   readonly hasSucceeded: boolean;
-  /** The end of what it wrote; empty without `withOutput`. */
+  /** The end of what it wrote. */
   readonly output: string;
+}
+
+export interface Repeated {
+  /** One run at a time. `onEnd` is called once, in a later turn, unless `end` is called before. */
+  run(onEnd: (end: BesideEnd) => void): void;
+  /** Kills what runs. Called at the latest when the workload ends; another run may follow. */
+  end(): void;
+}
+
+export interface AttachOptions extends BesideOptions {
+  /** Absent: without a terminal; `term` is its type, for the variable TERM. */
+  readonly terminal?: TerminalSize & { readonly term: string };
+}
+
+/** A program that runs beside a workload, connected to streams. */
+export interface Attached {
+  /** Its end is the end of the program's standard input; a terminal has none. */
+  readonly input: Writable;
+  readonly output: Readable;
+  /** Absent with a terminal. */
+  readonly errorOutput?: Readable;
+  /** Without effect where there is no terminal. */
+  resize(size: TerminalSize): void;
+  signal(name: NodeJS.Signals): void;
+  /** Nobody is connected any more: kills what still runs of it. */
+  close(): void;
+  /** How it ended: `code` as in {@link RunEnd}, or why there is none. Never rejects. What it wrote may still be in its streams. */
+  readonly ended: Promise<{ readonly code: number } | { readonly failure: string }>;
+}
+
+/** A command of a hook. */
+export interface HookCommand extends BesideOptions {
+  /** Beside those of the workload. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Gets its output. */
+  readonly logFile: string;
 }
 
 export interface Runtime {
   /** Whether this node has what the runtime needs. */
   isInstalled(): Promise<boolean>;
-  /** Called before the record says that a start is under way, so that `find` can tell whether there was one. May throw. */
+  /** Brings what a start needs to this node, unless `isWanted` says no meanwhile. Answers why it cannot. Absent: it needs nothing. */
+  obtain?(assigned: Assigned, isWanted: () => boolean): Promise<string | undefined>;
+  /** Called before the record says that a start is under way, so that `find` can tell whether there was one. Makes `runFileOf`. May throw. */
   prepare(assigned: Assigned): void;
   start(options: StartOptions): Promise<Started>;
   /** What became of a start of an earlier agent. `handle`: from its record, if that has one. */
@@ -94,6 +159,10 @@ export interface Runtime {
   isAlive(handle: Handle): boolean;
   /** True if something of the start was there to receive it. */
   signal(assigned: Assigned, handle: Handle, signal: NodeJS.Signals): boolean;
+  /** Undefined: it has ended, or the system does not tell. Called for all replicas in one turn, every few seconds. */
+  measure(assigned: Assigned, handle: Handle): Measured | undefined;
+  /** Why a start that uses `memory` bytes may not go on: it is past its limit. Undefined: it may. */
+  outOfMemory(assigned: Assigned, memory: number): string | undefined;
   /** Ends the start when the lease of the node is over (lease.ts), also while no agent runs. Called again by each agent. */
   guard(assigned: Assigned, handle: Handle): void;
   /** The start may go on without a lease from now on. */
@@ -107,6 +176,18 @@ export interface Runtime {
    * function ended the program before.
    */
   runBeside(options: BesideOptions, onEnd: (end: BesideEnd) => void): () => void;
+  /** The same for many runs, one after the other, whose output is not read. It costs the agent much less. */
+  repeatBeside(options: BesideOptions): Repeated;
+  /** Runs a command of a hook in a place like that of the workload, which may not run. Absent: it runs in the folder of that one. */
+  runHook?(hook: HookCommand, signal: AbortSignal): Promise<Answer>;
+  /** Runs a program in the place of a workload that runs, connected to streams: `orion exec`. Rejects with what is missing. */
+  attach(options: AttachOptions): Promise<Attached>;
+  /** Whether a folder is at `path` there. Relative paths begin at the folder of the workload. */
+  isFolder(assigned: Assigned, path: string): Promise<boolean>;
+  /** A tar file of what is at `path` there: all its names begin with the last part of that path. Rejects if nothing is there. */
+  readPath(assigned: Assigned, path: string): Promise<Readable>;
+  /** Unpacks a tar file in the folder `path` there. */
+  writePath(assigned: Assigned, path: string, tar: Readable): Promise<void>;
   /** What the last start passed to `process.send`; undefined if it cannot, or was not asked to. */
   sentBy(assigned: Assigned): readonly string[] | undefined;
   /**
@@ -114,6 +195,8 @@ export interface Runtime {
    * table. At the latest after `timeoutMs`.
    */
   flushLogs(assigned: Assigned, timeoutMs: number): Promise<void>;
+  /** The replica has ended, and is not started again soon: gives back what its last start held beside its files. */
+  release(assigned: Assigned): void;
   /** Removes what the runtime keeps for a replica that is no more, except its logs. May throw. */
   remove(assigned: Assigned): void;
 }

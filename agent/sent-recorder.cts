@@ -4,8 +4,8 @@
 // It is plain JavaScript, so that Node can load its source, too.
 
 {
-  const { constants, openSync, writeSync } = process.getBuiltinModule('node:fs');
-  const { isMainThread } = process.getBuiltinModule('node:worker_threads');
+  const { constants, openSync, writeSync } = require('node:fs');
+  const { isMainThread } = require('node:worker_threads');
   const { ORION_RUN_FILE: path } = process.env;
   delete process.env['ORION_RUN_FILE'];
   const textsMax = 16;

@@ -11,6 +11,7 @@ import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
 import { unreachable } from '../src/lib/assert.ts';
 import { buildOf } from '../src/lib/build.ts';
+import type { Security } from '../src/lib/endpoint.ts';
 import { messageOf } from '../src/lib/errors.ts';
 import { limits } from '../src/lib/limits.ts';
 import { openWebSocket } from '../src/lib/sockets.ts';
@@ -41,6 +42,8 @@ export interface SessionOptions {
   readonly peers: PeerBook;
   /** Finds the addresses of peers, without a thread that files need. */
   readonly lookup: LookupFunction;
+  /** How this agent and a peer prove who they are; undefined without credentials. */
+  readonly security: () => Security | undefined;
   /** `localAddress`: of this end of the connection. */
   readonly hello: (localAddress: string | undefined) => AgentUp;
   readonly heartbeat: () => AgentUp;
@@ -112,6 +115,13 @@ export class Session {
     return this.#state.kind === 'live' && this.#state.socket.bufferedAmount < limits.agentMessageBytesMax;
   }
 
+  /** Begins anew with the same peer: with other credentials, or another hello. */
+  reopen(reason: string): void {
+    const { peers } = this.#options;
+    if (this.#state.kind !== 'live') return;
+    this.#leave(reason, peers.redirected(this.#state.url, peers.urls));
+  }
+
   /** Says goodbye; resolves when the connection is closed, or after a moment. */
   async stop(): Promise<void> {
     const state = this.#state;
@@ -131,7 +141,7 @@ export class Session {
 
   #connect(): void {
     const { url, relay } = this.#options.peers.take();
-    const socket = openWebSocket({ target: url }, '/ws', {
+    const socket = openWebSocket({ target: url, security: this.#options.security() }, '/ws', {
       lookup: this.#options.lookup,
       handshakeTimeout: limits.agentConnectMs,
       maxPayload: limits.agentQueueBytesMax, // No leader sends more at once.
@@ -148,7 +158,7 @@ export class Session {
     let problem = 'the connection was closed';
     socket.on('error', (error) => (problem = messageOf(error)));
     socket.on('unexpected-response', (_request, response) => {
-      void tellRefusal(response).then((reason) => {
+      void tellRefusal({ status: response.statusCode ?? 0, body: response }).then((reason) => {
         if (isCurrent()) this.#leave(reason, this.#options.peers.failed());
       });
     });
@@ -201,10 +211,18 @@ export class Session {
         this.#leave(`refused: ${message.reason}`, this.#options.peers.refused());
         return undefined;
       case 'assignments':
+      case 'network':
+      case 'network.secrets':
+      case 'hook.run':
       case 'logs.open':
       case 'logs.previous':
+      case 'logs.access':
       case 'logs.credit':
       case 'logs.close':
+      case 'usage.read':
+      case 'tunnel':
+      case 'credentials.ask':
+      case 'credentials':
       case 'shutdown':
         return this.#state.kind === 'live'
           ? this.#options.onMessage(message)

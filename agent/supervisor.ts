@@ -15,17 +15,26 @@ import { messageOf } from '../src/lib/errors.ts';
 import type { Prng } from '../src/lib/prng.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { Replica, ReplicaRecord } from '../src/protocol/agent-directory.ts';
+import type { ToProxy } from '../src/protocol/proxy-link.ts';
+import { hasOwnFiles } from '../src/protocol/workload-rules.ts';
 import { HealthChecks } from './checks/health-checks.ts';
 import type { HealthFiles } from './checks/health-files.ts';
+import type { Place } from './hooks/hooks.ts';
 import type { AgentLog } from './log.ts';
 import { Launcher, type LauncherOptions } from './launcher.ts';
 import type { Lease } from './lease.ts';
+import { untilReached } from './network/reaching.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { isSameHandle, type Handle, type Runtime } from './runtime.ts';
 import { statusOf, type Status } from './status.ts';
 import type { AgentTiming } from './timing.ts';
 
 const lastLinesMax = 10;
+/**
+ * How long the output of a process that ended may take to end as well, in milliseconds. If it does, no other process writes to it, and
+ * such need not be looked for, which takes longer than a start.
+ */
+const outputEndMs = 30;
 
 /** One replica with everything that belongs to it here. */
 interface Unit {
@@ -40,6 +49,8 @@ interface Unit {
   adopted: boolean;
   /** Its process has ended, and what follows is under way. */
   ending: boolean;
+  /** Nothing of the process that ended is left. */
+  isCleared: boolean;
   wake: NodeJS.Timeout | undefined;
   /** Sends a signal later. */
   leave: NodeJS.Timeout | undefined;
@@ -52,6 +63,17 @@ export interface AssignedRun {
   readonly startedAt: string | undefined;
 }
 
+export interface RunningReplica {
+  readonly assigned: Assigned;
+  readonly process: Handle;
+  readonly runtime: Runtime;
+}
+
+/** With its ports. */
+export type LiveReplica = RunningReplica & Place;
+
+type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
+
 export interface SupervisorOptions extends LauncherOptions {
   readonly lease: Pick<Lease, 'isOver' | 'publish'>;
   readonly timing: AgentTiming;
@@ -60,6 +82,8 @@ export interface SupervisorOptions extends LauncherOptions {
   readonly prng: Prng;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
+  /** Where a service is reached now; undefined if that is not known. */
+  readonly urlOf: (service: string) => string | undefined;
   readonly log: AgentLog;
 }
 
@@ -118,6 +142,7 @@ export class Supervisor {
       unit.forgotten = false;
       this.#changeHealth(unit, assigned);
       this.#changeIsolation(unit, assigned);
+      changeNextStart(unit, assigned);
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
     }
@@ -128,6 +153,45 @@ export class Supervisor {
   /** The last report about each replica. */
   get statuses(): Status[] {
     return [...this.#units.values()].map(({ status }) => status);
+  }
+
+  /** Those with ports, for the proxy. */
+  get serving(): readonly ServingReplica[] {
+    return [...this.#units.values()].flatMap(({ replica: { assigned }, status: { state, ready, ports } }) => {
+      const { assignmentId: id, service, index, revision, workload } = assigned;
+      if (workload.ports.length === 0) return [];
+      return [{ id, service, index, revision, isReady: state === 'running' && ready !== false, ports }];
+    });
+  }
+
+  /** All replicas that are here, whether or not they run. */
+  get assigned(): readonly Assigned[] {
+    return [...this.#units.values()].map(({ replica }) => replica.assigned);
+  }
+
+  /** What runs now. */
+  get running(): readonly RunningReplica[] {
+    return [...this.#units.values()].flatMap((unit) => {
+      const process = processOf(unit.replica.phase)?.process;
+      const { assigned } = unit.replica;
+      return process === undefined ? [] : [{ assigned, process, runtime: this.#runtimeOf(unit) }];
+    });
+  }
+
+  /** A replica that runs, and was not asked to stop. */
+  liveOf(assignmentId: string): LiveReplica | undefined {
+    const unit = this.#units.get(assignmentId);
+    if (unit === undefined) return undefined;
+    const live = processOf(unit.replica.phase);
+    if (live === undefined || live.kind === 'stopping') return undefined;
+    const { process } = live;
+    return { assigned: unit.replica.assigned, ports: unit.ports, process, runtime: this.#runtimeOf(unit) };
+  }
+
+  /** A replica of this node, for its hooks. */
+  placeOf(assignmentId: string): Place | undefined {
+    const unit = this.#units.get(assignmentId);
+    return unit && { assigned: unit.replica.assigned, ports: unit.ports };
   }
 
   indexOf(assignmentId: string): number | undefined {
@@ -214,6 +278,7 @@ export class Supervisor {
       forgotten: false,
       adopted: false,
       ending: false,
+      isCleared: false,
       wake: undefined,
       leave: undefined,
     };
@@ -241,10 +306,15 @@ export class Supervisor {
       clearTimeout(unit.leave);
     }
     this.#checkWhileLive(unit);
-    // V1: the record of a launch is written with its ports.
-    if (replica.phase.kind !== 'launching') this.#saveOrTell(unit, before);
+    // V1: the record of a launch is written with its ports, and follows that of an end at once if nothing is waited for. An agent that
+    // finds the record before that learns of the end from the runtime.
+    const isLaunched = replica.phase.kind === 'launching' || effects.some(isAtOnce);
+    if (!isLaunched) this.#saveOrTell(unit, before);
     for (const effect of effects) this.#perform(unit, effect);
-    if (replica.phase.kind === 'ended') this.#options.ports.release(replica.assigned.assignmentId);
+    if (replica.phase.kind === 'ended') {
+      this.#options.ports.release(replica.assigned.assignmentId);
+      this.#runtimeOf(unit).release(replica.assigned);
+    }
     if (replica.phase.kind !== before.phase.kind || input.kind === 'restored') this.#report(unit);
     if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
   }
@@ -257,6 +327,7 @@ export class Supervisor {
         return;
       case 'signal': {
         const { process, signal, afterMs } = effect;
+        if (unit.isCleared) return;
         if (afterMs === undefined) this.#signal(unit, process, signal);
         else unit.leave = setTimeout(() => this.#signal(unit, process, signal), afterMs);
         return;
@@ -269,11 +340,19 @@ export class Supervisor {
   }
 
   async #launch(unit: Unit): Promise<void> {
+    const isWanted = (): boolean => this.#phase !== 'closed' && unit.replica.wanted === 'running';
+    if (hasOwnFiles(unit.replica.assigned.workload)) {
+      const obstacle = await this.#launcher.prepare(unit.replica, isWanted);
+      if (obstacle !== undefined) return this.#input(unit, { ...obstacle, kind: 'launchFailed' });
+    }
+    if (unit.replica.assigned.urls !== undefined) {
+      await untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
+    }
     const { replica, ports } = unit;
     const launched = await this.#launcher.launch({
       replica,
       held: ports,
-      isWanted: () => this.#phase !== 'closed' && unit.replica.wanted === 'running',
+      isWanted,
       onExit: (process) => {
         // The runtime lost its watcher, but the process lives: the supervisor polls it from now on.
         if (this.#runtimeOf(unit).isAlive(process)) unit.adopted = true;
@@ -366,6 +445,17 @@ export class Supervisor {
     this.#input(unit, { kind: 'unhealthy', process, message, isServing: this.#isServing(unit) });
   }
 
+  /** The replica uses `memory` bytes: whether it may go on (S9 of replica.ts). */
+  checkMemory({ assigned, process, runtime }: RunningReplica, memory: number): void {
+    const unit = this.#units.get(assigned.assignmentId);
+    if (unit === undefined || unit.replica.phase.kind === 'stopping') return;
+    const message = runtime.outOfMemory(assigned, memory);
+    if (message === undefined) return;
+    this.#options.log({ assignment: assigned.assignmentId, message }, 'replica is out of memory');
+    this.#options.logs.note(assigned.assignmentId, `this replica is killed: ${message}`);
+    this.#input(unit, { kind: 'outOfMemory', process, message });
+  }
+
   /** S7 of replica.ts: others may use it at this moment. */
   #isServing({ replica }: Unit): boolean {
     const { assignmentId, workload } = replica.assigned;
@@ -396,18 +486,28 @@ export class Supervisor {
     let leftOthers = false;
     if (live.kind !== 'stopping') {
       unit.ending = true;
+      await this.#runtimeOf(unit).flushLogs(unit.replica.assigned, outputEndMs);
       leftOthers = this.#signal(unit, process, 'SIGKILL');
       await this.#runtimeOf(unit).flushLogs(unit.replica.assigned, this.#options.timing.drainMs);
       unit.ending = false;
     }
-    this.#input(unit, { kind: 'exited', process, exit: { ...this.#exitOf(unit), leftOthers } });
+    const exit = this.#exitOf(unit);
+    if (exit.outOfMemory !== undefined) {
+      this.#options.logs.note(unit.replica.assigned.assignmentId, `this replica ended: ${exit.outOfMemory}`);
+    }
+    unit.isCleared = live.kind !== 'stopping';
+    this.#input(unit, { kind: 'exited', process, exit: { ...exit, leftOthers } });
+    unit.isCleared = false;
   }
 
   /** How the last process of a replica ended. */
   #exitOf(unit: Unit): Exit {
     const end = this.#runtimeOf(unit).endOf(unit.replica.assigned);
     const lastLines = this.#lastLines(unit);
-    if (end?.kind === 'exited') return { code: end.code, signal: end.signal, lastLines };
+    if (end?.kind === 'exited') {
+      const { code, signal, outOfMemory } = end;
+      return { code, signal, lastLines, outOfMemory };
+    }
     return { code: undefined, signal: undefined, lastLines, obstacle: end?.message };
   }
 
@@ -493,4 +593,26 @@ export class Supervisor {
       );
     }
   }
+}
+
+const isAtOnce = (effect: ReplicaEffect): boolean => effect.kind === 'retry' && effect.attempt === 0;
+
+/** For the next start: the services on which it depends may have other ports by now. Answers their URLs. */
+function refreshUrls(unit: Unit, urlOf: (service: string) => string | undefined): readonly string[] {
+  const { assigned } = unit.replica;
+  const entries = Object.entries(assigned.urls ?? {}).map(
+    ([name, url]) => [name, urlOf(name) ?? url] as const,
+  );
+  unit.replica = { ...unit.replica, assigned: { ...assigned, urls: Object.fromEntries(entries) } };
+  return entries.map(([, url]) => url);
+}
+
+/**
+ * Secrets may be sealed to another key of this agent, and the service may depend on others by now. The next agent has both from the set.
+ */
+function changeNextStart(unit: Unit, { secrets, urls }: Assigned): void {
+  if (secrets === undefined && urls === undefined) return;
+  const { assigned } = unit.replica;
+  const changed = { ...(secrets !== undefined && { secrets }), ...(urls !== undefined && { urls }) };
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...changed } };
 }

@@ -24,6 +24,10 @@ export interface AgentTiming extends ReplicaTiming {
   readonly saveRetryMs: number;
   /** Between two looks at the log files, in milliseconds. */
   readonly logPollMs: number;
+  /** Between two measurements of what replicas use, in milliseconds. */
+  readonly usageSampleMs: number;
+  /** Between two looks at what is installed, in milliseconds. */
+  readonly lookMs: number;
 }
 
 export const defaultTiming: AgentTiming = {
@@ -38,4 +42,6 @@ export const defaultTiming: AgentTiming = {
   lease: { overMs: limits.leaseMs, killMs: limits.leaseKillMs },
   saveRetryMs: 1_000,
   logPollMs: 200,
+  usageSampleMs: limits.usageSampleMs,
+  lookMs: limits.agentLookMs,
 };

@@ -19,20 +19,37 @@ import { isErrno } from './files.ts';
 /** Writes what `assigned` asks for. Answers why it cannot, in a sentence, or undefined. */
 export function writeFiles({ assignmentId, workload }: Assigned): string | undefined {
   for (const { setting, path, data } of workload.files ?? []) {
-    const place = resolve(workload.path, path);
-    const cannot = (why: string): string => `the setting ${setting} cannot be written to ${place}: ${why}`;
+    const place = placeOfFile(workload.path, path);
+    const cannot = (why: string): string =>
+      `the setting ${setting} cannot be written to ${place.path}: ${why}`;
+    if (place.kind === 'none') return cannot(place.why);
+    const { directory } = place;
     try {
-      const directory = fs.realpathSync(dirname(place));
-      if (!isAbsolute(path) && !isBelow(directory, fs.realpathSync(workload.path))) {
-        return cannot(`a symbolic link leads out of ${workload.path}`); // F2
-      }
-      replace({ directory, name: basename(place), beside: `.${assignmentId}.orion`, data });
+      replace({ directory, name: basename(place.path), beside: `.${assignmentId}.orion`, data });
     } catch (error) {
-      if (!isErrno(error, 'ENOENT')) return cannot(messageOf(error));
-      return cannot(`the directory ${dirname(place)} does not exist on this node`);
+      return cannot(messageOf(error));
     }
   }
   return undefined;
+}
+
+/** Where a file of a workload comes to stand; `directory` is that of `path` without symbolic links. */
+export function placeOfFile(
+  workload: string,
+  file: string,
+):
+  | { readonly kind: 'found'; readonly path: string; readonly directory: string }
+  | { readonly kind: 'none'; readonly path: string; readonly why: string } {
+  const path = resolve(workload, file);
+  const none = (why: string) => ({ kind: 'none', path, why }) as const;
+  try {
+    const directory = fs.realpathSync(dirname(path));
+    const isInside = isAbsolute(file) || isBelow(directory, fs.realpathSync(workload));
+    return isInside ? { kind: 'found', path, directory } : none(`a symbolic link leads out of ${workload}`); // F2
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) return none(messageOf(error));
+    return none(`the directory ${dirname(path)} does not exist on this node`);
+  }
 }
 
 function isBelow(path: string, root: string): boolean {

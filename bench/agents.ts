@@ -13,8 +13,10 @@ import { killChild, startChild } from './child.ts';
 
 const replicasANode = 10;
 const replicasAService = 50;
-/** Between two looks at the leader's event loop. */
-const lookMs = 20;
+/** Between two looks at the replicas. */
+const lookMs = 100;
+/** A peer looks at its event loop this often: a turn counts as so much longer than it is. */
+const loopLookMs = 10;
 const giveUpMs = 300_000;
 
 interface Row {
@@ -24,7 +26,7 @@ interface Row {
   /** From the request, or from the leader's death, until every replica runs. */
   readonly settledMs: number;
   readonly elections: number;
-  /** The longest that the leader took to answer a request that asks for nothing. */
+  /** How long the event loop of any peer was busy without a break, at most. */
   readonly longestTurnMs: number;
 }
 
@@ -70,6 +72,7 @@ async function measure(nodes: number): Promise<Row[]> {
       giveUpMs,
     );
     const replicas = nodes * replicasANode;
+    await longestTurnMs(cluster); // from now on
     const first = await settle(cluster, { owner: 'first', replicas });
     await (await cluster.leader()).kill();
     const second = await settle(cluster, { owner: 'second', replicas: nodes });
@@ -102,11 +105,10 @@ async function settle(
   const beganMs = performance.now();
   const term = await termOf();
   await cluster.until('the manifest is applied', () => apply(cluster, wanted), giveUpMs);
-  const watch = watchLoop(await cluster.leader());
   await until(
     `${wanted.replicas} replicas run`,
     async () => {
-      await sleep(lookMs * 5);
+      await sleep(lookMs);
       const services = await cluster.list<Service>('services');
       const own = services.filter(({ metadata }) => metadata.owner === wanted.owner);
       return own.reduce((sum, { status }) => sum + status.ready, 0) === wanted.replicas;
@@ -114,7 +116,7 @@ async function settle(
     giveUpMs,
   );
   const settledMs = Math.round(performance.now() - beganMs);
-  return { settledMs, elections: (await termOf()) - term, longestTurnMs: await watch.stop() };
+  return { settledMs, elections: (await termOf()) - term, longestTurnMs: await longestTurnMs(cluster) };
 }
 
 async function apply(
@@ -135,25 +137,16 @@ async function apply(
   return status < 300;
 }
 
-/** Asks a peer whether it lives, again and again, and keeps the longest that it took to say so. */
-function watchLoop({ api }: { readonly api: string }): { readonly stop: () => Promise<number> } {
-  const stopping = new AbortController();
-  const looking = (async (): Promise<number> => {
-    let longestMs = 0;
-    while (!stopping.signal.aborted) {
-      const askedMs = performance.now();
-      await request(`${api}/livez`).catch(() => undefined);
-      longestMs = Math.max(longestMs, performance.now() - askedMs);
-      await sleep(lookMs);
-    }
-    return Math.round(longestMs);
-  })();
-  return {
-    stop: () => {
-      stopping.abort();
-      return looking;
-    },
-  };
+/** Of all peers that run, since this was asked last. */
+async function longestTurnMs(cluster: Cluster): Promise<number> {
+  const turns = cluster.peers
+    .filter((peer) => peer.running)
+    .map(async ({ api }) => {
+      const { body } = await request<string>(`${api}/metrics`);
+      const seconds = /^orion_nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(body)?.[1];
+      return Number(seconds) * 1_000 - loopLookMs;
+    });
+  return Math.round(Math.max(...(await Promise.all(turns))));
 }
 
 function medians(rows: readonly Row[]): Row {

@@ -1,12 +1,18 @@
-// What health checks cost an agent: the processor time of this process with the checks of many replicas, less the same without them. Both
-// are measured in turns. One server answers for all replicas.
+// What health checks cost an agent: the processor time of this process and of the shells that start commands for it, with the checks of
+// many replicas, less the same without them. Both are measured in turns. One server answers for all replicas. What a command does after
+// its start is not counted.
 
 import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { probeOf } from '../agent/checks/probes.ts';
 import { ReplicaHealth } from '../agent/checks/replica-health.ts';
+import { ControlGroups } from '../agent/control-groups.ts';
+import { EventLoops } from '../agent/event-loops.ts';
+import { Machine } from '../agent/machine.ts';
 import { createRuntimes } from '../agent/runtimes.ts';
+import { SecretOpening } from '../agent/secrets/opening.ts';
 import { renderTable } from '../src/cli/table.ts';
 import { present } from '../src/lib/assert.ts';
 import { systemClock } from '../src/lib/clock.ts';
@@ -68,12 +74,31 @@ export async function benchChecks(replicas: number, pairs: number): Promise<void
 async function percentOfCore(): Promise<number> {
   const beganMs = performance.now();
   const before = process.cpuUsage();
+  const shellsBefore = shellTimes();
   await sleep(2 * roundMs);
   const { user, system } = process.cpuUsage(before);
-  return (user + system) / 10 / (performance.now() - beganMs);
+  let usedMs = (user + system) / 1_000;
+  for (const [pid, ms] of shellTimes()) usedMs += ms - (shellsBefore.get(pid) ?? 0);
+  return (usedMs / (performance.now() - beganMs)) * 100;
 }
 
-/** Checks as of replicas that an agent found again; resolves after their first round. */
+/** Processor time of each shell that this process has started, in milliseconds, by pid. */
+function shellTimes(): ReadonlyMap<string, number> {
+  const times = new Map<string, number>();
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+    try {
+      const [, name, , parent] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ');
+      if (name !== '(sh)' || Number(parent) !== process.pid) continue;
+      const [nanoseconds] = readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ');
+      times.set(pid, Number(nanoseconds) / 1e6);
+    } catch {
+      // It has ended meanwhile.
+    }
+  }
+  return times;
+}
+
+/** Checks as of replicas that an agent found again. Resolves once all commands have their shells, which start in the second round. */
 async function begin(count: number, check: Check, port: number): Promise<() => void> {
   const { node: runtime } = createRuntimes({
     agentId: 'bench',
@@ -81,6 +106,10 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
     logFileOf: () => '/dev/null',
     runFileOf: () => '/dev/null',
     leaseFile: '/dev/null',
+    eventLoops: new EventLoops('bench', '/nowhere'),
+    controlGroups: new ControlGroups('bench'),
+    secrets: new SecretOpening('bench', '/nowhere'),
+    machine: new Machine('/nowhere'),
   });
   const healths = Array.from({ length: count }, (_, index) => {
     const running = { assigned: assignedOf(index), ports: { http: port }, runtime };
@@ -101,7 +130,8 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
       },
     );
   });
-  await sleep(roundMs);
+  await sleep(2 * roundMs);
+  for (let shells = -1; shells !== shellTimes().size; await sleep(roundMs)) shells = shellTimes().size;
   return () => {
     for (const health of healths) health.stop();
   };

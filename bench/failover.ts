@@ -4,7 +4,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renderTable } from '../src/cli/table.ts';
 import { present } from '../src/lib/assert.ts';
-import { request } from '../test/e2e/http.ts';
+import type { Security } from '../src/lib/endpoint.ts';
+import { nodeHttp } from '../src/lib/node-http.ts';
 import { etcdIsInstalled, startEtcd } from './etcd-target.ts';
 import { startOrion } from './orion-target.ts';
 import type { Cause, FailoverTarget, WriteRequest } from './target.ts';
@@ -17,7 +18,7 @@ const giveUpMs = 60_000;
 /** Of writing before the blow. */
 const warmUpMs = 300;
 
-interface Row {
+export interface FailoverRow {
   readonly target: string;
   readonly cause: Cause;
   readonly runs: number;
@@ -32,7 +33,7 @@ export async function benchFailover(runs: number): Promise<void> {
   if (etcdIsInstalled()) rows.push(...(await measureAll(await startEtcd(), runs)));
   else process.stderr.write('etcd is not installed: skipped\n');
   process.stdout.write(
-    renderTable<Row>(
+    renderTable<FailoverRow>(
       [
         { title: 'TARGET', cell: (row) => row.target },
         { title: 'LEADER', cell: (row) => row.cause },
@@ -47,9 +48,9 @@ export async function benchFailover(runs: number): Promise<void> {
   for (const row of rows) process.stdout.write(`${JSON.stringify({ bench: 'failover', ...row })}\n`);
 }
 
-async function measureAll(target: FailoverTarget, runs: number): Promise<readonly Row[]> {
+async function measureAll(target: FailoverTarget, runs: number): Promise<readonly FailoverRow[]> {
   try {
-    const rows: Row[] = [];
+    const rows: FailoverRow[] = [];
     for (const cause of target.causes) rows.push(await measure(target, cause, runs));
     return rows;
   } finally {
@@ -57,11 +58,12 @@ async function measureAll(target: FailoverTarget, runs: number): Promise<readonl
   }
 }
 
-async function measure(target: FailoverTarget, cause: Cause, runs: number): Promise<Row> {
+/** Strikes the leader `runs` times. */
+export async function measure(target: FailoverTarget, cause: Cause, runs: number): Promise<FailoverRow> {
   const times: number[] = [];
   for (let i = 0; i < runs; i += 1) {
     const { followers } = await target.members();
-    const writing = writeTo(followers, (n) => target.write(n));
+    const writing = writeTo(followers, target);
     await sleep(warmUpMs);
     const { atMs, isFollowedUp } = await target.strike(cause);
     times.push(Math.round(await longestPause(writing.successes, atMs, isFollowedUp)));
@@ -80,14 +82,14 @@ async function measure(target: FailoverTarget, cause: Cause, runs: number): Prom
  */
 function writeTo(
   ports: readonly number[],
-  write: (n: number) => WriteRequest,
+  target: FailoverTarget,
 ): { readonly successes: readonly number[]; readonly stop: () => void } {
   const successes: number[] = [];
   let count = 0;
   const ask = async (port: number): Promise<void> => {
     count += 1;
-    const one = write(count);
-    if (await succeeds(`http://127.0.0.1:${port}${one.path}`, one)) successes.push(performance.now());
+    const one = target.write(count);
+    if (await succeeds(`http://127.0.0.1:${port}`, one, target.security)) successes.push(performance.now());
   };
   const timer = setInterval(() => {
     for (const port of ports) void ask(port);
@@ -116,10 +118,17 @@ async function longestPause(
   return Math.max(...pauses);
 }
 
-async function succeeds(url: string, { method, body }: WriteRequest): Promise<boolean> {
+/** Over connections that are kept, as clients do. */
+async function succeeds(
+  target: string,
+  { method, path, body }: WriteRequest,
+  security: Security | undefined,
+): Promise<boolean> {
+  const headers = { 'content-type': 'application/json', 'orion-caller': 'admin bench' };
+  const signal = AbortSignal.timeout(answerMs);
   try {
-    const answer = await request(url, { method, body: JSON.parse(body), timeoutMs: answerMs });
-    return answer.status < 300;
+    const { status } = await nodeHttp.text({ target, security }, { method, path, body, headers, signal });
+    return status < 300;
   } catch {
     return false; // not reached, or not in time: the next try tells
   }

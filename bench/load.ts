@@ -7,10 +7,14 @@
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { assert } from '../src/lib/assert.ts';
+import type { Security } from '../src/lib/endpoint.ts';
+import { connectSecurely } from '../src/security/dialling.ts';
 import type { WriteRequest } from './target.ts';
 
 export interface LoadOptions {
   readonly port: number;
+  /** Over TLS, as an administrator. */
+  readonly security?: Security | undefined;
   readonly connections: number;
   /** Answers in this time are not counted. */
   readonly warmupMs: number;
@@ -31,7 +35,7 @@ const headerEnd = Buffer.from('\r\n\r\n');
 const chunkedEnd = Buffer.from('0\r\n\r\n');
 
 function encode({ method, path, body }: WriteRequest): Buffer {
-  const head = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\n`;
+  const head = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\norion-caller: admin bench\r\n`;
   return Buffer.from(`${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
 }
 
@@ -80,7 +84,12 @@ class Load {
 
   #connection(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const socket = connect({ port: this.#options.port, host: '127.0.0.1', noDelay: true });
+      const { port, security } = this.#options;
+      const to = { port, host: '127.0.0.1' };
+      const socket =
+        security === undefined
+          ? connect({ ...to, noDelay: true })
+          : connectSecurely(security, to).setNoDelay();
       let sentAt = 0;
       let received: Buffer = Buffer.alloc(0);
       const send = (): void => {
@@ -89,7 +98,7 @@ class Load {
         socket.write(this.#requests[this.#next % this.#requests.length] ?? '');
         this.#next += 1;
       };
-      socket.once('connect', send);
+      socket.once(security === undefined ? 'connect' : 'secureConnect', send);
       socket.once('error', reject);
       socket.on('data', (chunk: Buffer) => {
         received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);

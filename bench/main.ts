@@ -7,7 +7,11 @@ import { benchCatchUp } from './catch-up.ts';
 import { benchChecks } from './checks.ts';
 import { benchCrossing } from './crossing.ts';
 import { benchFailover } from './failover.ts';
+import { benchFlood } from './flood.ts';
+import { benchLocked } from './locked.ts';
 import { benchLostBox } from './lost-box.ts';
+import { benchPm2 } from './pm2.ts';
+import { benchProxy } from './proxy.ts';
 import { benchReads } from './reads.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchSteady } from './steady.ts';
@@ -31,7 +35,11 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   checks: { usage: 'checks [REPLICAS] [PAIRS]', run: () => benchChecks(count(1_000), count(5, 4)) },
   crossing: { usage: 'crossing', run: benchCrossing },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
+  flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
+  locked: { usage: 'locked [PAIRS] [FAILOVERS]', run: () => benchLocked(count(5), count(20, 4)) },
   'lost-box': { usage: 'lost-box [RUNS]', run: () => benchLostBox(count(20)) },
+  pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },
+  proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
   reads: { usage: 'reads', run: benchReads },
   scheduler: {
     usage: 'scheduler [RUNS] [NODES]',

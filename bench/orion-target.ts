@@ -3,19 +3,22 @@
 import type { ChildProcess } from 'node:child_process';
 import { present } from '../src/lib/assert.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
+import { startLocked } from '../test/e2e/locked.ts';
 import type { Peer } from '../test/e2e/peer.ts';
 import { breakSyncs, canTrace, endTracer } from '../test/e2e/strace.ts';
 import { settingWrite, type Cause, type FailoverTarget } from './target.ts';
 
 const portOf = (peer: Peer): number => Number(new URL(peer.api).port);
 
-export async function startOrion(): Promise<FailoverTarget> {
-  const cluster = await Cluster.start({ peers: 3, agents: 0 });
+export async function startOrion(isLocked = false): Promise<FailoverTarget> {
+  const size = { peers: 3, agents: 0 };
+  const cluster = isLocked ? (await startLocked(size)).cluster : await Cluster.start(size);
   let struck: Peer | undefined;
   let tracer: ChildProcess | undefined;
   const always: readonly Cause[] = ['killed', 'stopped', 'paused'];
   return {
-    name: 'orion',
+    name: isLocked ? 'locked' : 'orion',
+    security: cluster.security,
     members: async () => {
       const leader = await cluster.leader();
       return {

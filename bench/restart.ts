@@ -38,6 +38,7 @@ const peer = await Peer.open({
   compaction: compactionDefaults,
   log: storage.log,
   seenRuns: storage.seenRuns,
+  savedPlaces: storage.savedPlaces,
   mismatchFlag: storage.mismatchFlag,
   stateStore: storage.state,
   codec: storage.codec,

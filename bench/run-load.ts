@@ -8,7 +8,7 @@ import { keyCount, type Target } from './target.ts';
 const loadFile = fileURLToPath(new URL('./load.js', import.meta.url));
 
 export async function runLoad(
-  target: Pick<Target, 'members' | 'write'>,
+  target: Pick<Target, 'members' | 'write' | 'security'>,
   run: {
     readonly connections: number;
     readonly warmupMs: number;
@@ -20,7 +20,7 @@ export async function runLoad(
   const { values = 3, ...load } = run;
   const { leader } = await target.members();
   const writes = Array.from({ length: keyCount * values }, (_, i) => target.write(i));
-  const options: LoadOptions = { port: leader, ...load, writes };
+  const options: LoadOptions = { port: leader, security: target.security, ...load, writes };
   const output = await outputFor(startChild(process.execPath, [loadFile]), JSON.stringify(options));
   return JSON.parse(output) as LoadResult;
 }

@@ -148,6 +148,7 @@ class Cluster {
       labels,
       capacity: { cpu: 64, memory: 64 * 1024 ** 3 },
       runtimes: ['node'],
+      capabilities: [],
       running: [],
     });
     this.#control.sessionOpened(node);

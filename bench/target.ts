@@ -1,5 +1,6 @@
 // What is measured: a three-member store behind HTTP, ours or another, that can be asked to take a small value.
 
+import type { Security } from '../src/lib/endpoint.ts';
 import { hash128 } from '../src/lib/hash.ts';
 
 export interface WriteRequest {
@@ -20,6 +21,8 @@ export interface Target {
   members(): Promise<Members>;
   /** Writes a value of `valueBytes` under the `i`-th key. */
   write(i: number): WriteRequest;
+  /** Of a locked one: what a client presents. */
+  readonly security?: Security | undefined;
   /** Of its members' processes. */
   pids(): readonly number[];
   /** Ends every process of it and removes its files. */

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renderTable } from '../src/cli/table.ts';
 import { mainFile } from '../test/e2e/program.ts';
+import { median } from './median.ts';
 import { Terminal } from './terminal.ts';
 import { SimulatedPeer } from './tui-peer.ts';
 
@@ -131,6 +132,3 @@ async function firstMs(command: string, mark: string, folder: string): Promise<n
   await exited;
   return milliseconds;
 }
-
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;

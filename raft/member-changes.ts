@@ -5,7 +5,7 @@
 // V2. A committed joint configuration is left at once (§4.3).
 // V3. A learner that is to become a voter is promoted at the first heartbeat at which it holds all entries that were committed at the
 //     heartbeat before. While nothing is written, that is also true of a learner that is silent or has a full disk; such a learner is
-//     not promoted.
+//     not promoted, nor one that lacks something beside the log (`promotable`).
 // V4. Nothing is appended during a transfer of leadership, since the target's log would fall behind again, nor on a full disk. The
 //     next leader, or this one if it goes on, completes the change.
 
@@ -87,11 +87,14 @@ export class MemberChanges {
   }
 
   get #facts(): MemberFacts {
-    const { self, timer, config } = this.#shared;
+    const { self, timer, config, promotable } = this.#shared;
     const sinceMs = timer.now - config.electionMaxMs;
     const isFit = (storeId: StoreId): boolean => this.#replication.isFit(storeId, sinceMs);
     return {
-      isCaughtUp: (storeId) => isFit(storeId) && this.#replication.holds(storeId, this.#beatCommit),
+      isCaughtUp: (storeId) =>
+        isFit(storeId) &&
+        this.#replication.holds(storeId, this.#beatCommit) &&
+        (promotable === undefined || promotable.includes(storeId)),
       isHeard: (storeId) => storeId === self || isFit(storeId),
     };
   }

@@ -4,6 +4,7 @@
 // J2. A new member is a learner first. Only a learner that has caught up becomes a voter (§4.2.1).
 // J3. A removed store never comes back: its disk may lack its earlier votes and acknowledgements.
 // J4. A change is refused if its own voters could not commit it: it could never be completed.
+// J5. New addresses change no set of voters, so that any two quorums still overlap: they need no joint membership.
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import { Quorum } from './quorum.ts';
@@ -14,6 +15,7 @@ import type {
   Member,
   MemberChange,
   Membership,
+  Place,
   StoreId,
 } from './types.ts';
 
@@ -24,7 +26,7 @@ export const removedMax = 64;
 
 /** What the leader knows of a member. */
 export interface MemberFacts {
-  /** It holds what was committed a heartbeat ago, and is heard. */
+  /** It holds what was committed a heartbeat ago and all else that a voter needs, and is heard. */
   isCaughtUp(storeId: StoreId): boolean;
   /** It answered within an election time-out, its word counts, and it has room. */
   isHeard(storeId: StoreId): boolean;
@@ -54,6 +56,8 @@ export function judgeChange(from: Configuration, change: MemberChange, facts: Me
       return judgePromote(from, change.storeId, facts);
     case 'remove':
       return judgeRemove(from, change.storeId, facts);
+    case 'readdress':
+      return judgeReaddress(from, change.places);
     default:
       return unreachable(change);
   }
@@ -124,6 +128,18 @@ function judgeRemove(from: Configuration, storeId: StoreId, facts: MemberFacts):
   if (voters.length === from.voters.length) return refused('UNKNOWN_MEMBER');
   if (voters.length === 0) return refused('LAST_VOTER');
   return judgeVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);
+}
+
+/** J5. */
+function judgeReaddress(from: Configuration, places: readonly Place[]): Judgement {
+  const members = new Set(membersOf(from).map(({ storeId }) => storeId));
+  if (places.some(({ storeId }) => !members.has(storeId))) return refused('UNKNOWN_MEMBER');
+  const moved = <M extends Member>(member: M): M => {
+    const place = places.find(({ storeId }) => storeId === member.storeId);
+    return place === undefined ? member : { ...member, api: place.api, raft: place.raft };
+  };
+  const [voters, learners] = [from.voters.map(moved), from.learners.map(moved)];
+  return allowed({ ...membershipOf(from), voters, learners });
 }
 
 /** J4. */

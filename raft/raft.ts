@@ -142,6 +142,7 @@ export class Raft {
       loads: new Loads(log, outbox),
       snapshots: new Snapshots(log, outbox),
       outbox,
+      promotable: undefined,
     };
     this.#roles = new Roles(this.#shared, new ForwardedReads(this.#shared, prng));
   }
@@ -184,6 +185,9 @@ export class Raft {
       case 'distrusted':
         disk.onTrust(input.distrusted);
         return this.#roles.onFitness();
+      case 'promotable':
+        this.#shared.promotable = input.learners;
+        return;
       default:
         return unreachable(input);
     }

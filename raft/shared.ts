@@ -22,4 +22,6 @@ export interface Shared {
   readonly loads: Loads;
   readonly snapshots: Snapshots;
   readonly outbox: Outbox;
+  /** Learners that may become voters; undefined: all of them. */
+  promotable: readonly StoreId[] | undefined;
 }

@@ -229,6 +229,8 @@ export type Input =
   | { readonly kind: 'diskFull'; readonly full: boolean }
   /** The state of this peer is found to differ from the others', and should lead nobody; or it is as theirs again. */
   | { readonly kind: 'distrusted'; readonly distrusted: boolean }
+  /** The learners that may become voters once they have caught up; undefined: all of them, as at the start. */
+  | { readonly kind: 'promotable'; readonly learners: readonly StoreId[] | undefined }
   /** The operation of that number, and so every one before it, is durable. */
   | { readonly kind: 'persisted'; readonly operation: OperationId }
   /** The state has applied everything up to `index`. */
@@ -256,7 +258,12 @@ export type MemberChange =
   | { readonly kind: 'replace'; readonly old: StoreId; readonly member: Member }
   /** Makes a voter of a learner that has caught up. */
   | { readonly kind: 'promote'; readonly storeId: StoreId }
-  | { readonly kind: 'remove'; readonly storeId: StoreId };
+  | { readonly kind: 'remove'; readonly storeId: StoreId }
+  /** These members are reached elsewhere. Who belongs to the cluster, and who votes, stays the same. */
+  | { readonly kind: 'readdress'; readonly places: readonly Place[] };
+
+/** Where a member is reached. */
+export type Place = Pick<Member, 'storeId' | 'api' | 'raft'>;
 
 // ── Outcomes of requests ─────────────────────────────────────────────────────────────────────────────────
 

@@ -3,19 +3,38 @@
 //
 // Why not Fastify's own way with localhost: it listens only where the name resolves to, ignores a port that is taken on the second
 // address, and serves that one by another server, without the bounds of the first.
+//
+// All agents connect with a new leader at once. The system drops what does not fit its queue of new connections, and a client tries again
+// only a second later, then after two more: so the queue holds as many as this peer accepts. It begins to serve a few of them at a time.
 
-import { createServer, type Server } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { formatAddress, type Address } from './lib/address.ts';
+import { systemClock } from './lib/clock.ts';
 import { messageOf, OrionError } from './lib/errors.ts';
+import { limits, servingLimits } from './lib/limits.ts';
+import { Pacer } from './lib/pacer.ts';
 
 const loopbackHosts = ['127.0.0.1', '::1'];
 
 /** What the system says of an address of a protocol that it does not have. */
 const absentCodes: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
-/** Listens until `app` is closed. Throws CONFIG_INVALID, naming the address that cannot be had; `app` is closed then. */
-export async function listenAt(app: FastifyInstance, { host, port }: Address): Promise<void> {
+/** Judges what each connection speaks (security/tls.ts). */
+interface Entrance {
+  accept(socket: Socket, take: (socket: Socket) => void): void;
+}
+
+/**
+ * Listens until `app` is closed; the answer makes it listen at one more address. Throws CONFIG_INVALID, naming the address that
+ * cannot be had; `app` is closed then.
+ */
+export async function listenAt(
+  app: FastifyInstance,
+  { host, port }: Address,
+  entrance: Entrance,
+): Promise<(address: Address) => Promise<void>> {
+  lookFirst(app.server, entrance);
   const others: Server[] = [];
   app.addHook('preClose', (done) => {
     for (const other of others) other.close();
@@ -24,7 +43,7 @@ export async function listenAt(app: FastifyInstance, { host, port }: Address): P
   const [first = host, ...more] = host === 'localhost' ? await presentHosts() : [host];
   let at = first;
   try {
-    await app.listen({ host: first, port });
+    await app.listen({ host: first, port, backlog: servingLimits.connectionsMax });
     for (at of more) others.push(await listenFor(app, { host: at, port }));
   } catch (error) {
     await app.close();
@@ -32,6 +51,25 @@ export async function listenAt(app: FastifyInstance, { host, port }: Address): P
     const message = `the API cannot listen at ${address} (${messageOf(error)}): is another program there? Otherwise change this peer's "api"`;
     throw new OrionError('CONFIG_INVALID', message, { cause: error });
   }
+  return async (address) => void others.push(await listenFor(app, address));
+}
+
+/** Its own listeners hear of a connection once it is known what that speaks. */
+function lookFirst(server: Server, entrance: Entrance): void {
+  const listeners = server.listeners('connection');
+  server.removeAllListeners('connection');
+  const take = (socket: Socket): void => {
+    for (const listener of listeners) Reflect.apply(listener, server, [socket]);
+  };
+  const pacer = new Pacer(systemClock, limits.acceptTurnMs);
+  server.on('connection', (socket) => {
+    const onError = (): void => void socket.destroy();
+    socket.on('error', onError); // Nobody else listens while it waits.
+    pacer.take(() => {
+      socket.off('error', onError);
+      if (!socket.destroyed) entrance.accept(socket, take);
+    });
+  });
 }
 
 /** The loopback addresses that this machine has: some have no IPv6. Whether the port is taken there is not judged here. */
@@ -63,7 +101,7 @@ async function listenFor(app: FastifyInstance, address: Address): Promise<Server
 function listening(server: Server, { host, port }: Address): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ host, port }, () => {
+    server.listen({ host, port, backlog: servingLimits.connectionsMax }, () => {
       server.off('error', reject);
       resolve();
     });

@@ -6,13 +6,17 @@
 // S2. A peer that cannot go on closes its sockets before it tells anybody else.
 
 import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { raftDefaults } from '../raft/config.ts';
 import { asPeerId } from '../raft/types.ts';
 import { buildApi } from './api/api.ts';
+import { PeerArchives } from './archives/archives.ts';
+import { ArchiveKeeper } from './archives/keeper.ts';
 import { createBodies } from './api/bodies.ts';
 import { buildWaitingApi } from './api/waiting.ts';
 import { listenAt } from './api-listener.ts';
 import { loadCluster } from './config/cluster.ts';
+import { Autoscaler } from './control/autoscaler.ts';
 import { Control } from './control/control.ts';
 import { LevelRaise } from './control/level-raise.ts';
 import { EventRecorder } from './control/events.ts';
@@ -20,7 +24,10 @@ import { planDryRun } from './control/dry-run.ts';
 import { planLoss } from './control/loss.ts';
 import { planRebalance } from './control/rebalance.ts';
 import { metricsOf } from './metrics.ts';
+import { proxyMetrics } from './proxy-metrics.ts';
 import { createGateway } from './gateway/gateway.ts';
+import { deliverer } from './gateway/secrets.ts';
+import { findOwnPlace } from './discovery/own-place.ts';
 import { LookupProcess } from './dns/lookup-process.ts';
 import { ownAddress } from './dns/own-address.ts';
 import { Resolver } from './dns/resolver.ts';
@@ -31,12 +38,22 @@ import { buildOf } from './lib/build.ts';
 import { messageOf, OrionError } from './lib/errors.ts';
 import { hash128, randomHex } from './lib/hash.ts';
 import { eventLimits, limits } from './lib/limits.ts';
+import { nodeHttp } from './lib/node-http.ts';
 import { Prng } from './lib/prng.ts';
+import { keepInReach } from './moving.ts';
 import { Metrics } from './observe/metrics.ts';
 import { compactionDefaults } from './peer/compactor.ts';
 import { Peer } from './peer/peer.ts';
+import { createPeerSecurity } from './peer-security.ts';
 import { supportedLevel } from './protocol/level.ts';
 import { version as release } from './protocol/version.ts';
+import { createCertificateKeeper } from './route-certificates.ts';
+import type { ClusterSecurity } from './security/cluster-security.ts';
+import { CredentialFile } from './security/credentials.ts';
+import { Entrance, type PortSecurity, securityToPeers } from './security/entrance.ts';
+import { RecordKeeper } from './records/keeper.ts';
+import { DnsZones } from './records/zones.ts';
+import { openOwnSecret } from './security/own-secret.ts';
 import type { RowChange } from './state/view.ts';
 import { openStorageOnceThereIsRoom } from './storage/open.ts';
 import { createTcpTransport } from './transport/tcp-transport.ts';
@@ -69,7 +86,11 @@ export interface PeerProcessOptions {
 export async function startPeer(options: PeerProcessOptions): Promise<PeerProcess> {
   const { log } = options;
   const version = buildOf(release);
-  const config = loadCluster(options.configFile, { joins: options.join.length > 0 });
+  const credentials = new CredentialFile(options.dataDir);
+  const config = loadCluster(options.configFile, {
+    joins: options.join.length > 0,
+    isEncrypted: credentials.current !== undefined,
+  });
   const listed = config.peers.find((peer) => peer.id === options.id);
   if (listed === undefined) {
     const ids = config.peers.map((peer) => peer.id).join(', ');
@@ -94,6 +115,9 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     ownAt(parseAddress(listed.raft)),
   ]);
   ownAddresses.catch(() => undefined); // Awaited below: the disk is opened meanwhile.
+  let mode = (): ClusterSecurity['mode'] => (credentials.current === undefined ? 'open' : 'locked');
+  const ports: PortSecurity = { credentials, isConverting: () => mode() === 'converting' };
+  const apiEntrance = new Entrance(ports);
   const storage = await openStorageOnceThereIsRoom({
     directory: options.dataDir,
     peerId,
@@ -107,30 +131,44 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
         peers: config.peers,
         version,
         reason,
+        refusalOf: (socket) => apiEntrance.refusalOf(socket),
         sinceMs: Math.floor(systemClock.wallMs()),
       });
-      await listenAt(waiting, (await ownAddresses)[0]);
+      await listenAt(waiting, (await ownAddresses)[0], apiEntrance);
       return () => waiting.close();
     },
   });
   let hasFailed = false;
-  const closers: (() => Promise<void>)[] = [async () => lookups.close(), () => storage.close()];
+  const closers: (() => Promise<void>)[] = [
+    async () => {
+      lookups.close();
+      apiEntrance.close();
+    },
+    () => storage.close(),
+  ];
   const stop = async (): Promise<void> => {
     for (const close of closers.splice(0).toReversed()) await close();
   };
   try {
     const [apiAt, raftAt] = await ownAddresses;
+    const moving = { mayMove: () => storage.log.identity.clusterId !== undefined, report: log };
+    const configured = { api: listed.api, raft: listed.raft, apiAt, raftAt };
+    let place = await findOwnPlace({ ...moving, configured, signal: options.signal });
     const transport = createTcpTransport({
-      listen: formatAddress(raftAt),
+      listen: formatAddress(place.raftAt),
       peerId,
       clock: systemClock,
       random: () => random.fraction(),
       lookup: resolver.lookup,
+      security: ports,
       log,
     });
     const peer = await Peer.open({
       clusterName: config.name,
-      founders: config.peers.map(({ id, api, raft }) => ({ peerId: asPeerId(id), api, raft })),
+      founders: config.peers.map((one) => {
+        const { api, raft } = one === listed ? place : one;
+        return { peerId: asPeerId(one.id), api, raft };
+      }),
       peerId,
       joins: options.join.length > 0,
       version,
@@ -144,6 +182,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       compaction: compactionDefaults,
       log: storage.log,
       seenRuns: storage.seenRuns,
+      savedPlaces: storage.savedPlaces,
       stateStore: storage.state,
       mismatchFlag: storage.mismatchFlag,
       codec: storage.codec,
@@ -169,7 +208,12 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     });
     const recorder = new EventRecorder({
       self: listed.id,
-      members: () => peer.cluster().peers.map(({ id, voter }) => ({ id, voter })),
+      members: () => {
+        const { peers, alarms } = peer.cluster();
+        const lacksFiles = (id: string): boolean =>
+          alarms.some((alarm) => alarm.kind === 'archives' && alarm.peer === id);
+        return peers.map(({ id, voter }) => ({ id, voter, lacksFiles: lacksFiles(id) }));
+      },
       propose: (term, body) => peer.proposeAsLeader(term, body),
       nowMs: () => systemClock.monotonicMs(),
       wallMs: () => systemClock.wallMs(),
@@ -189,16 +233,79 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       propose: (term, body) => peer.proposeAsLeader(term, body),
       onError: (error) => log({ error: messageOf(error) }, 'the level cannot be raised'),
     });
-    closers.push(followLeadership(peer, [control, recorder, levelRaise]));
+    const { security, access, registrar, renewal, locking, conversion, leaderParts } = createPeerSecurity({
+      peer,
+      id: listed.id,
+      dataDir: options.dataDir,
+      credentials,
+      links: transport,
+      onLocked: () => {
+        apiEntrance.endPlain();
+        transport.endPlain();
+      },
+      log,
+    });
+    mode = () => security.mode;
+    const dnsZones = new DnsZones({
+      view: peer.view,
+      secret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
+      clock: systemClock,
+    });
+    const records = new RecordKeeper({
+      view: peer.view,
+      zones: dnsZones,
+      leads: (term) => peer.controlTerm() === term,
+      onEvent: (event) => recorder.record(event),
+      log,
+      nowMs: () => systemClock.monotonicMs(),
+      random: () => random.fraction(),
+    });
+    const certificates = createCertificateKeeper({ peer, name: config.name, security, dnsZones, log });
+    closers.push(
+      followLeadership(peer, [control, recorder, levelRaise, records, certificates, ...leaderParts]),
+    );
     const gateway = createGateway({
       controlPlane: peer,
       liveness: control,
       onEvent: (event) => recorder.record(event),
       lookup: resolver.lookup,
+      security: ports,
+      locking,
+      deliver: deliverer({ view: peer.view, security, log }),
       clock: systemClock,
       log,
     });
     closers.push(() => gateway.close());
+    const autoscaler = new Autoscaler({
+      view: peer.view,
+      loadOf: (service) => ({
+        cpu: gateway.usage.cpuOf(service),
+        requestsPerSecond: gateway.traffic.requestsPerSecond(service),
+      }),
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      nowMs: () => systemClock.monotonicMs(),
+      onError: (error) => log({ error: messageOf(error) }, 'a service could not be scaled'),
+    });
+    closers.push(followLeadership(peer, [autoscaler]));
+    const archives = await PeerArchives.open({
+      directory: join(options.dataDir, 'archives'),
+      controlPlane: peer,
+      http: nodeHttp,
+      security: () => securityToPeers(ports),
+      clock: systemClock,
+      report: log,
+    });
+    closers.push(() => archives.close());
+    const archiveKeeper = new ArchiveKeeper({
+      archives,
+      controlPlane: peer,
+      clock: systemClock,
+      alarm: (message) => peer.setLack(message),
+      setPromotable: (learners) => peer.setPromotable(learners),
+      report: log,
+    });
+    archiveKeeper.start();
+    closers.push(async () => archiveKeeper.stop());
     const bodies = createBodies(new URL('./api/body-worker.js', import.meta.url));
     closers.push(() => bodies.close());
     const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
@@ -210,28 +317,59 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       bodies,
       metrics: new Metrics({
         about: { peer: listed.id, version },
-        metrics: metricsOf({ peer, log: storage.log, transport, gateway }),
+        metrics: [
+          ...metricsOf({ peer, log: storage.log, transport, gateway }),
+          ...proxyMetrics(gateway.traffic),
+        ],
       }),
       logs: gateway,
+      usage: gateway.usage,
+      archives,
       planner: {
         dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
         loss: (node) => planLoss(peer.view, node, schedulingFacts()),
         rebalance: () => planRebalance(peer.view, schedulingFacts()),
       },
+      access,
+      registrar,
+      locking,
       allowedHosts: config.peers.map((one) => one.api),
-      upgrades: { '/ws': gateway.upgrade },
+      ownApi: () => place.api,
+      tunnels: gateway.tunnels,
+      upgrades: {
+        '/ws': { access: 'agent', upgrade: gateway.upgrade },
+        '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
+      },
+      refusalOf: (socket) => apiEntrance.refusalOf(socket),
+      securityToPeers: () => securityToPeers(ports),
       log,
     });
     closers.push(() => api.close());
-    await listenAt(api, apiAt);
+    const listenAlsoAt = await listenAt(api, place.apiAt, apiEntrance);
     closers.push(() => peer.stop());
     closers.push(() => (hasFailed ? Promise.resolve() : drain())); // who cannot go on answers nobody
     await peer.start();
+    for (const part of [renewal, locking, conversion]) {
+      part.start();
+      closers.push(async () => part.stop());
+    }
+    const stopMoving = keepInReach({
+      ...moving,
+      id: listed.id,
+      place,
+      discovers: config.discovery,
+      clusterId: () => storage.log.identity.clusterId,
+      peer,
+      transport,
+      listenAlsoAt,
+      onMoved: (moved) => (place = moved),
+    });
+    closers.push(stopMoving);
     if (options.join.length > 0 && storage.log.identity.clusterId === undefined) {
       const flags = `--api ${listed.api} --raft ${listed.raft} --peers ${options.join.join(',')}`;
       log({ command: `orion cluster add ${listed.id} ${flags}` }, 'waiting to be added to the cluster');
     }
-    log({ api: listed.api, raft: listed.raft, dataDir: options.dataDir }, 'peer started');
+    log({ api: place.api, raft: place.raft, dataDir: options.dataDir }, 'peer started');
     return { stop };
   } catch (error) {
     await stop();

@@ -25,18 +25,55 @@ const everything = ['src/', 'raft/', 'agent/', 'tui/', 'bench/', 'test/'];
 const rules: readonly Rule[] = [
   { from: 'src/lib/build.ts', may: [], packages: ['node:fs', 'node:path'] },
   { from: 'src/stamp.ts', may: ['src/lib/build.ts'], packages: ['node:*'] },
+  { from: 'src/lib/bound-log.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/clock.ts', may: ['src/lib/'], packages: ['node:perf_hooks'] },
+  { from: 'src/lib/durable-file.ts', may: [], packages: ['node:fs', 'node:path'] },
   { from: 'src/lib/directories.ts', may: ['src/lib/'], packages: ['node:fs', 'node:path'] },
   { from: 'src/lib/hash.ts', may: ['src/lib/'], packages: ['node:crypto'] },
   { from: 'src/lib/packing.ts', may: ['src/lib/'], packages: ['msgpackr'] },
   {
     from: 'src/lib/node-http.ts',
-    may: ['src/lib/'],
+    may: ['src/lib/', 'src/security/'],
     packages: ['node:http', 'node:https'],
   },
-  { from: 'src/lib/sockets.ts', may: ['src/lib/'], packages: ['node:net', 'ws'] },
+  { from: 'src/lib/lines.ts', may: [], packages: ['node:net'] },
+  { from: 'src/lib/port-holder.ts', may: [], packages: ['node:fs'] },
+  { from: 'src/lib/sole-socket.ts', may: ['src/lib/'], packages: ['node:fs', 'node:net', 'node:path'] },
+  { from: 'src/lib/sockets.ts', may: ['src/lib/', 'src/security/'], packages: ['node:net', 'ws'] },
   { from: 'src/lib/', may: ['src/lib/'], packages: [] },
+  {
+    from: 'src/security/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/client/problem.ts',
+      'src/peer/control-plane.ts',
+      'src/state/view.ts',
+      'src/security/',
+    ],
+    packages: [
+      '@peculiar/x509',
+      'jose',
+      'node:child_process',
+      'node:crypto',
+      'node:events',
+      'node:fs',
+      'node:http',
+      'node:net',
+      'node:os',
+      'node:path',
+      'node:stream/consumers',
+      'node:tls',
+      'node:url',
+      'reflect-metadata',
+    ],
+  },
   { from: 'src/protocol/', may: ['src/lib/', 'src/protocol/'], packages: ['zod', 'yaml'] },
+  {
+    from: 'src/tunnels/',
+    may: ['src/lib/', 'src/protocol/', 'src/tunnels/'],
+    packages: ['ws', 'node:stream'],
+  },
   { from: 'raft/', may: ['raft/', ...pureLib], packages: [] },
   { from: 'src/state/', may: ['src/lib/', 'src/protocol/', 'src/state/'], packages: [] },
   {
@@ -50,7 +87,9 @@ const rules: readonly Rule[] = [
     may: [
       'src/lib/',
       ...raftTypes,
+      'src/peer/address-book.ts',
       'src/peer/ports.ts',
+      'src/peer/saved-places.ts',
       'src/peer/seen-runs.ts',
       'src/peer/snapshot-ports.ts',
       'src/storage/',
@@ -76,40 +115,167 @@ const rules: readonly Rule[] = [
     packages: ['node:child_process', 'node:dns', 'node:net', 'node:path', 'node:timers/promises'],
   },
   {
+    from: 'src/discovery/',
+    may: ['src/lib/', 'src/discovery/'],
+    packages: ['node:dgram', 'node:fs', 'node:net', 'node:os', 'node:timers/promises'],
+  },
+  {
     from: 'src/transport/',
-    may: ['src/lib/', ...raftTypes, 'src/peer/ports.ts', 'src/protocol/level.ts', 'src/transport/'],
+    may: [
+      'src/lib/',
+      'src/security/',
+      ...raftTypes,
+      'src/peer/ports.ts',
+      'src/protocol/level.ts',
+      'src/transport/',
+    ],
     packages: ['msgpackr', 'node:net', 'node:tls', 'node:zlib'],
   },
   {
     from: 'src/gateway/',
-    may: ['src/lib/', 'src/protocol/', 'src/state/view.ts', 'src/peer/control-plane.ts', 'src/gateway/'],
-    packages: ['ws', 'fastify'],
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/security/',
+      'src/state/view.ts',
+      'src/peer/control-plane.ts',
+      'src/tunnels/',
+      'src/gateway/',
+    ],
+    packages: ['ws', 'fastify', 'node:crypto'],
+  },
+  {
+    from: 'src/archives/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/client/archives.ts',
+      'src/state/view.ts',
+      'src/peer/control-plane.ts',
+      'src/peer/rate-limiter.ts',
+      'src/archives/',
+    ],
+    packages: ['node:fs', 'node:path'],
   },
   {
     from: 'src/api/',
-    may: ['src/lib/', 'src/protocol/', 'src/state/view.ts', 'src/peer/control-plane.ts', 'src/api/'],
-    packages: ['ws', 'fastify', 'tinypool', 'node:stream'],
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/state/view.ts',
+      'src/peer/control-plane.ts',
+      'src/tunnels/',
+      'src/api/',
+    ],
+    packages: ['ws', 'fastify', 'tinypool', 'node:stream', 'node:zlib'],
   },
   {
     from: 'src/config/',
     may: ['src/lib/', 'src/protocol/', 'raft/config.ts', 'src/config/'],
     packages: ['zod', 'smol-toml', 'yaml', 'node:fs'],
   },
-  { from: 'src/client/', may: ['src/lib/', 'src/protocol/', 'src/client/'], packages: [] },
+  {
+    from: 'src/client/',
+    may: ['src/lib/', 'src/protocol/', 'src/client/', 'src/security/secrets.ts', 'src/tunnels/'],
+    packages: [],
+  },
   { from: 'src/observe/', may: ['src/lib/', 'src/observe/'], packages: ['node:fs', 'pino', 'prom-client'] },
   {
     from: 'src/cli/',
-    may: ['src/lib/', 'src/protocol/', 'src/config/', 'src/client/', 'src/cli/', 'src/observe/'],
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/config/',
+      'src/client/',
+      'src/cli/',
+      'src/importing/',
+      'src/install/',
+      'src/observe/',
+      'src/packing/',
+      'src/starting/',
+      'src/security/recovery-key.ts', // whose private half never leaves the command line
+    ],
     packages: ['clipanion', 'yaml', 'node:*'],
   },
   {
+    from: 'src/packing/',
+    may: ['src/lib/', 'src/protocol/', 'src/packing/'],
+    packages: ['ignore', 'node:*'],
+  },
+  {
+    from: 'src/importing/',
+    may: ['src/lib/', 'src/protocol/', 'src/cli/', 'src/starting/', 'src/importing/'],
+    packages: ['yaml', 'node:*'],
+  },
+  {
+    from: 'src/starting/',
+    may: ['src/lib/', 'src/protocol/', 'src/cli/', 'src/importing/image-ports.ts', 'src/starting/'],
+    packages: ['node:*'],
+  },
+  {
+    from: 'src/install/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/config/',
+      'src/cli/',
+      'src/discovery/',
+      'src/security/',
+      'src/install/',
+    ],
+    packages: ['clipanion', 'node:*'],
+  },
+  {
+    from: 'src/records/',
+    may: ['src/lib/', 'src/protocol/', 'src/state/view.ts', 'src/peer/control-plane.ts', 'src/records/'],
+    packages: ['zod', 'node:*'],
+  },
+  {
+    from: 'src/acme/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/security/',
+      'src/records/',
+      'src/state/view.ts',
+      'src/peer/control-plane.ts',
+      'src/acme/',
+    ],
+    packages: ['acme-client', '@peculiar/x509', 'reflect-metadata', 'node:*'],
+  },
+  {
+    from: 'src/proxy/',
+    may: ['src/lib/', 'src/protocol/', 'src/security/', 'src/dns/', 'src/proxy/'],
+    packages: ['dns-packet', 'node:*'],
+  },
+  {
+    from: 'agent/static/',
+    may: ['src/lib/errors.ts', 'agent/files.ts', 'agent/entries.ts', 'agent/static/'],
+    packages: ['mrmime', 'node:*'],
+  },
+  {
+    from: 'agent/typescript/',
+    may: ['src/protocol/', 'agent/typescript/'],
+    packages: ['@swc/wasm-typescript', 'node:*'],
+  },
+  {
     from: 'agent/',
-    may: ['src/lib/', 'src/protocol/', 'src/client/', 'src/dns/', 'agent/'],
+    may: [
+      'src/lib/',
+      'src/packing/',
+      'src/protocol/',
+      'src/client/',
+      'src/discovery/',
+      'src/dns/',
+      'src/security/',
+      'src/tunnels/',
+      'agent/',
+    ],
     packages: ['ws', 'node:*'],
   },
   {
     from: 'tui/model/',
-    may: ['src/lib/', 'src/protocol/', 'src/cli/text.ts', 'tui/model/'],
+    may: ['src/lib/', 'src/protocol/', 'src/cli/text.ts', 'src/cli/gpu-text.ts', 'tui/model/'],
     packages: [],
   },
   {
@@ -136,8 +302,16 @@ const rules: readonly Rule[] = [
     may: ['src/peer/', 'src/observe/', 'src/transport/'],
     packages: [],
   },
+  { from: 'src/proxy-metrics.ts', may: ['src/gateway/', 'src/observe/', 'src/protocol/'], packages: [] },
   { from: 'src/api-listener.ts', may: ['src/lib/'], packages: ['fastify', 'node:net'] },
+  {
+    from: 'src/moving.ts',
+    may: ['src/discovery/', 'src/lib/', 'src/peer/peer.ts', 'src/transport/', 'raft/types.ts'],
+    packages: [],
+  },
   { from: 'src/server.ts', may: ['src/', 'raft/'], packages: ['node:*'] },
+  { from: 'src/peer-security.ts', may: ['src/'], packages: [] },
+  { from: 'src/route-certificates.ts', may: ['src/'], packages: ['node:timers/promises'] },
   {
     from: 'src/main.ts',
     may: ['src/cli/', 'src/lib/', 'src/server.ts', 'src/offline/', 'agent/', 'tui/main.ts'],
@@ -164,7 +338,7 @@ const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
 /** Every specifier of a static or dynamic import or re-export, with its line. */
 function importsOf(text: string): { readonly specifier: string; readonly line: number }[] {
   const pattern =
-    /(?:^|\n)[ \t]*(?:import|export)\b[^'"`;]*?from\s*['"]([^'"]+)['"]|\bimport\s*\(?\s*['"]([^'"]+)['"]/g;
+    /(?:^|\n)[ \t]*(?:import|export)\b[^'"`;]*?from\s*['"]([^'"]+)['"]|(?<!['"])\bimport\s*\(?\s*['"]([^'"]+)['"]/g;
   return [...text.matchAll(pattern)].map((match) => ({
     specifier: match[1] ?? match[2] ?? '',
     line: text.slice(0, match.index + match[0].length).split('\n').length,
@@ -269,10 +443,13 @@ const bans: readonly Ban[] = [
   },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
-    // Health checks connect to the programs of users.
+    // Health checks, hooks and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
+    // has nothing yet to prove who it is.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/(http|node-http|sockets)|agent\/checks\/loopback-probes)\.ts$/.test(file),
+      !/^(src\/lib\/(http|node-http|sockets)|src\/security\/(peer-call|dialling)|src\/proxy\/dialler|agent\/(checks\/loopback-probes|containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
+        file,
+      ),
     pattern:
       /(?<![.#\w])(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(get|request)\b.* from 'node:https?'/,
     instead: 'open it by its endpoint (src/lib/endpoint.ts)',

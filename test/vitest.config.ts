@@ -1,3 +1,6 @@
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 
 /** End-to-end tests that `npm test` runs: the product's main promises, each in seconds. */
@@ -18,17 +21,35 @@ const long = [
 
 const ignored = ['dist/**', 'node_modules/**'];
 
-// Every test belongs to exactly one of two projects. Without `--project`, vitest finds a file in either.
+/**
+ * Tests of pure code share their processes: to load the sources anew for each file takes longer than the tests. Files that replace
+ * modules stay apart.
+ */
+const pureFolders = 'config|control|importing|lib|packing|protocol|raft|starting|state|tui';
+const pure = [`test/@(${pureFolders})/**/*.test.ts`];
+const replacing = ['test/state/{hash-portions,stored}.test.ts'];
+
+// Every test belongs to exactly one project. Without `--project`, vitest finds a file in any of them.
 export default defineConfig({
-  root: new URL('..', import.meta.url).pathname,
+  root: fileURLToPath(new URL('..', import.meta.url)),
   test: {
     projects: [
       {
         extends: true,
-        test: { name: 'short', include: ['test/**/*.test.ts'], exclude: [...ignored, ...long] },
+        test: { name: 'pure', include: pure, exclude: [...ignored, ...long, ...replacing], isolate: false },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'short',
+          include: [`test/!(${pureFolders})/**/*.test.ts`, 'test/*.test.ts', ...replacing],
+          exclude: [...ignored, ...long],
+        },
       },
       { extends: true, test: { name: 'long', include: long, exclude: ignored } },
     ],
+    // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
+    env: { CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}` },
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,
     hookTimeout: 600_000,

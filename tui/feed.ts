@@ -1,18 +1,25 @@
 // What the cluster tells, as inputs of the model: objects and figures by one watch, logs by one stream, revisions when
 // somebody looks at them.
 //
-// F1. Nothing polls. What comes is what a peer sends; only while it sends no news of a leader, it is asked what it knows
-//     itself.
+// F1. Nothing polls but usage, while it is shown. What comes is what a peer sends; only while it sends no news of a leader, it is
+//     asked what it knows itself.
 // F2. A peer that has itself lost the leader is left for another one, from the last version on: what is on the screen stays.
 // F3. Nothing here throws: what fails becomes an input, and is seen.
 
 import type { OrionClient } from '../src/client/index.ts';
 import { unreachable } from '../src/lib/assert.ts';
+import { isOrionError } from '../src/lib/errors.ts';
+import type { ObjectKind } from '../src/protocol/kinds.ts';
+import type { LossAnswer } from '../src/protocol/api.ts';
 import type { LogLine } from '../src/protocol/logs.ts';
+import type { PlannedMove } from '../src/protocol/rebalance.ts';
 import type { Stats } from '../src/protocol/watch.ts';
+import type { Answer } from './model/answer.ts';
 import type { Effect, Input, Write } from './model/messages.ts';
+import { shownKinds } from './model/view-ids.ts';
 import { describeWrite } from './model/writes.ts';
 import { failureText } from './failure-text.ts';
+import { UsageFeed } from './usage-feed.ts';
 
 /** Of a peer without news of a leader, before another one is tried, in milliseconds. */
 const patienceMs = 5_000;
@@ -32,6 +39,7 @@ export interface FeedOptions {
 export class Feed {
   readonly #onInput: (input: Input) => void;
   readonly #openClient: FeedOptions['openClient'];
+  readonly usage: UsageFeed;
   readonly #logs = new Map<number, AbortController>();
   readonly #stop = new AbortController();
   #peers: readonly string[];
@@ -46,12 +54,15 @@ export class Feed {
   /** When a leader's figures came last. */
   #freshMs = performance.now();
   #isLooking = false;
+  /** Undefined: those that every peer knows. */
+  #kinds: readonly ObjectKind[] | undefined = shownKinds;
 
   constructor(options: FeedOptions) {
     this.#onInput = options.onInput;
     this.#openClient = options.openClient;
     this.#peers = options.peers;
     this.#client = this.#openClient(this.#peers);
+    this.usage = new UsageFeed(() => this.#client, this.#onInput);
   }
 
   /** Resolves once {@link stop} was called. */
@@ -63,6 +74,10 @@ export class Feed {
       try {
         await this.#follow(AbortSignal.any([this.#stop.signal, this.#watch.signal]));
       } catch (error) {
+        if (this.#kinds !== undefined && isOrionError(error, 'MALFORMED', 'NOT_FOUND')) {
+          this.#kinds = undefined; // a peer of the first release
+          continue;
+        }
         this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error) }); // F3
         this.#version = undefined;
         await pause(1_000, this.#stop.signal);
@@ -72,6 +87,7 @@ export class Feed {
 
   stop(): void {
     this.#stop.abort();
+    this.usage.stop();
     for (const stream of this.#logs.values()) stream.abort();
   }
 
@@ -80,6 +96,7 @@ export class Feed {
       from: this.#version,
       cluster: this.#clusterId,
       stats: true,
+      kinds: this.#kinds,
       signal,
       onPeer: (event) => {
         if (event.kind === 'open') {
@@ -190,11 +207,28 @@ export class Feed {
     );
   }
 
+  askLoss(node: string): void {
+    const tell = (answer: Answer<LossAnswer['placement']>): void =>
+      this.#onInput({ kind: 'loss', node, answer });
+    this.#client.planLoss(node).then(
+      ({ placement }) => tell({ value: placement }),
+      (error: unknown) => tell({ error: failureText(error) }),
+    );
+  }
+
+  askMoves(): void {
+    const tell = (answer: Answer<readonly PlannedMove[]>): void => this.#onInput({ kind: 'moves', answer });
+    this.#client.planRebalance().then(
+      ({ moves }) => tell({ value: moves }),
+      (error: unknown) => tell({ error: failureText(error) }),
+    );
+  }
+
   write(write: Write): void {
     this.#send(write).then(
       (outcome) => this.#onInput({ kind: 'written', write, outcome }),
       (error: unknown) =>
-        this.#onInput({ kind: 'failed', what: describeWrite(write), error: failureText(error) }),
+        this.#onInput({ kind: 'failed', what: describeWrite(write), error: failureText(error), write }),
     );
   }
 
@@ -207,6 +241,10 @@ export class Feed {
         return 'accepted';
       case 'restart':
         return `revision ${(await client.restart(write.service)).status.revision}`;
+      case 'stop':
+      case 'start':
+        await client[write.kind](write.service);
+        return 'accepted';
       case 'undo': {
         const service = await client.undo(
           write.service,
@@ -221,9 +259,14 @@ export class Feed {
         return 'done';
       case 'cordon':
       case 'uncordon':
-      case 'drain':
         await client[write.kind](write.node);
         return 'accepted';
+      case 'drain':
+        await client.drain(write.node, { deadlineSeconds: write.deadlineSeconds });
+        return 'begun';
+      case 'move':
+        await client.move(write.move.service, write.move.index, write.move.to);
+        return 'begun';
       case 'label':
         await client.label(write.node, write.labels);
         return 'done';

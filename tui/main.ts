@@ -33,6 +33,10 @@ export interface TuiOptions {
   readonly mainFile: string;
 }
 
+/** Bash where there is one. */
+const shell = ['/bin/sh', '-c', 'command -v bash > /dev/null && exec bash; exec sh'];
+/** Of `orion exec`: there was no shell. */
+const exitNotRun = 125;
 /** Between two paints of data, in milliseconds. */
 const dataPaintMs = 200;
 /** Warnings of Node that are kept to be said at the end. */
@@ -164,11 +168,22 @@ class Tui {
       case 'remember':
         return writeMemory(this.#memoryPath, effect.memory);
       case 'edit':
-        return void this.#edit(effect.service);
+        return void this.#run(['edit', 'service', effect.service, '--no-wait'], (code) => code !== 0);
+      case 'shell':
+        return void this.#run(
+          ['exec', `${effect.service}/${effect.replica}`, '-it', '--', ...shell],
+          (code) => code === exitNotRun,
+        );
       case 'write':
         return feed?.write(effect.write);
       case 'revisions':
         return feed?.askRevisions(effect.service);
+      case 'loss':
+        return feed?.askLoss(effect.node);
+      case 'moves':
+        return feed?.askMoves();
+      case 'usage':
+        return feed?.usage.wish(effect.wish);
       case 'logs.open':
         return feed?.openLogs(effect);
       case 'logs.close':
@@ -178,18 +193,19 @@ class Tui {
     }
   }
 
-  /** `orion edit service NAME` on this terminal; what it says is there to be read until Enter. */
-  async #edit(service: string): Promise<void> {
-    const { mainFile, peers, stdin, stdout } = this.#options;
+  /** `orion` with `args` on this terminal. `hasFailed`: then what it says is there to be read until Enter. */
+  async #run(args: readonly string[], hasFailed: (code: number | null) => boolean): Promise<void> {
+    const { mainFile, peers, context, stdin, stdout } = this.#options;
     this.#isAway = true;
     this.#screen.suspend();
-    const args = [mainFile, 'edit', 'service', service, '--no-wait', '--peers', peers.join(',')];
+    const [command = '', ...rest] = args;
+    const where = context === undefined ? ['--peers', peers.join(',')] : ['--context', context];
     const code = await new Promise<number | null>((resolve) => {
-      const child = spawn(process.execPath, args, { stdio: 'inherit' });
+      const child = spawn(process.execPath, [mainFile, command, ...where, ...rest], { stdio: 'inherit' });
       child.once('exit', resolve);
       child.once('error', () => resolve(null));
     });
-    if (code !== 0) {
+    if (hasFailed(code)) {
       stdout.write('\nEnter brings the screen back. ');
       await new Promise<void>((resolve) => {
         stdin.resume();

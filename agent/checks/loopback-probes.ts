@@ -11,12 +11,23 @@ type Settle = (result: Answer | Error) => void;
 /** Asks at one address; answers how to end that. */
 type Attempt = (host: string, settle: Settle) => () => void;
 
-export function tcpProbe(port: number): Probe {
+/** How long a connection to a container has to last, in milliseconds. */
+const forwardedMs = 100;
+
+/** `isForwarded`: Docker accepts connections for a container before anything listens in it, and closes them at once. */
+export function tcpProbe(port: number, isForwarded = false): Probe {
   return loopbackProbe(`port ${port}`, 'refused the connection', (host, settle) => {
     const socket = connect({ host, port });
-    socket.once('connect', () => {
+    const accept = (): void => {
       socket.destroy();
       settle({ passed: true, words: 'accepted a connection' });
+    };
+    socket.once('connect', () => {
+      if (!isForwarded) return accept();
+      const timer = setTimeout(accept, forwardedMs);
+      socket.once('close', () => clearTimeout(timer));
+      socket.once('data', accept);
+      socket.once('end', () => settle({ passed: false, words: 'closed the connection at once' }));
     });
     socket.on('error', settle);
     return () => socket.destroy();

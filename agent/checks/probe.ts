@@ -11,4 +11,6 @@ export interface Probe {
   readonly subject: string;
   /** Calls `settle` at most once, in a later turn. The returned function ends the question; it may be called at any time. */
   ask(settle: (answer: Answer) => void): () => void;
+  /** No question follows. */
+  close?(): void;
 }

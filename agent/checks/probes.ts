@@ -2,7 +2,7 @@
 
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Check } from '../../src/protocol/health.ts';
-import type { Runtime } from '../runtime.ts';
+import type { BesideEnd, Runtime } from '../runtime.ts';
 import { httpProbe, tcpProbe } from './loopback-probes.ts';
 import type { Probe } from './probe.ts';
 
@@ -15,8 +15,16 @@ export interface Running {
 
 /** Of the first port; undefined without ports. */
 export function portProbeOf({ assigned, ports }: Running): Probe | undefined {
-  const port = ports[assigned.workload.ports[0]?.name ?? ''];
-  return port === undefined ? undefined : tcpProbe(port);
+  return portProbe(assigned.workload.ports[0]?.name ?? '', { assigned, ports });
+}
+
+function portProbe(
+  name: string,
+  { assigned, ports }: Pick<Running, 'assigned' | 'ports'>,
+): Probe | undefined {
+  const port = ports[name];
+  const declared = assigned.workload.ports.find((one) => one.name === name);
+  return port === undefined ? undefined : tcpProbe(port, declared?.target !== undefined);
 }
 
 /** Undefined if the process cannot be asked in this way: it was started before the check, and does not record its messages. */
@@ -24,10 +32,7 @@ export function probeOf(check: Check, running: Running): Probe | undefined {
   const { assigned, ports } = running;
   if (check.command !== undefined) return commandProbe(check.command, running, check.failures === 1);
   if (check.message !== undefined) return messageProbe(check.message, running);
-  if (check.tcp !== undefined) {
-    const port = ports[check.tcp];
-    return port === undefined ? undefined : tcpProbe(port);
-  }
+  if (check.tcp !== undefined) return portProbe(check.tcp, running);
   const { http: path, port: asked = assigned.workload.ports[0]?.name ?? '', headers = {} } = check;
   const port = typeof asked === 'number' ? asked : ports[asked];
   return path === undefined || port === undefined ? undefined : httpProbe({ port, path, headers });
@@ -39,14 +44,25 @@ function commandProbe(
   { assigned, ports, runtime }: Running,
   isFirstTold: boolean,
 ): Probe {
+  const beside = { assigned, ports, argv };
+  const quiet = runtime.repeatBeside(beside);
   let withOutput = true;
   return {
     subject: `the command ${argv[0]}`,
-    ask: (settle) =>
-      runtime.runBeside({ assigned, ports, argv, withOutput }, ({ hasSucceeded, words, output }) => {
+    ask: (settle) => {
+      const onEnd = ({ hasSucceeded, words, output }: BesideEnd): void => {
         withOutput = isFirstTold || !hasSucceeded;
         settle({ passed: hasSucceeded, words, ...(output !== '' && { detail: output }) });
-      }),
+      };
+      if (withOutput) return runtime.runBeside(beside, onEnd);
+      let isOpen = true;
+      quiet.run((end) => {
+        isOpen = false;
+        onEnd(end);
+      });
+      return () => isOpen && quiet.end();
+    },
+    close: () => quiet.end(),
   };
 }
 

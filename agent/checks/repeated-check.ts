@@ -57,6 +57,7 @@ export class RepeatedCheck {
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
+    this.#options.probe.close?.();
   }
 
   #ask(): void {

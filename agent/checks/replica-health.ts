@@ -151,7 +151,11 @@ export class ReplicaHealth {
   /** A replica that is not ready at the end of its time is reported then. */
   #awaitStart(): void {
     const leftMs = this.#startedMs + this.#startMs - this.#options.clock.monotonicMs();
-    if (leftMs > 0 && this.#readiness.ready !== true) this.#after('overdue', leftMs, () => this.#onChange());
+    if (leftMs <= 0 || this.#readiness.ready === true) return;
+    this.#after('overdue', leftMs, () => {
+      this.#awaitStart(); // timers of Node may be a fraction of a millisecond early
+      this.#onChange();
+    });
   }
 
   // H3

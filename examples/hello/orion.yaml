@@ -7,8 +7,9 @@ metadata:
 spec:
   services:
     - name: hello
+      # Every node gets the files of this folder. Change server.js, and apply this again: the change is deployed.
+      source: .
       runtime: node
-      # `path` is where this file stands, unless it says otherwise.
       entry: server.js
       replicas: 2
       ports:

@@ -2,7 +2,7 @@
 // Owns: routes, what is refused before them, and the form of every error. Does not own: the server's lifetime.
 //
 // H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.
-// H2. No request is served that calls this peer by a name it does not have, or that comes from a foreign page.
+// H2. In an open cluster no request is served that calls this peer by a name it does not have, or that comes from a foreign page.
 // H3. A known path with another method is 405 with Allow; an unknown path is 404.
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
@@ -11,14 +11,19 @@ import { messageOf, OrionError } from '../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../lib/limits.ts';
 import { errorMeanings } from '../protocol/error-meanings.ts';
 import { hostGuard } from '../protocol/hosts.ts';
+import { archiveContentRoute, archiveRoutes } from './archives.ts';
 import { applyRoutes } from './apply.ts';
 import { backupRoutes } from './backup.ts';
+import { certificateRoutes } from './certificates.ts';
 import { clusterRoutes } from './cluster.ts';
 import type { ApiContext, Log } from './context.ts';
-import { Clients } from './clients.ts';
+import { type CallerFacts, Callers, everyone } from './callers.ts';
+import { Clients, type ClientSocket } from './clients.ts';
+import { deleteRoutes } from './deleting.ts';
 import { documentRoutes } from './documents.ts';
 import { Drain } from './drain.ts';
-import { asOrionError, problemOf } from './errors.ts';
+import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import { lockingRoutes } from './locking.ts';
 import { logRoutes } from './logs.ts';
 import { countRequests, metricRoutes } from './metrics.ts';
 import { nodeRoutes } from './nodes.ts';
@@ -27,25 +32,41 @@ import { operationRoutes } from './operations.ts';
 import { readRoutes } from './reading.ts';
 import { acceptBodies } from './request.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
+import { accessTo } from './routes/table.ts';
+import { secretRoutes } from './secrets.ts';
+import { securityRoutes } from './security.ts';
 import { serviceRoutes } from './services.ts';
 import { settingRoutes } from './settings.ts';
+import { tokenRoutes } from './tokens.ts';
 import { operationOf } from './submit.ts';
 import { LargeWrites } from './large-writes.ts';
 import { Turns } from './turns.ts';
-import { routeUpgrades, type Upgrade } from './upgrades.ts';
+import { tunnelRoute, type TunnelSource, tunnelUpgrade } from './tunnels.ts';
+import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
+import { usageRoutes } from './usage.ts';
 import { watchRoutes, watchUpgrade } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
-export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'largeWrites'> {
+export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'largeWrites' | 'access'> {
+  /** Default: everyone may do everything. */
+  readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
   readonly allowedHosts: readonly string[];
+  /** URL of this API. Default: one of those. */
+  readonly ownApi?: () => string;
+  /** Default: there are none. */
+  readonly tunnels?: TunnelSource;
   /** What becomes a WebSocket here, by path, beside a watch; default: nothing. */
-  readonly upgrades?: Readonly<Record<string, Upgrade>>;
+  readonly upgrades?: Readonly<Record<string, GuardedUpgrade>>;
+  /** Why nothing may be asked over this connection, or undefined. Default: everything may. */
+  readonly refusalOf?: (socket: object) => OrionError | undefined;
   /** Default: the system's. */
   readonly clock?: Clock;
   /** Default: those of lib/limits.ts. */
   readonly bounds?: ServingLimits;
 }
+
+type EndingOf = (socket: ClientSocket) => OrionError | undefined;
 
 export interface Api {
   readonly app: FastifyInstance;
@@ -61,25 +82,43 @@ export function buildApi(options: ApiOptions): Api {
   });
   const clients = new Clients(() => performance.now(), bounds);
   const drain = new Drain(app.server);
+  /** Why a request ends its connection, or undefined. */
+  const endingOf: EndingOf = (socket) =>
+    drain.refusal ?? clients.refusalOf(socket) ?? options.refusalOf?.(socket);
   boundServer(app.server, clients, bounds);
 
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
-  const permitted = hostGuard(options.allowedHosts);
-  guardRoutes(app, { permitted, clients, drain });
-  const context = { ...options, clients, turns: new Turns(), largeWrites: new LargeWrites() };
+  const { access = everyone } = options;
+  const isKnown = hostGuard(options.allowedHosts, options.ownApi);
+  // Foreign pages have no token for a locked cluster: people may call its peers by any name.
+  const permitted: typeof isKnown = (request) => access.isLocked() || isKnown(request);
+  guardRoutes(app, { permitted, clients, endingOf });
+  const callers = new Callers(access, { view: options.controlPlane.view, clock });
+  guardAccess(app, callers);
+  const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
   const hub = new WatchHub({ controlPlane: options.controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);
   routeUpgrades(app.server, {
-    routes: { ...options.upgrades, '/api/watch': watchUpgrade(app, context, hub) },
+    routes: {
+      ...options.upgrades,
+      ...(options.tunnels !== undefined && {
+        '/api/services/:name/tunnel': {
+          access: 'developer' as const,
+          upgrade: tunnelUpgrade(app, context, options.tunnels),
+        },
+      }),
+      '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },
+    },
     admit: ({ socket, rawHeaders, headers: { host, origin } }) => {
-      const ending = drain.refusal ?? clients.refusalOf(socket);
+      const ending = endingOf(socket);
       if (ending !== undefined) throw ending;
       clients.take(socket);
       assertHeaders('GET', rawHeaders);
       if (!permitted({ host, origin })) throw unknownHere(); // H2
     },
+    callers,
     log,
   });
   return {
@@ -95,15 +134,24 @@ export function buildApi(options: ApiOptions): Api {
 function addRoutes(app: FastifyInstance, context: ApiContext): void {
   countRequests(app, context);
   readRoutes(app, context);
+  deleteRoutes(app, context);
   serviceRoutes(app, context);
   settingRoutes(app, context);
+  secretRoutes(app, context);
+  certificateRoutes(app, context);
+  tokenRoutes(app, context);
   nodeRoutes(app, context);
   rebalanceRoutes(app, context);
   applyRoutes(app, context);
   operationRoutes(app, context);
   logRoutes(app, context);
+  tunnelRoute(app);
+  usageRoutes(app, context);
+  archiveRoutes(app, context);
   backupRoutes(app, context);
   clusterRoutes(app, context);
+  securityRoutes(app, context);
+  lockingRoutes(app, context);
   metricRoutes(app, context);
   documentRoutes(app);
 }
@@ -114,20 +162,21 @@ function guardRoutes(
   guards: {
     readonly permitted: ReturnType<typeof hostGuard>;
     readonly clients: Clients;
-    readonly drain: Drain;
+    readonly endingOf: EndingOf;
   },
 ): void {
-  const { permitted, clients, drain } = guards;
+  const { permitted, clients, endingOf } = guards;
   const methodsOf = trackMethods(app);
   app.addHook('onRequest', (request, reply, done) => {
     const { socket } = request.raw;
-    const ending = drain.refusal ?? clients.refusalOf(socket);
+    const ending = endingOf(socket);
     if (ending !== undefined) {
       reply.header('connection', 'close');
       return done(ending);
     }
     clients.take(socket);
-    assertHeaders(request.method, request.raw.rawHeaders);
+    const mayCompress = request.routeOptions.url === archiveContentRoute;
+    assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
     const { origin } = request.headers;
     const host = calledBy(request.raw);
     if (!permitted({ host, origin })) {
@@ -141,6 +190,17 @@ function guardRoutes(
   });
 }
 
+/** In a locked cluster, the table of routes decides who may call each of them. */
+function guardAccess(app: FastifyInstance, callers: Callers): void {
+  app.addHook('onRequest', (request, _reply, done) => {
+    if (!callers.isLocked) return done();
+    const method = request.method === 'HEAD' ? 'GET' : request.method;
+    const access = accessTo(method, request.routeOptions.url ?? '');
+    callers.admit(request.raw, access).then(() => done(), done);
+  });
+  app.addHook('onClose', async () => callers.close());
+}
+
 /** The name by which a request calls this peer: that of an absolute URL counts more than its Host (RFC 9112 §3.2.2). */
 function calledBy({
   url = '',
@@ -151,9 +211,6 @@ function calledBy({
 }): string | undefined {
   return /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i.exec(url)?.[1] ?? headers.host;
 }
-
-const unknownHere = (): OrionError =>
-  new OrionError('FORBIDDEN', 'This peer is not known by that Host, or to that Origin.');
 
 /** Keeps which methods each path takes, as routes are added; the answer gives those of a URL. */
 function trackMethods(app: FastifyInstance): (url: string) => readonly string[] {

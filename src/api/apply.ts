@@ -6,6 +6,7 @@ import { isOrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import type { ApplyAnswer } from '../protocol/api.ts';
+import type { ArchiveName } from '../protocol/archives.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
 import { mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
 import type { Bodies } from './bodies.ts';
@@ -26,12 +27,19 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     const manifests = await context.bodies.manifests(body);
     const command: ApplyCommand = { kind: 'manifest.apply', manifests, prune, ...preconditions };
     if (dryRun) return sendJson(reply, 200, await tried(context, command, body));
+    await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
     const { index, result } = await submit(context, request, command);
     const located = await withLines(context.bodies, body, result);
-    const warnings = mistakesOf(command);
     const answer = answerOf('accepted', { index, result: located });
+    const warnings = [...stopped(context, answer), ...idleRoutes(context, answer), ...mistakesOf(command)];
     return sendJson(reply, 202, warnings.length === 0 ? answer : { ...answer, warnings });
   });
+}
+
+/** Each once. */
+function archivesIn({ manifests }: ApplyCommand): readonly ArchiveName[] {
+  const sources = manifests.flatMap(({ services }) => services.flatMap(({ spec }) => spec.source ?? []));
+  return [...new Map(sources.map((source) => [source.digest, source])).values()];
 }
 
 /** What only the state could judge, told with the line where it stands in the text; without, where that takes too long. */
@@ -58,7 +66,44 @@ async function tried(
   const located = await withLines(bodies, body, result);
   const answer = answerOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));
-  return { ...answer, diff: diffOf(changes), placement, warnings: [...warnings, ...mistakesOf(command)] };
+  return {
+    ...answer,
+    diff: diffOf(changes),
+    placement,
+    warnings: [
+      ...warnings,
+      ...stopped({ controlPlane }, answer),
+      ...idleRoutes({ controlPlane }, answer),
+      ...mistakesOf(command),
+    ],
+  };
+}
+
+/** Services that stay stopped: an apply starts none. */
+const stopped = (
+  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
+  { changes }: ApplyAnswer,
+): readonly string[] =>
+  changes.flatMap(({ kind, name, action }) =>
+    kind === 'Service' && action !== 'deleted' && controlPlane.view.services.get(name)?.spec.stopped === true
+      ? [`service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`]
+      : [],
+  );
+
+/** Routes that lose their service: those of other owners, which stay. */
+function idleRoutes(
+  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
+  { changes }: ApplyAnswer,
+): readonly string[] {
+  const gone = changes.filter(({ action }) => action === 'deleted');
+  const isGone = (kind: 'Service' | 'Route', name: string | undefined): boolean =>
+    gone.some((one) => one.kind === kind && one.name === name);
+  if (!gone.some(({ kind }) => kind === 'Service')) return [];
+  return [...controlPlane.view.table('route').values()].flatMap(({ metadata: { name }, spec }) =>
+    isGone('Service', spec.service) && !isGone('Route', name)
+      ? [`route "${name}" answers 503 from now on: its service "${spec.service}" is deleted`]
+      : [],
+  );
 }
 
 const mistakesOf = ({ manifests }: ApplyCommand): readonly string[] =>

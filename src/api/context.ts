@@ -1,17 +1,23 @@
 // What every resource of the API is given, and how it answers.
 
 import type { FastifyReply } from 'fastify';
+import type { Security } from '../lib/endpoint.ts';
 import { OrionError } from '../lib/errors.ts';
+import type { Archives } from '../protocol/archives.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { CommandResult } from '../protocol/command.ts';
 import type { DryRunPlan, PlannedReplica } from '../protocol/dry-run.ts';
 import type { LogSource } from '../protocol/logs.ts';
 import type { OrionObject } from '../protocol/objects.ts';
 import type { PlannedMove } from '../protocol/rebalance.ts';
+import type { UsageSource } from '../protocol/usage.ts';
 import type { RowChange } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
+import type { CallerFacts } from './callers.ts';
 import type { Clients } from './clients.ts';
 import type { LargeWrites } from './large-writes.ts';
+import type { Locking } from './locking.ts';
+import type { Registrar } from './security.ts';
 import type { Turns } from './turns.ts';
 
 /** A constant message, plus fields. */
@@ -32,13 +38,20 @@ export interface MetricSink {
 export interface ApiContext {
   readonly controlPlane: ControlPlane;
   readonly logs: LogSource;
+  readonly usage: UsageSource;
+  readonly archives: Archives;
   readonly log: Log;
+  /** How this peer and another one prove to each other who they are. Default: not at all. */
+  readonly securityToPeers?: () => Security | undefined;
   readonly bodies: Bodies;
   readonly metrics: MetricSink;
   readonly clients: Clients;
   readonly turns: Turns;
   readonly largeWrites: LargeWrites;
   readonly planner: Planner;
+  readonly access: CallerFacts;
+  readonly registrar: Registrar;
+  readonly locking: Locking;
 }
 
 /** What the scheduler would do, a step for each turn. */

@@ -4,20 +4,19 @@
 // T2. A list counts as one value: positions in it say little. The order of keys says nothing: rows keep another one than requests.
 
 import type { ObjectDiff } from '../protocol/dry-run.ts';
-import type { Service } from '../protocol/objects.ts';
+import type { Route, Service } from '../protocol/objects.ts';
 import type { RowChange } from '../state/view.ts';
 
 export function diffOf(changes: readonly RowChange[]): ObjectDiff[] {
   return changes.flatMap(({ before, after }) => {
     const row = after ?? before;
-    if (row?.kind !== 'Service') return [];
-    const { name } = row.metadata;
-    const was = valuesOf(before as Service | undefined);
-    const will = valuesOf(after as Service | undefined);
+    if (row?.kind !== 'Service' && row?.kind !== 'Route') return [];
+    const was = valuesOf(before);
+    const will = valuesOf(after);
     const paths = [...new Set([...was.keys(), ...will.keys()])].toSorted();
     return paths
       .filter((path) => textOf(was.get(path)) !== textOf(will.get(path)))
-      .map((path) => one(name, path, { was, will }));
+      .map((path) => one(row, path, { was, will }));
   });
 }
 
@@ -32,19 +31,23 @@ function textOf(value: unknown): string | undefined {
 
 type Values = ReadonlyMap<string, unknown>;
 
-function one(name: string, path: string, { was, will }: { was: Values; will: Values }): ObjectDiff {
+function one(
+  { kind, metadata: { name } }: Service | Route,
+  path: string,
+  { was, will }: { was: Values; will: Values },
+): ObjectDiff {
   const [before, after] = [was.get(path), will.get(path)];
   const sides = { ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
-  return { kind: 'Service', name, path, ...sides };
+  return { kind, name, path, ...sides };
 }
 
 /** T1. By dotted path. */
-function valuesOf(service: Service | undefined): Values {
+function valuesOf(object: RowChange['after']): Values {
   const values = new Map<string, unknown>();
-  if (service === undefined) return values;
-  const { labels, owner } = service.metadata;
+  if (object === undefined) return values;
+  const { labels, owner } = object.metadata;
   collect(values, 'metadata', { labels, owner });
-  collect(values, 'spec', service.spec);
+  collect(values, 'spec', object.spec);
   return values;
 }
 

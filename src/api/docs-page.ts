@@ -34,6 +34,7 @@ function operationHtml(entry: {
 }): string {
   const { path, method, operation } = entry;
   const { operationId, summary, description, parameters, requestBody, responses } = operation;
+  const access = operation['x-orion-access'];
   const body = Object.values(requestBody?.content ?? {})[0];
   const types = Object.keys(requestBody?.content ?? {}).join(' or ');
   const need = requestBody?.required === true ? 'required' : 'optional';
@@ -42,6 +43,7 @@ function operationHtml(entry: {
 ${description === undefined ? '' : `<p>${escaped(description)}</p>`}
 ${parameters.length === 0 ? '' : `<h3>Parameters</h3><table>${parameters.map(parameterHtml).join('')}</table>`}
 ${body === undefined ? '' : `<h3>Body</h3><p>${types}, ${need}: ${typeHtml(body.schema)}</p>`}
+<p><small>In a locked cluster, this needs: ${access === 'public' ? 'nothing' : access}.</small></p>
 <h3>Answers</h3><table>${Object.entries(responses).map(responseHtml).join('')}</table></details>`;
 }
 

@@ -50,3 +50,10 @@ export function asOrionError(error: unknown, contentLength?: string): OrionError
   if (statusCode === 413) return bodyTooLarge(contentLength);
   return new OrionError(codeByStatus[statusCode] ?? 'MALFORMED', error.message);
 }
+
+/** To a request that calls the peer by another name, or comes from a foreign page. */
+export const unknownHere = (): OrionError =>
+  new OrionError(
+    'FORBIDDEN',
+    'This peer does not know that Host or Origin: call it as cluster.toml names it, or by a loopback address.',
+  );

@@ -9,6 +9,7 @@ import type { Collection } from '../protocol/kinds.ts';
 import type { View } from '../state/view.ts';
 import type { Query } from './request.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';
+import type { Sight } from './visible.ts';
 import { fellBehind } from './watcher.ts';
 
 export const listKeys = ['consistency', 'limit', 'continue', 'labelSelector', 'fieldSelector', 'at'] as const;
@@ -22,12 +23,18 @@ export interface ListRequest {
   readonly limit: number | undefined;
   /** Undefined: every object is selected. */
   readonly selects: Selector | undefined;
+  /** What its caller sees of an object. Undefined: all of it. */
+  readonly sight: Sight | undefined;
   /** What the next page is asked for with. */
   continueAfter(name: string, index: number): string;
 }
 
 /** Throws MALFORMED. */
-export function listRequestOf(collection: Collection, query: Query<(typeof listKeys)[number]>): ListRequest {
+export function listRequestOf(
+  collection: Collection,
+  query: Query<(typeof listKeys)[number]>,
+  sight?: Sight,
+): ListRequest {
   const { labelSelector: labels, fieldSelector: fields } = query;
   const selectors: Selector[] = [];
   if (labels !== undefined) selectors.push(labelSelector(labels));
@@ -42,6 +49,7 @@ export function listRequestOf(collection: Collection, query: Query<(typeof listK
     after: page?.after ?? '',
     limit: limitOf(query.limit),
     selects: selectors.length === 0 ? undefined : (object) => selectors.every((selects) => selects(object)),
+    sight,
     continueAfter: (name, index) => Buffer.from(`${index} ${selection} ${name}`).toString('base64url'),
   };
 }

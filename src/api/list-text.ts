@@ -72,14 +72,15 @@ function* selectPage(
   rows: readonly OrionObject[],
   index: number,
 ): Generator<void, Page> {
-  const { after, limit, selects } = request;
+  const { after, limit, selects, sight } = request;
   const objects: OrionObject[] = [];
   let end = '';
   let versions = '';
   let looked = 0;
   for (let at = firstBehind(rows, after); at < rows.length; at += 1) {
-    const row = rows[at] as OrionObject;
-    if (selects === undefined || selects(row)) {
+    const whole = rows[at] as OrionObject;
+    const row = sight === undefined ? whole : sight(whole);
+    if (row !== undefined && (selects === undefined || selects(row))) {
       const last = objects.at(-1)?.metadata.name;
       if (objects.length === limit && last !== undefined) {
         end = `,"continue":"${request.continueAfter(last, index)}"`;

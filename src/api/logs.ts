@@ -1,20 +1,20 @@
 // `GET /api/services/:name/logs`: lines as they come from the agents, no faster than the reader takes them.
-// Agents hold their sessions to the leader; any other peer passes the leader's answer on, once.
+// Agents hold their sessions to the leader, so any other peer passes the request on (pass-on.ts).
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { messageOf, OrionError } from '../lib/errors.ts';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
-import { nodeHttp, type NodeStreamAnswer } from '../lib/node-http.ts';
+import { parseMoment } from '../lib/moment.ts';
 import { askedOf } from '../protocol/every-node.ts';
+import { type LogLevel, logLevels } from '../protocol/log-level.ts';
+import { lineTestOf, type LogSelection } from '../protocol/log-selection.ts';
 import type { LogLine, LogRequest } from '../protocol/logs.ts';
 import type { View } from '../state/view.ts';
-import type { Clients, ClientSocket } from './clients.ts';
 import type { ApiContext } from './context.ts';
+import { passOn } from './pass-on.ts';
 import { absent } from './reading.ts';
-import { count, flag, queryOf } from './request.ts';
-
-/** Names the peer that passed a request on: the next one answers it, or refuses. */
-const forwardedHeader = 'x-orion-forwarded';
+import { ReplyStream } from './reply-stream.ts';
+import { count, flag, type Query, queryOf } from './request.ts';
 
 const ndjson = 'application/x-ndjson';
 const plain = 'text/plain; charset=utf-8';
@@ -41,19 +41,61 @@ export function logRoutes(app: FastifyInstance, context: ApiContext): void {
   });
 }
 
+const selecting = ['since', 'until', 'grep', 'ignoreCase', 'level'] as const;
+
 function logRequestOf(request: FastifyRequest, service: string): LogRequest {
-  const query = queryOf(request, ['follow', 'tail', 'replica', 'previous']);
+  const query = queryOf(request, ['follow', 'tail', 'replica', 'previous', 'access', ...selecting]);
   const previous = flag(query, 'previous');
   if (previous && flag(query, 'follow')) {
     throw new OrionError('MALFORMED', '"previous" logs do not go on: leave "follow" out.');
   }
+  const access = flag(query, 'access');
+  if (access && (previous || query.replica !== undefined)) {
+    throw new OrionError(
+      'MALFORMED',
+      '"access" logs are those of all replicas: leave "previous" and "replica" out.',
+    );
+  }
+  const select = selecting.some((key) => query[key] !== undefined) ? selectionOf(query) : undefined;
+  if (select?.until !== undefined && flag(query, 'follow')) {
+    throw new OrionError('MALFORMED', 'Lines "until" a time do not go on: leave "follow" out.');
+  }
+  const tail = select === undefined ? limits.logTailLines : limits.logTailLinesMax;
   return {
     service,
+    ...(select !== undefined && { select }),
     ...(previous && { previous }),
+    ...(access && { access }),
     replica: count(query, 'replica', limits.replicasMax, undefined),
-    tail: count(query, 'tail', limits.logTailLinesMax, limits.logTailLines),
+    tail: count(query, 'tail', limits.logTailLinesMax, tail),
     follow: flag(query, 'follow'),
   };
+}
+
+function selectionOf(query: Query<(typeof selecting)[number]>): LogSelection {
+  const { since, until, grep, level } = query;
+  const nowMs = Date.now();
+  const selection = {
+    ...(since !== undefined && { since: parseMoment(since, 'since', nowMs) }),
+    ...(until !== undefined && { until: parseMoment(until, 'until', nowMs) }),
+    ...(grep !== undefined && { grep }),
+    ...(flag(query, 'ignoreCase') && { ignoreCase: true }),
+    ...(level !== undefined && { level: levelNamed(level) }),
+  };
+  if (grep === undefined && 'ignoreCase' in selection) {
+    throw new OrionError('MALFORMED', '"ignoreCase" needs a text: give "grep".');
+  }
+  if (grep === '' || (grep?.length ?? 0) > limits.logGrepChars) {
+    throw new OrionError('MALFORMED', `"grep" is a text of 1 to ${limits.logGrepChars} characters.`);
+  }
+  lineTestOf(selection); // Throws for an expression that is none.
+  return selection;
+}
+
+function levelNamed(text: string): LogLevel {
+  const level = logLevels.find((one) => one === text);
+  if (level !== undefined) return level;
+  throw new OrionError('MALFORMED', `"level" is one of ${logLevels.join(', ')}, not "${text}".`);
 }
 
 /** A replica exists while its service wants it, and for as long as anything of it is left. */
@@ -72,103 +114,3 @@ const wantsJson = (accept: string | undefined): boolean =>
 
 const textLine = ({ index, time, line }: LogLine): string => `${index} ${time} ${line}\n`;
 const jsonLine = (line: LogLine): string => `${JSON.stringify(line)}\n`;
-
-/** One streamed answer. Until `start`, an error can still become a problem of its own; after it, only a broken end. */
-class ReplyStream {
-  readonly #reply: FastifyReply;
-  readonly #socket: ClientSocket;
-  readonly #clients: Clients;
-
-  /** Throws RATE_LIMITED or BUSY. */
-  constructor(request: FastifyRequest, reply: FastifyReply, clients: Clients) {
-    this.#reply = reply;
-    this.#socket = request.raw.socket;
-    this.#clients = clients;
-    const { raw: answer } = reply;
-    clients.openStream({ socket: this.#socket, answer, onStop: (error) => this.end(error) });
-  }
-
-  /** `onGone` is called when the reader goes away, or the stream has ended. */
-  start(status: number, headers: Readonly<Record<string, string>>, onGone: () => void): void {
-    this.#reply.hijack();
-    const { raw } = this.#reply;
-    if (raw.destroyed) return onGone();
-    raw.on('close', onGone);
-    raw.writeHead(status, { ...headers, 'cache-control': 'no-store' });
-    raw.flushHeaders();
-  }
-
-  /** Resolves when the reader can take more, or has gone. */
-  write(chunk: string | Uint8Array): Promise<void> {
-    const { raw } = this.#reply;
-    if (raw.destroyed || raw.write(chunk)) return Promise.resolve();
-    this.#clients.onWaiting(this.#socket, true);
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#clients.onWaiting(this.#socket, false);
-        raw.off('drain', done);
-        raw.off('close', done);
-        resolve();
-      };
-      raw.on('drain', done);
-      raw.on('close', done);
-    });
-  }
-
-  /** An end is an end; a stream that broke off is cut, so that no reader takes it for whole. */
-  end(error?: OrionError): void {
-    if (error === undefined) this.#reply.raw.end();
-    else this.#reply.raw.destroy();
-  }
-}
-
-async function passOn(
-  { controlPlane, clients, log }: ApiContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
-): Promise<FastifyReply> {
-  const leader = controlPlane.leaderApi();
-  if (leader === undefined || request.headers[forwardedHeader] !== undefined) {
-    throw new OrionError('NO_LEADER', 'No leader is known that has the agents: ask again.');
-  }
-  const gone = new AbortController();
-  const stream = new ReplyStream(request, reply, clients);
-  const answer = await leaderAnswer(leader, request, gone);
-  stream.start(answer.status, passedHeaders(answer), () => gone.abort());
-  copyBody(answer, stream).catch((error: unknown) => {
-    if (gone.signal.aborted) return; // its reader has left
-    log({ error: messageOf(error) }, 'a log stream from the leader broke off');
-    stream.end(new OrionError('NO_LEADER', 'The leader went away.', { cause: error }));
-  });
-  return reply;
-}
-
-async function leaderAnswer(
-  leader: string,
-  request: FastifyRequest,
-  gone: AbortController,
-): Promise<NodeStreamAnswer> {
-  const headers = { accept: request.headers.accept ?? '*/*', [forwardedHeader]: '1' };
-  const timer = setTimeout(() => gone.abort(), limits.requestMs);
-  try {
-    return await nodeHttp.stream({ target: leader }, { path: request.url, headers, signal: gone.signal });
-  } catch (error) {
-    throw new OrionError('NO_LEADER', 'The leader did not answer: ask again.', { cause: error });
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-function passedHeaders({ headers }: NodeStreamAnswer): Record<string, string> {
-  const passed: Record<string, string> = {};
-  for (const name of ['content-type', 'retry-after']) {
-    const value = headers[name];
-    if (typeof value === 'string') passed[name] = value;
-  }
-  return passed;
-}
-
-async function copyBody({ body }: NodeStreamAnswer, stream: ReplyStream): Promise<void> {
-  for await (const chunk of body) await stream.write(chunk);
-  stream.end();
-}

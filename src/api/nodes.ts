@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { LossAnswer } from '../protocol/api.ts';
 import { drainBodySchema, labelsBodySchema } from '../protocol/maintenance.ts';
 import { parseFields } from '../protocol/parse-fields.ts';
-import { type ApiContext, accepted, sendJson, sendWritten } from './context.ts';
+import { type ApiContext, sendJson, sendWritten } from './context.ts';
 import { absent, viewFor } from './reading.ts';
 import { bodyTextOf, optionalBodyOf, preconditionsOf, queryOf } from './request.ts';
 import { submit } from './submit.ts';
@@ -14,12 +14,6 @@ type Named = { Params: { name: string } };
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane, planner, turns } = context;
-
-  app.delete<Named>('/api/nodes/:name', async (request, reply) => {
-    const { result } = await submit(context, request, { kind: 'node.delete', ...targetOf(request) });
-    accepted(result);
-    return reply.code(204).send();
-  });
 
   app.get<{ Params: { name: string } }>('/api/nodes/:name/loss', async (request, reply) => {
     const view = await viewFor(request, reply, controlPlane);

@@ -4,6 +4,7 @@ import type { ErrorCode } from '../lib/errors.ts';
 import { errorMeanings } from '../protocol/error-meanings.ts';
 import { type JsonSchema, jsonSchemas, schemaPath } from '../protocol/json-schemas.ts';
 import { version } from '../protocol/version.ts';
+import type { Access } from '../protocol/roles.ts';
 import { type Answer, errorsOf, type Parameter, type Route } from './routes/route.ts';
 import { routes } from './routes/table.ts';
 
@@ -12,7 +13,10 @@ export interface OpenApiDocument {
   readonly openapi: '3.1.0';
   readonly info: { readonly title: string; readonly version: string; readonly description: string };
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: { readonly schemas: Readonly<Record<string, JsonSchema>> };
+  readonly components: {
+    readonly schemas: Readonly<Record<string, JsonSchema>>;
+    readonly securitySchemes: Readonly<Record<string, JsonSchema>>;
+  };
 }
 
 export interface Operation {
@@ -20,6 +24,10 @@ export interface Operation {
   readonly summary: string;
   readonly description?: string;
   readonly tags: readonly string[];
+  /** Empty: no token is needed. */
+  readonly security: readonly Readonly<Record<string, readonly string[]>>[];
+  /** Who may call it in a locked cluster. */
+  readonly 'x-orion-access': Access;
   readonly parameters: readonly (Parameter & {
     readonly in: 'path' | 'query' | 'header';
     readonly required: boolean;
@@ -54,7 +62,10 @@ export function openApiDocument(): OpenApiDocument {
     openapi: '3.1.0',
     info: { title: 'orion', version, description },
     paths,
-    components: { schemas: { ...schemas, Problem: withCodes(schemas.Problem) } },
+    components: {
+      schemas: { ...schemas, Problem: withCodes(schemas.Problem) },
+      securitySchemes: { token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' } },
+    },
   };
 }
 
@@ -64,6 +75,8 @@ function operationOf(route: Route): Operation {
     summary: route.summary,
     ...(route.description === undefined ? {} : { description: route.description }),
     tags: [route.tag],
+    security: route.access === 'public' ? [] : [{ token: [] }],
+    'x-orion-access': route.access,
     parameters: [
       ...pathParameters(route.path),
       ...(route.query ?? []).map((one) => optional(one, 'query')),
@@ -80,6 +93,12 @@ function operationOf(route: Route): Operation {
             },
           },
         }),
+    ...(route.binaryBody !== undefined && {
+      requestBody: {
+        required: true,
+        content: content(route.binaryBody, { type: 'string', format: 'binary' }),
+      },
+    }),
     responses: responsesOf(route),
   };
 }

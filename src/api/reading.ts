@@ -10,6 +10,7 @@ import { isKnown, sendNotModified } from './entity-tag.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
 import { queryOf } from './request.ts';
+import { sightOf } from './visible.ts';
 
 /** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -24,7 +25,7 @@ function readRoutesOf(
 ): void {
   app.get(`/api/${collection}`, async (request, reply) => {
     const query = queryOf(request, listKeys);
-    const list = listRequestOf(collection, query);
+    const list = listRequestOf(collection, query, sightOf(request.raw));
     const view = await viewAs(query.consistency, reply, controlPlane);
     const index = list.at ?? view.appliedIndex;
     assertKnown(view, index, query.consistency !== undefined);
@@ -38,7 +39,9 @@ function readRoutesOf(
     const view = await viewAs(query.consistency, reply, controlPlane);
     if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
     const { name } = request.params;
-    const object = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
+    const whole = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
+    const sight = sightOf(request.raw);
+    const object = whole === undefined || sight === undefined ? whole : sight(whole);
     if (object === undefined) throw absent(collection, request.params.name);
     if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
     return sendObject(reply, 200, object);

@@ -1,11 +1,11 @@
-// Services: read, scaled, undone, restarted and deleted here; written by `POST /api/apply`.
+// Services: read, scaled, undone, restarted, stopped, started and deleted here; written by `POST /api/apply`.
 
 import type { FastifyInstance } from 'fastify';
 import { limits } from '../lib/limits.ts';
 import type { RevisionView } from '../protocol/api.ts';
 import { type RolloutAction, rolloutActions } from '../protocol/command.ts';
 import type { RevisionRow } from '../protocol/records.ts';
-import { type ApiContext, accepted, sendWritten } from './context.ts';
+import { type ApiContext, sendWritten } from './context.ts';
 import { sendItems } from './list-text.ts';
 import { absent, viewFor } from './reading.ts';
 import { bodyTextOf, invalid, optionalBodyOf, preconditionsOf, queryOf } from './request.ts';
@@ -14,15 +14,6 @@ import { submit } from './submit.ts';
 export function serviceRoutes(app: FastifyInstance, context: ApiContext): void {
   revisionRoutes(app, context);
   rolloutRoute(app, context);
-
-  app.delete<{ Params: { name: string } }>('/api/services/:name', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    const { result } = await submit(context, request, { kind: 'service.delete', name, ...preconditions });
-    accepted(result);
-    return reply.code(204).send();
-  });
 
   app.post<{ Params: { name: string } }>('/api/services/:name/scale', async (request, reply) => {
     queryOf(request, []);
@@ -59,16 +50,18 @@ function revisionRoutes(app: FastifyInstance, context: ApiContext): void {
     );
   });
 
-  app.post<{ Params: { name: string } }>('/api/services/:name/restart', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    await bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'service.restart', name, ...preconditions }),
-    );
-  });
+  for (const action of ['restart', 'stop', 'start'] as const) {
+    app.post<{ Params: { name: string } }>(`/api/services/:name/${action}`, async (request, reply) => {
+      queryOf(request, []);
+      const { name } = request.params;
+      await bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
+      const preconditions = preconditionsOf(request, { match: true, create: false });
+      return sendWritten(
+        reply,
+        await submit(context, request, { kind: `service.${action}`, name, ...preconditions }),
+      );
+    });
+  }
 }
 
 /** What a user wants of the rollout under way. */
@@ -92,7 +85,14 @@ function actionOf(value: unknown): RolloutAction {
 }
 
 function revisionView(row: RevisionRow): RevisionView {
-  const { kind: _kind, service: _service, serviceUid: _uid, index: _index, ...view } = row;
+  const {
+    kind: _kind,
+    service: _service,
+    serviceUid: _uid,
+    index: _index,
+    isFailureTold: _isTold,
+    ...view
+  } = row;
   return view;
 }
 

@@ -80,6 +80,14 @@ interface Ending {
   destroy(): unknown;
 }
 
+/** The connection of this request stays open for `ms` without an answer: a small board signs slowly. */
+export function allowAnswer(
+  { raw }: { readonly raw: { readonly socket: Pick<ClientSocket, 'setTimeout'> } },
+  ms: number,
+): void {
+  raw.socket.setTimeout?.(ms); // until the answer is sent
+}
+
 export function boundServer(server: Server, clients: Clients, bounds: ServingLimits): void {
   server.maxConnections = bounds.connectionsMax * 2;
   server.maxHeadersCount = servingLimits.headersMax + 1; // V2: one more than is taken is enough to see that there are too many
@@ -108,7 +116,11 @@ export function endWith(socket: Ending, error: OrionError): void {
 const onceAlone: readonly string[] = ['host', 'content-type'];
 
 /** V2. Throws HEADERS_TOO_LARGE, MALFORMED or UNSUPPORTED_MEDIA_TYPE. `raw`: names and values in turn. */
-export function assertHeaders(method: string, raw: readonly string[]): void {
+export function assertHeaders(
+  method: string,
+  raw: readonly string[],
+  { mayCompress }: { readonly mayCompress: boolean } = { mayCompress: false },
+): void {
   if (raw.length / 2 > servingLimits.headersMax) {
     throw new OrionError('HEADERS_TOO_LARGE', `A request has at most ${servingLimits.headersMax} headers.`);
   }
@@ -120,6 +132,7 @@ export function assertHeaders(method: string, raw: readonly string[]): void {
     if (alone >= 0 && (counts[alone] = (counts[alone] ?? 0) + 1) > 1) {
       throw new OrionError('MALFORMED', `A request has one ${name}: leave the other out.`);
     }
+    if (mayCompress && name === 'content-encoding' && value === 'gzip') continue;
     if (method !== 'GET' && method !== 'HEAD') assertPlain(name, value);
   }
 }

@@ -4,7 +4,8 @@ import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { namePattern, nameRule } from '../protocol/names.ts';
-import { type ApiContext, accepted, sendWritten } from './context.ts';
+import { checkSetting } from '../protocol/reserved-settings.ts';
+import { type ApiContext, sendWritten } from './context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from './request.ts';
 import { submit } from './submit.ts';
 
@@ -14,20 +15,12 @@ export function settingRoutes(app: FastifyInstance, context: ApiContext): void {
     const { name } = request.params;
     const data = dataOf(await context.bodies.field(bodyTextOf(request), 'data'));
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
+    checkSetting(name, data);
     const preconditions = preconditionsOf(request, { match: true, create: true });
     return sendWritten(
       reply,
       await submit(context, request, { data, kind: 'setting.put', name, ...preconditions }),
     );
-  });
-
-  app.delete<{ Params: { name: string } }>('/api/settings/:name', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    const { result } = await submit(context, request, { kind: 'setting.delete', name, ...preconditions });
-    accepted(result);
-    return reply.code(204).send();
   });
 }
 

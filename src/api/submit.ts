@@ -11,11 +11,9 @@ import { hash128, randomId } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../protocol/command.ts';
+import { callerOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { type BodyText, leftMs, queryTextOf } from './request.ts';
-
-/** Until there are tokens, all callers are one. */
-const anonymous = 'anonymous';
 
 const submitted = new WeakMap<FastifyRequest, string>();
 
@@ -43,7 +41,7 @@ function originOf(request: FastifyRequest): Origin {
   // In the order in which they are encoded.
   return Object.assign(
     {
-      actor: anonymous,
+      actor: callerOf(request.raw).name,
       agent: printable(headers['user-agent'] ?? '').slice(0, limits.operationAgentCharsMax),
       from: request.ip,
       method,
@@ -61,11 +59,13 @@ function keyed(
   key: string,
 ): Pick<Origin, 'operation' | 'bodyDigest' | 'since'> {
   const { method, headers } = request;
-  const body = (request.body as BodyText | null | undefined)?.text ?? '';
+  // A digest of a short secret would tell it.
+  const isSecret = path.startsWith('/api/secrets/');
+  const body = isSecret ? '' : ((request.body as BodyText | null | undefined)?.text ?? '');
   const said = [queryTextOf(request), headers['if-match'] ?? '', headers['if-none-match'] ?? '', body];
   const seen = /^rv:(\d{1,15}):/.exec(key)?.[1];
   return {
-    operation: hash128([anonymous, method, path, key].join('\n')),
+    operation: hash128([callerOf(request.raw).name, method, path, key].join('\n')),
     bodyDigest: hash128(said.join('\n')),
     ...(seen !== undefined && { since: Number(seen) }),
   };

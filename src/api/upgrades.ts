@@ -5,14 +5,26 @@
 
 import type { WebSocketServer } from 'ws';
 import { messageOf, OrionError } from '../lib/errors.ts';
+import type { Access } from '../protocol/roles.ts';
+import type { Callers } from './callers.ts';
 import type { Log } from './context.ts';
 import { asOrionError } from './errors.ts';
 import { endWith } from './serving.ts';
 
 type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
 
-/** Takes over a connection. What it throws is answered. */
-export type Upgrade = (request: Arguments[0], socket: Arguments[1], head: Arguments[2]) => void;
+/** Takes over a connection. What it throws, or rejects with, is answered. */
+export type Upgrade = (
+  request: Arguments[0],
+  socket: Arguments[1],
+  head: Arguments[2],
+) => void | Promise<void>;
+
+export interface GuardedUpgrade {
+  /** Who may use it in a locked cluster. */
+  readonly access: Access;
+  readonly upgrade: Upgrade;
+}
 
 /** G2. Throws MALFORMED. */
 function assertWebSocket({ method, headers }: Arguments[0]): void {
@@ -32,29 +44,49 @@ function assertWebSocket({ method, headers }: Arguments[0]): void {
   }
 }
 
+/** The route of a path, which may have `:name` in place of one part. */
+function routeOf(
+  routes: Readonly<Record<string, GuardedUpgrade>>,
+  url: string | undefined,
+): GuardedUpgrade | undefined {
+  const parts = (url ?? '').split('?', 1)[0]?.split('/') ?? [];
+  const isRoute = (pattern: string): boolean => {
+    const wanted = pattern.split('/');
+    return wanted.length === parts.length && wanted.every((part, i) => part === ':name' || part === parts[i]);
+  };
+  return Object.entries(routes).find(([pattern]) => isRoute(pattern))?.[1];
+}
+
 export function routeUpgrades(
   server: { on(event: 'upgrade', listener: Upgrade): unknown },
   options: {
     /** By path. */
-    readonly routes: Readonly<Record<string, Upgrade>>;
+    readonly routes: Readonly<Record<string, GuardedUpgrade>>;
     /** Throws for who may not come in. */
     readonly admit: (request: Arguments[0]) => void;
+    readonly callers: Pick<Callers, 'isLocked' | 'admit'>;
     readonly log: Log;
   },
 ): void {
-  const { routes, admit, log } = options;
+  const { routes, admit, callers, log } = options;
+  const refuse = (socket: Arguments[1], error: unknown): void => {
+    const refusal = asOrionError(error);
+    if (refusal === undefined) log({ error: messageOf(error) }, 'request failed');
+    endWith(socket, refusal ?? new OrionError('INTERNAL', 'This peer has a bug; its log says more.')); // G1
+  };
+  const serve: Upgrade = async (request, socket, head) => {
+    admit(request);
+    assertWebSocket(request); // G2
+    const route = routeOf(routes, request.url);
+    if (route === undefined) throw new OrionError('NOT_FOUND', 'Nothing here becomes a WebSocket.');
+    if (callers.isLocked) await callers.admit(request, route.access);
+    if (!socket.destroyed) await route.upgrade(request, socket, head);
+  };
   server.on('upgrade', (request, socket, head) => {
-    try {
-      admit(request);
-      assertWebSocket(request); // G2
-      const [path = ''] = (request.url ?? '').split('?', 1);
-      const upgrade = Object.hasOwn(routes, path) ? routes[path] : undefined;
-      if (upgrade === undefined) throw new OrionError('NOT_FOUND', 'Nothing here becomes a WebSocket.');
-      upgrade(request, socket, head);
-    } catch (error) {
-      const refusal = asOrionError(error);
-      if (refusal === undefined) log({ error: messageOf(error) }, 'request failed');
-      endWith(socket, refusal ?? new OrionError('INTERNAL', 'This peer has a bug; its log says more.')); // G1
-    }
+    const onError = (): void => void socket.destroy();
+    socket.on('error', onError); // Nobody else may listen yet.
+    Promise.resolve(serve(request, socket, head))
+      .catch((error: unknown) => refuse(socket, error))
+      .finally(() => socket.off('error', onError));
   });
 }

@@ -11,7 +11,7 @@ import type { ClusterView, ReadyAnswer } from '../protocol/api.ts';
 import { firstLevel, supportedLevel } from '../protocol/level.ts';
 import { hostGuard } from '../protocol/hosts.ts';
 import { sendJson } from './context.ts';
-import { problemOf } from './errors.ts';
+import { problemOf, unknownHere } from './errors.ts';
 import { servingOptions } from './serving.ts';
 
 export interface WaitingApiOptions {
@@ -23,6 +23,8 @@ export interface WaitingApiOptions {
   readonly version: string;
   /** What was tried, and failed for want of room. */
   readonly reason: string;
+  /** Why nothing may be asked over this connection, or undefined. */
+  readonly refusalOf: (socket: object) => OrionError | undefined;
   /** Wall clock, in milliseconds since 1970. */
   readonly sinceMs: number;
 }
@@ -33,9 +35,10 @@ export function buildWaitingApi(options: WaitingApiOptions): FastifyInstance {
   const permitted = hostGuard(peers.map(({ api }) => api));
   app.addHook('onRequest', (request, reply, done) => {
     const { host, origin } = request.headers;
+    const locked = options.refusalOf(request.raw.socket);
+    if (locked !== undefined) return void sendJson(reply, ...refused(locked, request.method));
     if (permitted({ host, origin })) return done();
-    const stranger = new OrionError('FORBIDDEN', 'This peer is not known by that Host, or to that Origin.');
-    return void sendJson(reply, ...refused(stranger, request.method));
+    return void sendJson(reply, ...refused(unknownHere(), request.method));
   });
   for (const path of ['/health', '/livez']) {
     app.get(path, async (_request, reply) => sendJson(reply, 200, { status: 'ok' }));

@@ -4,6 +4,8 @@ import type { OrionObject } from '../protocol/objects.ts';
 import type { WatchChange, WatchMessage } from '../protocol/watch.ts';
 import type { Change } from '../state/view.ts';
 import type { Selector } from './selectors.ts';
+import type { Sight } from './visible.ts';
+import type { Selection } from './watch-request.ts';
 import type { TextsOfFeed, WatchTexts } from './watch-texts.ts';
 
 /** How a watcher is spoken to. */
@@ -50,13 +52,15 @@ export class WatchFeed {
   /** Watchers of this selection. */
   readers = 0;
   readonly #selects: Selector;
+  readonly #sight: Sight | undefined;
   readonly #kept: WatchTexts;
   /** Of the newest changes; none while a single reader would look at each only once. */
   readonly #texts: TextsOfFeed = new Map();
 
-  constructor(selection: { readonly key: string; readonly selects: Selector }, kept: WatchTexts) {
-    this.key = selection.key;
-    this.#selects = selection.selects;
+  constructor({ key, selects, sight }: Selection, kept: WatchTexts) {
+    this.key = key;
+    this.#selects = selects;
+    this.#sight = sight;
     this.#kept = kept;
   }
 
@@ -82,7 +86,10 @@ export class WatchFeed {
     return new WatchText({ event: 'change', id, data: { resourceVersion: id, changes: told } });
   }
 
-  #seen(before: OrionObject | undefined, after: OrionObject | undefined): WatchChange[] {
+  #seen(wholeBefore: OrionObject | undefined, wholeAfter: OrionObject | undefined): WatchChange[] {
+    const [before, after] = [wholeBefore, wholeAfter].map((whole) =>
+      whole === undefined || this.#sight === undefined ? whole : this.#sight(whole),
+    );
     const was = before !== undefined && this.#selects(before);
     if (after !== undefined && this.#selects(after))
       return [{ type: was ? 'MODIFIED' : 'ADDED', object: after }];

@@ -1,16 +1,25 @@
 // What a watch asks for: kinds, selectors, from where. The same over server-sent events and over a WebSocket.
 
 import { OrionError } from '../lib/errors.ts';
-import { isKind, objectKinds } from '../protocol/kinds.ts';
+import { firstKinds, isKind, objectKinds } from '../protocol/kinds.ts';
 import type { View } from '../state/view.ts';
 import { flag, type Query } from './request.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';
+import type { Sight } from './visible.ts';
 import { fellBehind } from './watcher.ts';
 
 export const watchKeys = ['kind', 'from', 'cluster', 'labelSelector', 'fieldSelector', 'stats'] as const;
 
+export interface Selection {
+  /** The same text selects and shows the same. */
+  readonly key: string;
+  readonly selects: Selector;
+  /** What the watcher sees of an object. Undefined: all of it. */
+  readonly sight: Sight | undefined;
+}
+
 export interface WatchRequest {
-  readonly selection: { readonly key: string; readonly selects: Selector };
+  readonly selection: Selection;
   /** Told are changes with an index above it. */
   readonly from: number;
   readonly wantsStats: boolean;
@@ -21,10 +30,11 @@ export function watchRequestOf(
   query: Query<(typeof watchKeys)[number]>,
   lastEventId: string | undefined,
   view: View,
+  sight?: Sight,
 ): WatchRequest {
   const wantsStats = query.stats === undefined || flag(query, 'stats');
   const from = versionOf(lastEventId, 'Last-Event-ID') ?? versionOf(query.from, 'from') ?? view.appliedIndex;
-  const selection = selectionOf(query);
+  const selection = selectionOf(query, sight);
   if (query.cluster !== undefined && query.cluster !== view.clusterId) throw foreign(query.cluster, view);
   if (from < view.windowStart) throw fellBehind(view.windowStart, 'EXPIRED');
   return { selection, from, wantsStats };
@@ -44,23 +54,21 @@ function foreign(cluster: string, { clusterId }: View): OrionError {
   );
 }
 
-/** What a watch without `kind` tells of: clients of the first release fail on any other kind. */
-export const firstKinds: readonly string[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
-
-function selectionOf(query: Query<(typeof watchKeys)[number]>): WatchRequest['selection'] {
+function selectionOf(query: Query<(typeof watchKeys)[number]>, sight: Sight | undefined): Selection {
   const { kind, labelSelector: labels, fieldSelector: fields } = query;
   const tests: Selector[] = [];
   if (kind !== '*') tests.push(kindSelector(kind));
   if (labels !== undefined) tests.push(labelSelector(labels));
   if (fields !== undefined) tests.push(fieldSelector(fields));
   return {
-    key: JSON.stringify([kind, labels, fields]),
+    key: JSON.stringify([kind, labels, fields, sight?.name]),
     selects: (object) => tests.every((test) => test(object)),
+    sight,
   };
 }
 
 function kindSelector(text: string | undefined): Selector {
-  const wanted = text?.split(',') ?? firstKinds;
+  const wanted: readonly string[] = text?.split(',') ?? firstKinds;
   for (const kind of wanted) {
     if (isKind(kind)) continue;
     throw new OrionError('MALFORMED', `"${kind}" is no kind: ${objectKinds.join(', ')}, or * for all.`);

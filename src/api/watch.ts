@@ -1,34 +1,35 @@
 // `GET /api/watch`: everything that changes, as server-sent events, or over a WebSocket on the same route.
 // Owns: who may begin to watch. Does not own: what is said (WatchHub), the connections (watch-sinks.ts).
 
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { WebSocketServer } from 'ws';
 import type { ApiContext } from './context.ts';
 import { queryOf } from './request.ts';
 import type { Upgrade } from './upgrades.ts';
 import type { WatchHub } from './watch-hub.ts';
 import { watchKeys, type WatchRequest, watchRequestOf } from './watch-request.ts';
+import { sightOf } from './visible.ts';
 import { EventSink, eventStream, SocketSink } from './watch-sinks.ts';
 import type { Watcher } from './watcher.ts';
 
 /** Of one message of a watcher, who has nothing to say. */
 const messageBytesMax = 1_024;
 
-interface Asked {
-  readonly url?: string | undefined;
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-}
-
 /** Throws MALFORMED, EXPIRED or NO_LEADER. */
-function asked(request: Asked, { controlPlane }: ApiContext): WatchRequest {
+function asked(request: FastifyRequest['raw'], { controlPlane }: ApiContext): WatchRequest {
   const query = queryOf(request, watchKeys);
   controlPlane.assertReadable();
-  return watchRequestOf(query, request.headers['last-event-id']?.toString(), controlPlane.view);
+  return watchRequestOf(
+    query,
+    request.headers['last-event-id']?.toString(),
+    controlPlane.view,
+    sightOf(request),
+  );
 }
 
 export function watchRoutes(app: FastifyInstance, context: ApiContext, hub: WatchHub): void {
   app.get('/api/watch', async (request, reply) => {
-    const watch = asked(request, context);
+    const watch = asked(request.raw, context);
     if (request.method === 'HEAD') return reply.header('content-type', eventStream).send();
     const { raw: answer } = reply;
     const { socket } = request.raw;

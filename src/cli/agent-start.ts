@@ -1,8 +1,9 @@
 // `orion agent start`: the daemon of one node, in the foreground, until it is told to stop.
 
 import { Option } from 'clipanion';
+import { OrionError } from '../lib/errors.ts';
 import { shutdownSignal } from '../lib/shutdown-signal.ts';
-import { parseLabels, parseUrls } from './arguments.ts';
+import { parseCount, parseLabels, parseUrls } from './arguments.ts';
 import { OrionCommand } from './orion-command.ts';
 import { stopRequested } from './stop-request.ts';
 
@@ -38,11 +39,18 @@ export class AgentStartCommand extends OrionCommand {
       'Address of the services on this node (default: the address that the agent uses towards its peers)',
   });
   insecure = Option.Boolean('--insecure', false, {
-    description: 'Allow peers on other machines, although nothing is encrypted yet',
+    description: 'Allow peers on other machines without credentials: in plain text',
   });
   acceptCluster = Option.String('--accept-cluster', {
     description: 'Id of a restored cluster that this agent may join',
   });
+  httpPort = Option.String('--http-port', {
+    description: 'Port of routes without TLS (default: 80, or 8080 for users who may not open that)',
+  });
+  httpsPort = Option.String('--https-port', {
+    description: 'Port of routes with TLS (default: 443, or 8443 for users who may not open that)',
+  });
+  dnsPort = Option.String('--dns-port', { description: 'Port of the name server (default: 53)' });
 
   protected override async run(): Promise<void> {
     const options = {
@@ -53,6 +61,11 @@ export class AgentStartCommand extends OrionCommand {
       insecure: this.insecure,
       ...(this.address === undefined ? {} : { address: this.address }),
       ...(this.acceptCluster === undefined ? {} : { acceptCluster: this.acceptCluster }),
+      proxyPorts: {
+        ...portOf('http', this.httpPort),
+        ...portOf('https', this.httpsPort),
+        ...portOf('dns', this.dnsPort),
+      },
     };
     const { createLogger } = await import('../observe/log.ts');
     const stop = stopRequested(shutdownSignal);
@@ -62,4 +75,11 @@ export class AgentStartCommand extends OrionCommand {
     if (isShutdown === true) return agent.shutDown();
     await (services ? agent.stopAll() : agent.stop());
   }
+}
+
+function portOf(name: 'http' | 'https' | 'dns', text: string | undefined): Readonly<Record<string, number>> {
+  if (text === undefined) return {};
+  const port = parseCount(text, `--${name}-port`, 1);
+  if (port > 65_535) throw new OrionError('USAGE', `--${name}-port: ${text} is above 65535`);
+  return { [name]: port };
 }

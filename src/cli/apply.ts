@@ -9,6 +9,7 @@ import { FollowCommand } from './follow-command.ts';
 import { objectName } from './kinds.ts';
 import { ManifestFiles, manifestOption } from './manifest-file.ts';
 import type { Views } from './output.ts';
+import { onceLevelRises } from './rising-level.ts';
 
 export class ApplyCommand extends FollowCommand {
   static override paths = [['apply']];
@@ -37,8 +38,8 @@ export class ApplyCommand extends FollowCommand {
     const { dryRun, prune } = this;
     const format = this.outputFormat();
     this.patienceMs();
-    const files = await ManifestFiles.read(this.files, this.context);
     const client = this.client();
+    const files = await ManifestFiles.read(this.files, this.context);
     const answer = await applyFiles(client, files, { dryRun, prune });
     const warnings = warningsOf(answer, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
@@ -50,17 +51,20 @@ export class ApplyCommand extends FollowCommand {
   }
 }
 
-/** Sends `files` as one request. Throws what the client throws, with the places of problems in the files. */
+/** Uploads the files of services, and sends `files` as one request. Throws what the client throws, with the places of problems in the files. */
 export async function applyFiles(
   client: OrionClient,
   files: ManifestFiles,
   options: { readonly dryRun: boolean; readonly prune: boolean },
 ): Promise<ApplyAnswer> {
-  const { text, format } = requestFor(files.manifests);
   try {
-    return await client.apply(text, { format, ...options });
+    const { text, format } = requestFor(files.manifests);
+    if (!options.dryRun) await files.upload(client);
+    return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
   } catch (error) {
     throw files.located(error);
+  } finally {
+    files.release();
   }
 }
 

@@ -16,7 +16,7 @@ export class BackupCommand extends ClientCommand {
     category: 'Cluster',
     description: 'Write the state of the cluster to a file for `orion restore`.',
     details:
-      'The backup comes from any peer, and the cluster continues meanwhile. It does not include the logs of services.',
+      'The backup comes from any peer, and the cluster continues meanwhile. It includes the files of services that the cluster distributes, but not their logs.',
     examples: [['Every night', '$0 backup /mnt/nas/orion-$(date +%u).backup --force']] as [string, string][],
   };
 
@@ -35,6 +35,11 @@ export class BackupCommand extends ClientCommand {
       this.print(
         `${this.file}: cluster ${header.name} at index ${header.index}, ${bytes} bytes, state ${header.hash}\n`,
       );
+      if (header.lost !== undefined) {
+        this.say(
+          `It lacks the files of ${header.lost.length} version(s) of services, which no peer has: apply these services again.`,
+        );
+      }
     } catch (error) {
       await rm(partial, { force: true });
       throw error;

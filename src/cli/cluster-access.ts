@@ -4,7 +4,7 @@
 //     one that answered. That a file cannot be written fails no command.
 
 import type { OrionClient } from '../client/index.ts';
-import { messageOf } from '../lib/errors.ts';
+import { isOrionError, messageOf } from '../lib/errors.ts';
 import { readContexts, writeContexts } from './context-file.ts';
 import { findPeers, type Found, type Wanted } from './find-peers.ts';
 import { openClient } from './open-client.ts';
@@ -18,7 +18,27 @@ export class ClusterAccess {
   constructor(wanted: Wanted) {
     this.#env = wanted.env;
     this.#found = findPeers(wanted);
-    this.client = openClient(this.#found.peers);
+    this.client = openClient(this.#found.peers, this.#found.credentials);
+  }
+
+  /** The context that the cluster was found by. */
+  get context(): string | undefined {
+    return this.#found.context;
+  }
+
+  /** The user can go on once the cluster is locked. */
+  get hasToken(): boolean {
+    return this.#found.credentials.token !== undefined;
+  }
+
+  /** What to do if no peer of a context, or of an `orion dev`, answers. */
+  advise(error: unknown): string | undefined {
+    const { context, devFolder } = this.#found;
+    if (!isOrionError(error, 'UNREACHABLE')) return undefined;
+    if (devFolder !== undefined)
+      return `This is the cluster of orion dev in ${devFolder}: start it again, or name another one with --context`;
+    if (context === undefined) return undefined;
+    return `If all peers have new addresses, name one of them: orion context add ${context} http://ADDRESS:6060 --replace`;
   }
 
   /** After the command: A1. Answers what went wrong, in a sentence. */

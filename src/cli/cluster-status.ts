@@ -1,6 +1,10 @@
 // `orion cluster status`: who is a peer, who leads, and how many more may be lost.
 
+import type { OrionClient } from '../client/index.ts';
+import { unreachable } from '../lib/assert.ts';
+import { isOrionError } from '../lib/errors.ts';
 import type { ClusterView } from '../protocol/api.ts';
+import type { SecurityAnswer } from '../protocol/machines.ts';
 import { peerColumns } from './columns.ts';
 import { objectName } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
@@ -17,9 +21,11 @@ export class ClusterStatusCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    const view = await this.client().cluster();
+    const client = this.client();
+    const view = await client.cluster();
+    const security = format === 'table' || format === 'wide' ? await securityOf(client) : undefined;
     await this.show(format, view, {
-      table: renderCluster,
+      table: (value, style) => renderCluster(value, style) + renderSecurity(security, style),
       names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
     });
   }
@@ -47,4 +53,38 @@ function renderQuorum({ quorum }: ClusterView): string {
   const spare = quorum.have - quorum.need;
   const outlook = spare < 0 ? `${-spare} missing: nothing can be written` : `can lose ${spare}`;
   return `${quorum.have}/${quorum.voters} voters, ${outlook}`;
+}
+
+/** Undefined: the peer is of the first release. */
+async function securityOf(client: OrionClient): Promise<SecurityAnswer | undefined> {
+  try {
+    return await client.security();
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND')) return undefined;
+    throw error;
+  }
+}
+
+function renderSecurity(security: SecurityAnswer | undefined, style: TableStyle): string {
+  if (security === undefined) return '';
+  const { mode, plain } = security;
+  switch (mode) {
+    case 'open':
+      return 'open: everyone who reaches a port may do everything; `orion cluster lock` changes that\n';
+    case 'locked':
+      return 'locked: every connection is encrypted\n';
+    case 'converting': {
+      const left = plain.map(({ role, name, reason }) => `\n  ${objectName(role, name)} ${reason}`).join('');
+      const who =
+        plain.length === 0 ? 'all machines have certificates' : `still without a certificate:${left}`;
+      return (
+        style.paint(
+          `being locked, and takes plain text until \`orion cluster lock --finish\`; ${who}`,
+          'warning',
+        ) + '\n'
+      );
+    }
+    default:
+      return unreachable(mode);
+  }
 }

@@ -1,6 +1,7 @@
 // Colour for people at a terminal, and nowhere else: what is piped, or read by a program, stays plain.
 
 import type { Writable } from 'node:stream';
+import { isTerminal } from './is-terminal.ts';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'faint';
 
@@ -15,7 +16,6 @@ const ansi: Paint = (text, tone) => (tone === undefined ? text : `\u001b[${codes
 
 /** Colours for a terminal, unless the environment says NO_COLOR (https://no-color.org) or the terminal has none. */
 export function paintFor(stream: Writable, env: Readonly<Record<string, string | undefined>>): Paint {
-  const isTerminal = 'isTTY' in stream && stream.isTTY === true;
   const isWanted = (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
-  return isTerminal && isWanted ? ansi : plain;
+  return isTerminal(stream) && isWanted ? ansi : plain;
 }

@@ -4,24 +4,35 @@ import type { PeerView } from '../protocol/api.ts';
 import { shownNodeState } from '../protocol/node.ts';
 import type {
   Assignment,
+  Certificate,
   Condition,
   Event,
   Node,
   OrionObject,
   Service,
+  Secret,
   Setting,
+  Token,
 } from '../protocol/objects.ts';
 import { shownState } from '../protocol/replica.ts';
+import type { ServiceOf } from '../protocol/route-state.ts';
 import type { Tone } from './colour.ts';
+import { gpuModels } from './gpu-text.ts';
 import { objectName, type KindName } from './kinds.ts';
+import { routeColumns } from './route-columns.ts';
 import type { Column } from './table.ts';
 import { ageOf, bytesOf } from './text.ts';
 
 /** What there is a table of. */
 export type Listed = OrionObject | PeerView;
 
-/** `nowMs` tells the wall clock, for ages. */
-export function columnsOf(kind: KindName, nowMs: () => number): readonly Column<Listed>[] {
+/** `nowMs` tells the wall clock, for ages; `serviceOf` what is behind a route. */
+export function columnsOf(
+  kind: KindName,
+  nowMs: () => number,
+  serviceOf?: ServiceOf,
+): readonly Column<Listed>[] {
+  if (kind === 'Route') return routeColumns(nowMs, serviceOf) as readonly Column<Listed>[];
   return columnsFor(kind, nowMs) as readonly Column<Listed>[]; // rows of a table are all of its kind
 }
 
@@ -35,6 +46,12 @@ function columnsFor(kind: KindName, nowMs: () => number): readonly unknown[] {
       return assignmentColumns(nowMs);
     case 'Setting':
       return settingColumns(nowMs);
+    case 'Token':
+      return tokenColumns(nowMs);
+    case 'Secret':
+      return secretColumns(nowMs);
+    case 'Certificate':
+      return certificateColumns(nowMs);
     case 'Event':
       return eventColumns(nowMs);
     case 'Peer':
@@ -68,8 +85,10 @@ const serviceColumns = (nowMs: () => number): readonly Column<Service>[] => [
   { title: 'LABELS', cell: (one) => renderLabels(one.metadata.labels), isWide: true },
   {
     title: 'REASON',
-    cell: ({ status }) => whatIsWrong(status.conditions) || (completion(status.conditions) ?? ''),
-    tone: ({ status }) => (whatIsWrong(status.conditions) === '' ? undefined : 'bad'),
+    cell: ({ spec, status: { conditions } }) =>
+      spec.stopped === true ? 'stopped' : whatIsWrong(conditions) || (completion(conditions) ?? ''),
+    tone: ({ spec, status }) =>
+      spec.stopped === true || whatIsWrong(status.conditions) === '' ? undefined : 'bad',
     isCut: true,
   },
 ];
@@ -97,8 +116,17 @@ const nodeColumns = (nowMs: () => number): readonly Column<Node>[] => [
   },
   { title: 'RUNTIMES', cell: (one) => one.status.runtimes.join(','), leaves: 4 },
   { title: 'ADDRESS', cell: (one) => one.status.address, leaves: 3 },
+  { title: 'ARCH', cell: (one) => one.status.arch ?? '', isWide: true },
+  { title: 'GPUS', cell: (one) => gpuModels(one.status.capacity.gpus), isWide: true },
+  { title: 'DNS', cell: (one) => one.status.proxy?.dns ?? '', isWide: true },
   { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), isWide: true },
   { title: 'LABELS', cell: (one) => renderLabels(one.metadata.labels), isWide: true },
+  {
+    title: 'REASON',
+    cell: ({ status }) => status.proxy?.problems?.[0] ?? '',
+    tone: () => 'warning',
+    isCut: true,
+  },
 ];
 
 const assignmentColumns = (nowMs: () => number): readonly Column<Assignment>[] => [
@@ -127,6 +155,47 @@ const settingColumns = (nowMs: () => number): readonly Column<Setting>[] => [
   { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 2 },
   { title: 'CHANGED', cell: (one) => ageOf(one.metadata.updatedAt, nowMs()), isWide: true },
   { title: 'VERSION', cell: (one) => one.metadata.resourceVersion, isWide: true },
+];
+
+const tokenColumns = (nowMs: () => number): readonly Column<Token>[] => [
+  { title: 'NAME', cell: (one) => one.metadata.name },
+  { title: 'ROLE', cell: (one) => one.spec.role },
+  {
+    title: 'EXPIRES',
+    cell: ({ spec }) => spec.expiresAt?.slice(0, 10) ?? 'never',
+    tone: ({ spec }) => (Date.parse(spec.expiresAt ?? '') <= nowMs() ? 'bad' : undefined),
+  },
+  { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 1 },
+];
+
+const certificateColumns = (nowMs: () => number): readonly Column<Certificate>[] => [
+  { title: 'NAME', cell: (one) => one.metadata.name },
+  { title: 'HOSTS', cell: ({ spec }) => spec.hosts.join(','), leaves: 3 },
+  { title: 'ISSUER', cell: ({ spec }) => spec.issuer, leaves: 2 },
+  {
+    title: 'EXPIRES',
+    cell: ({ status }) => status.notAfter?.slice(0, 10) ?? '',
+    tone: ({ status }) => (Date.parse(status.notAfter ?? '') <= nowMs() ? 'bad' : undefined),
+  },
+  { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 1 },
+  { title: 'NEXT ORDER', cell: ({ status }) => status.retryAt ?? '', isWide: true },
+  {
+    title: 'REASON',
+    cell: ({ status }) => certificateProblem(status.conditions)?.message ?? '',
+    tone: () => 'bad',
+    isCut: true,
+  },
+];
+
+/** Why there is none, or why it is not renewed. */
+const certificateProblem = (conditions: readonly Condition[]): Condition | undefined =>
+  conditions.findLast(({ status }) => status === 'False');
+
+const secretColumns = (nowMs: () => number): readonly Column<Secret>[] => [
+  { title: 'NAME', cell: (one) => one.metadata.name },
+  { title: 'BYTES', cell: (one) => String(one.spec.bytes), leaves: 1 },
+  { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 2 },
+  { title: 'CHANGED', cell: (one) => ageOf(one.metadata.updatedAt, nowMs()) },
 ];
 
 const eventColumns = (nowMs: () => number): readonly Column<Event>[] => [

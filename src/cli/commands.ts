@@ -12,6 +12,9 @@ export type Word =
   | 'node'
   | 'assignment'
   | 'setting'
+  | 'token'
+  | 'secret'
+  | 'certificate'
   | 'peer'
   | 'context'
   | 'shell'
@@ -56,6 +59,26 @@ export const commands: readonly CommandEntry[] = [
     path: 'restart',
     load: async () => (await import('./restart.ts')).RestartCommand,
     words: ['service'],
+  },
+  {
+    path: 'start',
+    load: async () => (await import('./start.ts')).StartCommand,
+    words: ['service'],
+  },
+  {
+    path: 'stop',
+    load: async () => (await import('./stop.ts')).StopCommand,
+    words: ['service'],
+  },
+  {
+    path: 'export',
+    load: async () => (await import('./export.ts')).ExportCommand,
+    words: ['service'],
+  },
+  {
+    path: 'import',
+    load: async () => (await import('./import.ts')).ImportCommand,
+    words: ['file'],
   },
   {
     path: 'rollout status',
@@ -117,6 +140,26 @@ export const commands: readonly CommandEntry[] = [
     words: ['service'],
   },
   {
+    path: 'exec',
+    load: async () => (await import('./exec.ts')).ExecCommand,
+    words: ['service', 'other'],
+  },
+  {
+    path: 'cp',
+    load: async () => (await import('./cp.ts')).CpCommand,
+    words: ['file'],
+  },
+  {
+    path: 'forward',
+    load: async () => (await import('./forward.ts')).ForwardCommand,
+    words: ['service', 'other'],
+  },
+  {
+    path: 'top',
+    load: async () => (await import('./top.ts')).TopCommand,
+    words: ['other', 'service'],
+  },
+  {
     path: 'why',
     load: async () => (await import('./why.ts')).WhyCommand,
     words: ['service'],
@@ -157,6 +200,20 @@ export const commands: readonly CommandEntry[] = [
     path: 'setting rm',
     load: async () => (await import('./setting.ts')).SettingRemoveCommand,
     words: ['setting'],
+  },
+  {
+    path: 'secret set',
+    load: async () => (await import('./secret.ts')).SecretSetCommand,
+    words: ['secret'],
+  },
+  {
+    path: 'secret ls',
+    load: async () => (await import('./secret.ts')).SecretListCommand,
+  },
+  {
+    path: 'secret rm',
+    load: async () => (await import('./secret.ts')).SecretRemoveCommand,
+    words: ['secret'],
   },
   {
     path: 'version',
@@ -207,6 +264,23 @@ export const commands: readonly CommandEntry[] = [
     words: ['peer'],
   },
   {
+    path: 'cluster init',
+    load: async () => (await import('../install/init-command.ts')).ClusterInitCommand,
+  },
+  {
+    path: 'cluster join',
+    load: async () => (await import('../install/join-command.ts')).ClusterJoinCommand,
+    words: ['other'],
+  },
+  {
+    path: 'cluster invite',
+    load: async () => (await import('./security-commands.ts')).ClusterInviteCommand,
+  },
+  {
+    path: 'cluster lock',
+    load: async () => (await import('./lock.ts')).ClusterLockCommand,
+  },
+  {
     path: 'cluster transfer',
     load: async () => (await import('./cluster-transfer.ts')).ClusterTransferCommand,
     words: ['peer'],
@@ -214,6 +288,23 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'cluster recover',
     load: async () => (await import('./cluster-recover.ts')).ClusterRecoverCommand,
+  },
+  {
+    path: 'cert status',
+    load: async () => (await import('./security-commands.ts')).CertStatusCommand,
+  },
+  {
+    path: 'cert set',
+    load: async () => (await import('./certificates.ts')).CertSetCommand,
+    words: ['certificate'],
+  },
+  {
+    path: 'cert authority',
+    load: async () => (await import('./certificates.ts')).CertAuthorityCommand,
+  },
+  {
+    path: 'cert rotate',
+    load: async () => (await import('./security-commands.ts')).CertRotateCommand,
   },
   {
     path: 'backup',
@@ -228,6 +319,27 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'context ls',
     load: async () => (await import('./context-commands.ts')).ContextListCommand,
+  },
+  {
+    path: 'login',
+    load: async () => (await import('./login.ts')).LoginCommand,
+  },
+  {
+    path: 'whoami',
+    load: async () => (await import('./token.ts')).WhoAmICommand,
+  },
+  {
+    path: 'token create',
+    load: async () => (await import('./token.ts')).TokenCreateCommand,
+  },
+  {
+    path: 'token ls',
+    load: async () => (await import('./token.ts')).TokenListCommand,
+  },
+  {
+    path: 'token revoke',
+    load: async () => (await import('./token.ts')).TokenRevokeCommand,
+    words: ['token'],
   },
   {
     path: 'context use',
@@ -273,6 +385,14 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'agent stop',
     load: async () => (await import('./agent-stop.ts')).AgentStopCommand,
+  },
+  {
+    path: 'doctor',
+    load: async () => (await import('../install/doctor-command.ts')).DoctorCommand,
+  },
+  {
+    path: 'uninstall',
+    load: async () => (await import('../install/uninstall-command.ts')).UninstallCommand,
   },
   {
     path: 'debug log',

@@ -81,6 +81,12 @@ export class CompleteCommand extends OrionCommand {
         return asCandidates(await this.#names('Assignment', line));
       case 'setting':
         return asCandidates(await this.#names('Setting', line));
+      case 'token':
+        return asCandidates(await this.#names('Token', line));
+      case 'certificate':
+        return asCandidates(await this.#names('Certificate', line));
+      case 'secret':
+        return asCandidates(await this.#names('Secret', line));
       case 'peer':
         return asCandidates(await this.#names('Peer', line));
       case 'context':
@@ -103,8 +109,12 @@ export class CompleteCommand extends OrionCommand {
   }
 
   async #names(kind: KindName, line: Line): Promise<readonly string[]> {
-    const { peers } = findPeers({ peers: line.peers, context: line.context, env: this.context.env });
-    const client = openClient(peers, { timeoutMs: patienceMs, deadlineMs: patienceMs });
+    const { peers, credentials } = findPeers({
+      peers: line.peers,
+      context: line.context,
+      env: this.context.env,
+    });
+    const client = openClient(peers, { ...credentials, timeoutMs: patienceMs, deadlineMs: patienceMs });
     if (kind === 'Peer') return (await client.cluster()).peers.map(({ id }) => id);
     const list = await client.list(collectionOf(kind), { limit: namesMax, consistency: 'stale' });
     return list.items.map(({ metadata }) => metadata.name);

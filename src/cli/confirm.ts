@@ -3,6 +3,7 @@
 import { createInterface } from 'node:readline/promises';
 import { OrionError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
+import { isTerminal } from './is-terminal.ts';
 
 /**
  * Resolves when somebody at the terminal says so. Throws `USAGE` otherwise, with nothing done: a script has to say that it
@@ -12,7 +13,7 @@ export async function confirm(
   { stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>,
   consequence: string,
 ): Promise<void> {
-  if (!('isTTY' in stdin) || stdin.isTTY !== true) {
+  if (!isTerminal(stdin)) {
     throw new OrionError('USAGE', `${consequence}: nobody is here to confirm it; give --yes if you mean it`);
   }
   const terminal = createInterface({ input: stdin, output: stderr });

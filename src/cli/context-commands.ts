@@ -5,6 +5,7 @@ import type { Contexts } from '../config/contexts.ts';
 import { OrionError } from '../lib/errors.ts';
 import { parseUrls } from './arguments.ts';
 import { readContexts, writeContexts } from './context-file.ts';
+import { keepCredentials } from './credentials.ts';
 import { absentContext } from './find-peers.ts';
 import { objectName } from './kinds.ts';
 import { OrionCommand } from './orion-command.ts';
@@ -95,16 +96,22 @@ export class ContextAddCommand extends ContextChange {
     category,
     description: 'Give a cluster a name. The first one becomes the default.',
     details: 'One peer is enough. Each command that uses the name updates the list of peers.',
-    examples: [['Three boxes', '$0 context add home http://pi-1:6060']] as [string, string][],
+    examples: [
+      ['Three boxes', '$0 context add home http://pi-1:6060'],
+      ['After all of them got other addresses', '$0 context add home http://10.0.0.7:6060 --replace'],
+    ] as [string, string][],
   };
 
   peers = Option.String({ name: 'URL,URL' });
+  mayReplace = Option.Boolean('--replace', false, {
+    description: 'Replace the peers of an existing context, and keep its token',
+  });
 
   protected override readonly action = 'added';
 
   protected override changed(contexts: Contexts): Contexts {
-    if (contexts.peers.has(this.name)) {
-      const message = `context ${this.name} is there already; orion context rm ${this.name} removes it`;
+    if (contexts.peers.has(this.name) && !this.mayReplace) {
+      const message = `context ${this.name} is there already: --replace replaces its peers`;
       throw new OrionError('CONFLICT', message);
     }
     const peers = new Map([...contexts.peers, [this.name, parseUrls(this.peers, 'URL,URL')]]);
@@ -123,6 +130,7 @@ export class ContextRemoveCommand extends ContextChange {
 
   protected override changed({ current, peers }: Contexts): Contexts {
     if (!peers.has(this.name)) throw absentContext(this.name, [...peers.keys()]);
+    keepCredentials(this.name, undefined, this.context.env);
     const left = new Map([...peers].filter(([name]) => name !== this.name));
     return { current: current === this.name ? undefined : current, peers: left };
   }

@@ -11,10 +11,10 @@ import { makeDirectories } from '../lib/directories.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { decodeText, withLineFeeds } from '../lib/text-encoding.ts';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** By the XDG Base Directory Specification. */
-function contextFileOf(env: Environment): string {
+export function contextFileOf(env: Environment): string {
   const given = env['XDG_CONFIG_HOME'] ?? '';
   const folder = given === '' ? join(env['HOME'] ?? homedir(), '.config') : given;
   return join(folder, 'orion', 'config.toml');

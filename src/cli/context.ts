@@ -32,6 +32,8 @@ interface AgentOptions {
   readonly insecure?: boolean;
   /** Cluster id that this agent may move to, once, after a restore. */
   readonly acceptCluster?: string;
+  /** Where the proxy of this machine serves routes and names. */
+  readonly proxyPorts?: { readonly http?: number; readonly https?: number; readonly dns?: number };
   readonly log: Log;
 }
 

@@ -1,15 +1,15 @@
-// `orion delete KIND NAME`: services and settings, and nodes that are down.
+// `orion delete KIND NAME`: services, routes and settings, and nodes that are down.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
-import { collectionOfKind, objectName, parseTarget } from './kinds.ts';
+import { parseTarget } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
 
 export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
   static override usage = {
     category: 'Services',
-    description: 'Delete a service, a setting, or a node that is down.',
+    description: 'Delete a service, a route, a setting, or a node that is down.',
     examples: [
       ['Stop and forget hello', '$0 delete service hello'],
       ['The same', '$0 delete service/hello'],
@@ -20,7 +20,7 @@ export class DeleteCommand extends OutputCommand {
   name = Option.String({ name: 'NAME', required: false });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
+    this.outputFormat();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (name === undefined)
       throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);
@@ -28,9 +28,9 @@ export class DeleteCommand extends OutputCommand {
       const remedy = kind.name === 'Event' ? '' : ': orion restart SERVICE replaces them';
       throw new OrionError('USAGE', `${kind.plural} come and go by themselves${remedy}`);
     }
-    await this.client().delete(collectionOfKind(kind, 'orion cluster remove takes one out'), name);
-    const deleted = objectName(kind.singular, name);
-    const answer = { kind: kind.name, name, action: 'deleted' };
-    await this.show(format, answer, { table: () => `${deleted} deleted\n`, names: () => [deleted] });
+    if (kind.name === 'Peer') {
+      throw new OrionError('USAGE', 'a peer is no object: orion cluster remove takes one out');
+    }
+    await this.deleteObject(kind.name, name);
   }
 }

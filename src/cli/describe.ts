@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
 import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import { OrionError } from '../lib/errors.ts';
-import type { Assignment, Event, OrionObject } from '../protocol/objects.ts';
+import type { Assignment, Event, OrionObject, Service } from '../protocol/objects.ts';
 import { columnsOf, inOrder } from './columns.ts';
 import { factsOf, peerFacts, renderFacts } from './facts.ts';
 import { objectName, parseTarget } from './kinds.ts';
@@ -15,6 +15,8 @@ import { printable } from './text.ts';
 
 interface Description {
   readonly object: OrionObject;
+  /** Behind a route; absent for anything else. */
+  readonly services?: readonly Service[];
   /** Of a service, or on a node. */
   readonly assignments: readonly Assignment[];
   readonly events: readonly Event[];
@@ -66,24 +68,45 @@ export class DescribeCommand extends OutputCommand {
 
 async function describe(client: OrionClient, kind: ObjectKind, name: string): Promise<Description> {
   const object = await client.get(collectionOf(kind), name);
-  const own = ownAssignments(kind, name);
+  const own = ownAssignments(object);
   const about = `spec.regarding.kind=${kind},spec.regarding.name=${name}`;
-  const [assignments, events] = await Promise.all([
+  const [services, assignments, events] = await Promise.all([
+    object.kind === 'Route' ? client.listAll('services') : undefined,
     own === undefined ? undefined : client.listAll('assignments', { fieldSelector: own }),
     kind === 'Event' ? undefined : client.listAll('events', { fieldSelector: about }),
   ]);
-  return { object, assignments: assignments?.items ?? [], events: inOrder('Event', events?.items ?? []) };
+  return {
+    object,
+    ...(services !== undefined && { services: services.items.filter(isBehind(object)) }),
+    assignments: assignments?.items ?? [],
+    events: inOrder('Event', events?.items ?? []),
+  };
 }
 
-function ownAssignments(kind: ObjectKind, name: string): string | undefined {
-  if (kind === 'Service') return `spec.service=${name}`;
-  return kind === 'Node' ? `spec.node=${name}` : undefined;
+const isBehind =
+  (object: OrionObject) =>
+  ({ metadata }: Service): boolean =>
+    object.kind === 'Route' && [object.spec.service, object.spec.canary?.service].includes(metadata.name);
+
+function ownAssignments(object: OrionObject): string | undefined {
+  const { name } = object.metadata;
+  if (object.kind === 'Route') {
+    const { service } = object.spec;
+    return service === undefined ? undefined : `spec.service=${service}`;
+  }
+  if (object.kind === 'Service') return `spec.service=${name}`;
+  return object.kind === 'Node' ? `spec.node=${name}` : undefined;
 }
 
-function renderDescription({ object, assignments, events }: Description, style: TableStyle): string {
+function renderDescription(
+  { object, services = [], assignments, events }: Description,
+  style: TableStyle,
+): string {
+  const serviceOf = (name: string): Service | undefined =>
+    services.find(({ metadata }) => metadata.name === name);
   const conditions = 'conditions' in object.status ? object.status.conditions : [];
   const sections = [
-    renderFacts(factsOf(object, Date.now()), style),
+    renderFacts(factsOf(object, Date.now(), serviceOf), style),
     section('Conditions', conditions, (items) =>
       renderTable(
         [

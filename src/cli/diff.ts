@@ -35,8 +35,9 @@ export class DiffCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
+    const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const answer = await applyFiles(this.client(), files, { dryRun: true, prune: this.prune });
+    const answer = await applyFiles(client, files, { dryRun: true, prune: this.prune });
     this.#differs = answer.changes.some(({ action }) => action !== 'unchanged');
     await this.show(format, answer, { ...applyViews, table: renderDiff });
   }

@@ -117,7 +117,7 @@ function lineOf(text: string, path: string): number | undefined {
 }
 
 /** Keys as people write them, in the order of the schema: what a peer answers is in that of letters. */
-function inOrder(service: Readonly<Record<string, unknown>>): object {
+export function inOrder(service: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const known = Object.keys(manifestServiceSchema.shape).filter((key) => Object.hasOwn(service, key));
   const keys = new Set([...known, ...Object.keys(service)]);
   return Object.fromEntries([...keys].map((key) => [key, service[key]]));

@@ -1,7 +1,7 @@
 // The drain of a node, followed to its end: what is left, and what blocks it.
 
 import { OrionError } from '../lib/errors.ts';
-import { drainedType } from '../protocol/node.ts';
+import { drainedType, partsOfDrain } from '../protocol/node.ts';
 import { observe, type ObjectSource } from './observe.ts';
 
 /** `cancelled`: somebody uncordoned the node; `stopped`: by the signal. */
@@ -20,7 +20,7 @@ export async function followDrain(
     if (node.spec.drain === undefined) return 'cancelled';
     const drained = node.status.conditions.find(({ type }) => type === drainedType);
     if (drained === undefined) continue;
-    if (drained.message !== told) say(drained.message.replaceAll('; ', '\n  '));
+    if (drained.message !== told) say(partsOfDrain(drained.message).join('\n  '));
     told = drained.message;
     if (drained.status === 'True') return 'drained';
   }

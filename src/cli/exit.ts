@@ -18,6 +18,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   // The cluster's state forbids it (409, 412).
   CONFLICT: 5,
   LEVEL_TOO_LOW: 5,
+  MISSING_ARCHIVE: 5,
   PRECONDITION_FAILED: 5,
   IDEMPOTENCY_EXPIRED: 5,
   STALE: 5,
@@ -28,7 +29,9 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   LAST_VOTER: 5,
   QUORUM_AT_RISK: 5,
   // The caller may not (401, 403).
+  UNAUTHENTICATED: 6,
   FORBIDDEN: 6,
+  LOCKED: 6,
   // The disk of this peer failed or is full: whoever restarts it automatically should look after the disk first.
   DISK_FAILED: 7,
   DISK_FULL: 7,
@@ -37,6 +40,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   NOT_FOUND: exitFailed,
   METHOD_NOT_ALLOWED: exitFailed,
   TOO_LARGE: exitFailed,
+  STORE_FULL: exitFailed,
   TIMEOUT: exitFailed,
   HEADERS_TOO_LARGE: exitFailed,
   RATE_LIMITED: exitFailed,

@@ -5,6 +5,7 @@ import { checkText } from '../protocol/check-text.ts';
 import type { Health } from '../protocol/health.ts';
 import type {
   Assignment,
+  Certificate,
   Event,
   Metadata,
   Node,
@@ -14,10 +15,17 @@ import type {
 } from '../protocol/objects.ts';
 import { shownNodeState } from '../protocol/node.ts';
 import { placementText } from '../protocol/placement.ts';
+import { servicePorts } from '../protocol/published-ports.ts';
+import { limitsText } from '../protocol/resource-limits.ts';
 import { messageOfReplica, shownState } from '../protocol/replica.ts';
+import type { ServiceOf } from '../protocol/route-state.ts';
+import { runtimesText, runtimeText } from '../protocol/runtime-versions.ts';
+import { everyNodeText, requestsOf } from '../protocol/service-text.ts';
 import type { Tone } from './colour.ts';
 import { renderLabels, renderPorts, toneOf } from './columns.ts';
+import { gpuModels } from './gpu-text.ts';
 import { objectName } from './kinds.ts';
+import { routeFacts } from './route-columns.ts';
 import type { TableStyle } from './table.ts';
 import { ageOf, bytesOf, printable } from './text.ts';
 
@@ -45,9 +53,10 @@ export function renderFacts(facts: readonly Fact[], { paint }: TableStyle): stri
     .join('');
 }
 
-/** `nowMs` is the wall clock, for ages. */
-export function factsOf(object: OrionObject, nowMs: number): readonly Fact[] {
-  return [...metadataFacts(object.kind, object.metadata, nowMs), ...ownFacts(object)];
+/** `nowMs` is the wall clock, for ages; `serviceOf` knows what is behind a route. */
+export function factsOf(object: OrionObject, nowMs: number, serviceOf: ServiceOf): readonly Fact[] {
+  const own = object.kind === 'Route' ? routeFacts(object, serviceOf) : ownFacts(object);
+  return [...metadataFacts(object.kind, object.metadata, nowMs), ...own];
 }
 
 function ownFacts(object: OrionObject): readonly Fact[] {
@@ -60,6 +69,8 @@ function ownFacts(object: OrionObject): readonly Fact[] {
       return assignmentFacts(object);
     case 'Setting':
       return [{ title: 'Size', value: bytesOf(Buffer.byteLength(object.spec.data)) }];
+    case 'Certificate':
+      return certificateFacts(object);
     case 'Event':
       return eventFacts(object);
     default:
@@ -90,39 +101,53 @@ function serviceFacts({ metadata, spec, status }: Service): readonly Fact[] {
       value: `${desired} desired, ${running} running, ${ready} ready${isSeen ? '' : ' (not yet of this generation)'}`,
       tone: isSeen && ready >= desired ? 'good' : 'warning',
     },
+    { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
     { title: 'Revision', value: String(revision) },
     {
       title: 'Placement',
       value: [placementText(spec.placement), renderLabels(spec.placement.labels)].join(' '),
     },
     ...workloadFacts(spec),
+    { title: 'Published', value: publishedText(spec) },
     ...healthFacts(spec.health),
+    ...requestsOf(spec).map(({ title, text }) => ({ title, value: text })),
   ];
 }
+
+/** `http on port 3000 of every node`. */
+const publishedText = (spec: ServiceSpec): string =>
+  servicePorts(spec)
+    .filter(({ publish }) => publish !== undefined)
+    .map(({ name, publish, protocol }) => {
+      const kind = protocol === 'udp' ? 'UDP port' : 'port';
+      return `${name} on ${kind} ${publish} of every node`;
+    })
+    .join('\n');
 
 const healthFacts = (health: Health | undefined): readonly Fact[] => [
   { title: 'Ready check', value: health?.ready ? checkText(health.ready) : '' },
   { title: 'Live check', value: health?.live ? checkText(health.live) : '' },
 ];
 
-type Workload = Omit<ServiceSpec, 'replicas' | 'placement' | 'files'>;
+type Workload = Omit<ServiceSpec, 'replicas' | 'placement' | 'files' | 'publish'>;
 
 function workloadFacts(spec: Workload): readonly Fact[] {
   const command = [...(spec.entry === undefined ? (spec.command ?? []) : [spec.entry]), ...spec.args];
   const ports = spec.ports.map(({ name, port }) => `${name}=${port ?? 'chosen by the agent'}`);
-  const { cpu, memory } = spec.resources;
+  const { cpu, memory, limits } = spec.resources;
   return [
-    { title: 'Runtime', value: spec.runtime },
+    { title: 'Runtime', value: runtimeText(spec) },
     { title: 'Command', value: command.map(quoted).join(' ') },
     { title: 'Path', value: spec.path },
     { title: 'Ports', value: ports.join(', ') },
     {
       title: 'Environment',
-      value: Object.entries(spec.env)
+      value: Object.entries({ ...spec.env, ...spec.secrets?.env })
         .map(([name, value]) => `${name}=${value}`)
         .join('\n'),
     },
     { title: 'Reserves', value: cpu + memory === 0 ? '' : `cpu ${cpu}, memory ${bytesOf(memory)}` },
+    { title: 'Limits', value: limitsText(limits) },
     { title: 'Restart', value: spec.restart },
     { title: 'Stop', value: `${spec.stop.signal}, SIGKILL after ${spec.stop.graceSeconds}s` },
   ];
@@ -132,6 +157,11 @@ function workloadFacts(spec: Workload): readonly Fact[] {
 const quoted = (word: string): string =>
   /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
+const disksText = (disks: Node['status']['disks'] = []): string =>
+  disks
+    .map(({ path, bytes, kind }) => `${path} ${bytesOf(bytes)}${kind === 'other' ? '' : ` (${kind})`}`)
+    .join(', ');
+
 function nodeFacts(node: Node): readonly Fact[] {
   const { spec, status } = node;
   const { capacity, allocated } = status;
@@ -140,7 +170,11 @@ function nodeFacts(node: Node): readonly Fact[] {
     { title: 'State', value: state, tone: toneOf(state) },
     { title: 'Deadline', value: spec.drain?.deadline ?? '' },
     { title: 'Address', value: status.address },
-    { title: 'Runtimes', value: status.runtimes.join(', ') },
+    { title: 'Name server', value: status.proxy?.dns ?? '' },
+    { title: 'Runtimes', value: runtimesText(status) },
+    { title: 'Processor', value: status.arch ?? '' },
+    { title: 'GPUs', value: gpuModels(capacity.gpus) },
+    { title: 'Disks', value: disksText(status.disks) },
     { title: 'CPU', value: `${allocated.cpu} of ${capacity.cpu} reserved` },
     { title: 'Memory', value: `${bytesOf(allocated.memory)} of ${bytesOf(capacity.memory)} reserved` },
   ];
@@ -163,6 +197,20 @@ function assignmentFacts(assignment: Assignment): readonly Fact[] {
     { title: 'Exit code', value: String(status.exitCode ?? '') },
     ...workloadFacts(spec.workload),
     ...healthFacts(spec.health),
+  ];
+}
+
+function certificateFacts({ spec, status }: Certificate): readonly Fact[] {
+  return [
+    { title: 'Hosts', value: spec.hosts.join(', ') },
+    { title: 'Issuer', value: spec.issuer },
+    {
+      title: 'Valid',
+      value: status.notAfter === undefined ? '' : `${status.notBefore} to ${status.notAfter}`,
+    },
+    { title: 'Failed', value: status.attempts === undefined ? '' : `${status.attempts} times in a row` },
+    { title: 'Next order', value: status.retryAt ?? '' },
+    { title: 'Unused since', value: status.unusedSince ?? '' },
   ];
 }
 

@@ -7,6 +7,7 @@
 import { OrionError } from '../lib/errors.ts';
 import { parseUrls } from './arguments.ts';
 import { readContexts } from './context-file.ts';
+import { credentialsFor, type UserCredentials } from './credentials.ts';
 import { readDevState } from './dev/dev-state.ts';
 import { didYouMean } from './nearest.ts';
 
@@ -30,10 +31,18 @@ export interface Found {
   readonly peers: readonly string[];
   /** The context that names them. */
   readonly context?: string;
+  /** The folder of the `orion dev` that they belong to. */
+  readonly devFolder?: string;
+  readonly credentials: UserCredentials;
 }
 
 /** Throws `USAGE`, or CONFIG_INVALID for a file that cannot be read as what it is. */
-export function findPeers({ peers, context, env, devFolder = defaultDevFolder }: Wanted): Found {
+export function findPeers(wanted: Wanted): Found {
+  const found = placesOf(wanted);
+  return { ...found, credentials: credentialsFor(found.context, wanted.env) };
+}
+
+function placesOf({ peers, context, env, devFolder = defaultDevFolder }: Wanted): Omit<Found, 'credentials'> {
   if (peers !== undefined && context !== undefined) {
     throw new OrionError('USAGE', 'give --peers or --context, not both');
   }
@@ -41,12 +50,12 @@ export function findPeers({ peers, context, env, devFolder = defaultDevFolder }:
   const given = peers ?? (env['ORION_PEERS'] || undefined); // set to nothing is not set
   if (given !== undefined) return { peers: parseUrls(given, '--peers (or ORION_PEERS)') };
   const dev = readDevState(devFolder);
-  if (dev !== undefined) return { peers: dev.peers.map((peer) => peer.api) };
+  if (dev !== undefined) return { peers: dev.peers.map((peer) => peer.api), devFolder };
   const { current } = readContexts(env);
   return current === undefined ? { peers: [defaultPeer] } : inContext(current, env);
 }
 
-function inContext(context: string, env: Wanted['env']): Found {
+function inContext(context: string, env: Wanted['env']): Omit<Found, 'credentials'> {
   const contexts = readContexts(env);
   const peers = contexts.peers.get(context);
   if (peers !== undefined) return { peers, context };

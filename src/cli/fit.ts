@@ -2,6 +2,7 @@
 // nobody; what is left out is told by `-o wide`, and by whatever is piped.
 
 import type { Writable } from 'node:stream';
+import { isTerminal } from './is-terminal.ts';
 
 /** What a column of texts is cut to at most, in cells, unless its title is wider. */
 const cutCellsMin = 24;
@@ -51,7 +52,7 @@ function total(widths: readonly (number | undefined)[]): number {
 
 /** Of the terminal that `stream` is; undefined for anything else, and for one that does not say. */
 export function terminalSize(stream: Writable, side: 'columns' | 'rows'): number | undefined {
-  if (!('isTTY' in stream) || stream.isTTY !== true) return undefined;
+  if (!isTerminal(stream)) return undefined;
   const size: unknown = Reflect.get(stream, side);
   return typeof size === 'number' && size > 2 ? size : undefined;
 }

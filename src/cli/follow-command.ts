@@ -9,10 +9,11 @@ import type { OrionClient } from '../client/index.ts';
 import { unreachable } from '../lib/assert.ts';
 import { messageOf } from '../lib/errors.ts';
 import type { Rollout } from '../protocol/rollout.ts';
-import { parseDuration } from './arguments.ts';
+import { parseDuration } from '../lib/duration.ts';
 import { paintFor } from './colour.ts';
 import { exitFailed, exitInterrupted } from './exit.ts';
 import { interruptible } from './interruptible.ts';
+import { isTerminal } from './is-terminal.ts';
 import { LiveLines } from './live-lines.ts';
 import { OutputCommand } from './orion-command.ts';
 import { objectName } from './kinds.ts';
@@ -123,8 +124,4 @@ function remedies(failed: readonly (readonly [string, Rollout | undefined])[]): 
         : []),
     ])
     .join('\n');
-}
-
-function isTerminal(stream: object): boolean {
-  return 'isTTY' in stream && stream.isTTY === true;
 }

@@ -13,7 +13,7 @@ export class GetCommand extends KindCommand {
     category: 'Looking',
     description: 'List objects of a kind, or show one of them.',
     details:
-      'Kinds: services (svc), nodes (no), assignments (asg), settings (set, cfg), events (ev), peers. With -w the command ' +
+      'Kinds: services (svc), nodes (no), assignments (asg), settings (set, cfg), events (ev), routes (rt), peers. With -w the command ' +
       'also prints each change: a line of the table, or with -o json a line with `type` and `object`.',
     examples: [
       ['All services', '$0 get services'],
@@ -37,7 +37,7 @@ export class GetCommand extends KindCommand {
     if (name === undefined) return this.showAll(format, kind.name);
     if (this.watch) return this.showAll(format, kind.name, `metadata.name=${name}`);
     const object = await this.client().get(collectionOf(kind.name), name);
-    return this.show(format, object, oneViews(kind));
+    return this.show(format, object, oneViews(kind, await this.servicesFor(format, kind.name)));
   }
 
   async #showPeers(format: OutputFormat, kind: Kind, name: string | undefined): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { OrionError } from '../lib/errors.ts';
+import { packagedCommand } from '../starting/packages.ts';
 import { OrionCommand } from './orion-command.ts';
 import { type Project, projectIn } from './project.ts';
 
@@ -22,7 +23,9 @@ export class InitCommand extends OrionCommand {
     if (existsSync(fileName)) throw isHere(fileName);
     const project = projectIn(process.cwd());
     if (project.program === undefined) writeNew(serverName, serverTemplate);
-    writeNew(fileName, manifestFor(project));
+    const run = project.program?.run;
+    const command = run === undefined ? [] : 'command' in run ? run.command.split(' ') : ['node', run.entry];
+    writeNew(fileName, manifestFor(project, packagedCommand(process.cwd(), command)?.build));
     const written = project.program === undefined ? `${fileName} and ${serverName}` : fileName;
     this.print(`${written} written; it runs ${programText(project)}. Next: orion apply -f ${fileName}\n`);
   }
@@ -60,8 +63,8 @@ server.listen(Number(PORT), '127.0.0.1', () => {
 process.on('SIGTERM', () => server.close(() => process.exit(0)));
 `;
 
-/** Valid as it stands. */
-export function manifestFor({ name, program }: Project): string {
+/** Valid as it stands. `build`: what installs the packages of the project, if it has any. */
+export function manifestFor({ name, program }: Project, build?: string): string {
   const run = program?.run ?? { runtime: 'node', entry: serverName };
   const port = program?.port;
   return `# What shall run. Apply it with: orion apply -f orion.yaml
@@ -76,8 +79,13 @@ metadata:
 spec:
   services:
     - name: web
+      # Every node gets the files of this folder, without those that .gitignore and .orionignore list.
+      source: .
+      # The command that prepares them there, once for each version.
+      ${build === undefined ? '# build: npm ci --omit=dev' : `build: ${plain(build)}`}
+
 ${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
-      # path: /srv/web
+      # path: /web
       # args: [--verbose]
 
       # How many copies run; each has its own ports.
@@ -92,6 +100,9 @@ ${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
       # env:
       #   LOG_LEVEL: info
       #   DATABASE: postgres://app:\${settings.db-password}@db.local/app
+
+      # A file with further variables, which stays here.
+      # envFile: .env
 
       # Settings as files, written before each start; a path that is not absolute starts at \`path\`.
       # files:
@@ -119,13 +130,15 @@ ${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
 
 /** Without quotes where YAML reads it as the same text. */
 const plain = (text: string): string =>
-  /^[A-Za-z_][\w./-]*$/.test(text) && !/^(?:null|true|false)$/i.test(text) ? text : JSON.stringify(text);
+  /^[A-Za-z_][\w./-]*(?: [\w./=&-]+)*$/.test(text) && !/^(?:null|true|false)$/i.test(text)
+    ? text
+    : JSON.stringify(text);
 
 const entryLines = (
   entry: string,
 ): string => `      # node, bun or deno run \`entry\`; \`command\` runs any program.
       runtime: node
-      # Relative to \`path\`, which is the folder of this file unless it is given.
+      # Relative to \`path\`, a folder within the source.
       entry: ${plain(entry)}
       # Instead of \`entry\`: program and arguments. No shell reads them.
       # command: [node, server.js]`;
@@ -135,4 +148,4 @@ const commandLines = (
 ): string => `      # \`command\` runs any program: no shell reads it. node, bun or deno run a file that \`entry\` names.
       runtime: command
       command: ${command}
-      # It runs in \`path\`, which is the folder of this file unless it is given.`;
+      # It runs in \`path\`, a folder within the source.`;

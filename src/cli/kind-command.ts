@@ -2,6 +2,7 @@
 
 import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import type { List } from '../protocol/api.ts';
+import type { ServiceOf } from '../protocol/route-state.ts';
 import { columnsOf, inOrder, type Listed, nameOf } from './columns.ts';
 import { followObjects } from './follow.ts';
 import { type Kind, objectName } from './kinds.ts';
@@ -27,27 +28,37 @@ export abstract class KindCommand extends ListCommand {
       });
     }
     const list = await this.client().listAll(collectionOf(kind), selectors);
-    await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }));
+    const serviceOf = await this.servicesFor(format, kind);
+    await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }, serviceOf));
     if (list.items.length > 0 || (format !== 'table' && format !== 'wide')) return;
     const isSelected = Object.keys(selectors).length > 0;
     this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' like that' : ''}`);
   }
+
+  /** What a table of routes tells of services; undefined for anything else. */
+  protected async servicesFor(format: OutputFormat, kind: ObjectKind): Promise<ServiceOf | undefined> {
+    if (kind !== 'Route' || (format !== 'table' && format !== 'wide')) return undefined;
+    const { items } = await this.client().listAll('services');
+    const byName = new Map(items.map((one) => [one.metadata.name, one]));
+    return (name) => byName.get(name);
+  }
 }
 
 /** How a list of one kind looks. */
-export function listViews({
-  name,
-  singular,
-}: Pick<Kind, 'name' | 'singular'>): Views<Pick<List<Listed>, 'items'>> {
+export function listViews(
+  { name, singular }: Pick<Kind, 'name' | 'singular'>,
+  serviceOf?: ServiceOf,
+): Views<Pick<List<Listed>, 'items'>> {
   return {
-    table: ({ items }, style) => renderTable(columnsOf(name, Date.now), inOrder(name, items), style),
+    table: ({ items }, style) =>
+      renderTable(columnsOf(name, Date.now, serviceOf), inOrder(name, items), style),
     names: ({ items }) => items.map((one) => objectName(singular, nameOf(one))),
   };
 }
 
 /** How one of them looks. */
-export function oneViews(kind: Pick<Kind, 'name' | 'singular'>): Views<Listed> {
-  const { table, names } = listViews(kind);
+export function oneViews(kind: Pick<Kind, 'name' | 'singular'>, serviceOf?: ServiceOf): Views<Listed> {
+  const { table, names } = listViews(kind, serviceOf);
   return {
     table: (one, style) => table({ items: [one] }, style),
     names: (one) => names({ items: [one] }),

@@ -1,13 +1,7 @@
 // Kinds as people write them: the one table that every command, and the completion of the shell, goes by.
 
 import { OrionError } from '../lib/errors.ts';
-import {
-  type Collection,
-  collectionOf,
-  kinds as objectFacts,
-  objectKinds,
-  type ObjectKind,
-} from '../protocol/kinds.ts';
+import { kinds as objectFacts, objectKinds, type ObjectKind } from '../protocol/kinds.ts';
 import { didYouMean } from './nearest.ts';
 
 /** Peers have no route of their own: the cluster's view tells of them. */
@@ -64,12 +58,6 @@ export function parseTarget(kind: string, name: string | undefined): Target {
   const target = { kind: parseKind(kind.slice(0, slash)), name: kind.slice(slash + 1) };
   if (target.name !== '') return target;
   throw new OrionError('USAGE', `"${kind}" lacks the name behind the slash: ${target.kind.singular}/NAME`);
-}
-
-/** The route of a kind of objects. Throws `USAGE` for peers, which `what` cannot be done to. */
-export function collectionOfKind({ name }: Kind, what: string): Collection {
-  if (name !== 'Peer') return collectionOf(name);
-  throw new OrionError('USAGE', `a peer is no object: ${what}`);
 }
 
 /** How one object is called in a sentence: `service/hello`. */

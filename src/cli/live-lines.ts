@@ -5,6 +5,7 @@
 import type { Writable } from 'node:stream';
 import { type Paint, plain, type Tone } from './colour.ts';
 import { terminalSize } from './fit.ts';
+import { isTerminal } from './is-terminal.ts';
 import { clipped, printable } from './text.ts';
 
 export interface LiveLine {
@@ -31,7 +32,7 @@ export class LiveLines {
   constructor(stream: Writable, paint: Paint = plain) {
     this.#stream = stream;
     this.#paint = paint;
-    this.#isTerminal = 'isTTY' in stream && stream.isTTY === true;
+    this.#isTerminal = isTerminal(stream);
   }
 
   /** The state of everything that is followed, as of now. */

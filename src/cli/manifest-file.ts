@@ -3,16 +3,21 @@
 
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import type { OrionClient } from '../client/index.ts';
 import { isOrionError, type Issue, messageOf, OrionError } from '../lib/errors.ts';
 import type { Manifest } from '../protocol/command.ts';
 import { parseDocument, partsOf } from '../protocol/document.ts';
-import { mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
+import { issueAt } from '../protocol/manifest-rules.ts';
+import { type Mistake, mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
 import { type ParseOptions, readManifests, type SourceManifest } from '../protocol/manifest.ts';
 import type { Context } from './context.ts';
+import { parseEnvFile } from './env-file.ts';
 import { textOfFile, textOfInput, unreadable } from './input-text.ts';
 import { jsonFile, manifestsIn } from './manifest-folder.ts';
 import { messageFor } from './remedies.ts';
 import { describeIssue } from './report.ts';
+import { SourceFiles } from './source-files.ts';
 import { printable } from './text.ts';
 import { absolutePath } from './working-directory.ts';
 
@@ -30,10 +35,19 @@ interface FileManifest extends SourceManifest {
 
 /** The manifests of all files that a command was given, in their order. */
 export class ManifestFiles {
+  /** Reads and packs all of it again, as it is now. Throws as {@link read}. */
+  readonly again: () => Promise<ManifestFiles>;
   readonly #sources: readonly FileManifest[];
+  readonly #files: SourceFiles;
 
-  private constructor(sources: readonly FileManifest[]) {
+  private constructor(
+    sources: readonly FileManifest[],
+    files: SourceFiles,
+    again: () => Promise<ManifestFiles>,
+  ) {
     this.#sources = sources;
+    this.#files = files;
+    this.again = again;
   }
 
   /**
@@ -43,9 +57,12 @@ export class ManifestFiles {
    */
   static async read(
     paths: readonly string[],
-    { stdin, stderr, env }: Pick<Context, 'stdin' | 'stderr' | 'env'>,
+    context: Pick<Context, 'stdin' | 'stderr' | 'env'>,
   ): Promise<ManifestFiles> {
+    const { stdin, stderr, env } = context;
+    let input = '';
     const sources: FileManifest[] = [];
+    const archives = new SourceFiles(stderr);
     const errors: OrionError[] = [];
     const { files, notes } = filesAt(paths);
     for (const note of notes) stderr.write(`note: ${printable(note)}\n`);
@@ -54,10 +71,20 @@ export class ManifestFiles {
       const { text } = isInput ? await textOfInput(stdin) : textOfFile(path);
       const folder = isInput ? '.' : dirname(path);
       const file = isInput ? 'standard input' : path;
+      if (isInput) input = text;
+      else archives.addManifest(path);
       const resolvePath = (given = '.'): string =>
         given.startsWith('/') ? resolve(given) : absolutePath(join(folder, given), env);
       try {
-        const read = manifestsOf(text, { isJson: jsonFile.test(file), resolvePath });
+        const readPage = (page: string): string => archives.textOf(resolve(folder, page));
+        const read = manifestsOf(text, {
+          isJson: jsonFile.test(file),
+          resolvePath,
+          readPage,
+          readSource: (source) => archives.stand(source, folder),
+          readEnvFile: (name) =>
+            parseEnvFile(archives.variablesOf(resolve(folder, name)), join(folder, name)),
+        });
         sources.push(...read.map(({ manifest, document }) => ({ manifest, document, file })));
       } catch (error) {
         if (!isOrionError(error)) throw error;
@@ -66,13 +93,32 @@ export class ManifestFiles {
       }
     }
     const [first] = errors;
-    if (first === undefined) return new ManifestFiles(sources);
+    if (first === undefined) {
+      const again = (): Promise<ManifestFiles> =>
+        ManifestFiles.read(paths, { ...context, stdin: Readable.from([Buffer.from(input)]) });
+      return new ManifestFiles(await packed(sources, archives), archives, again);
+    }
     const lines = errors.map(({ message }) => message);
     throw withIssues(
       first,
       lines,
       errors.flatMap(({ issues }) => issues),
     );
+  }
+
+  /** Uploads what the cluster lacks of the files of services. */
+  upload(client: OrionClient): Promise<void> {
+    return this.#files.upload(client);
+  }
+
+  /** Of all files that an apply reads, as they are now: each with a text that is another one after each change. */
+  versions(): Promise<ReadonlyMap<string, string>> {
+    return this.#files.versions();
+  }
+
+  /** Nothing more is uploaded: temporary files go. */
+  release(): void {
+    this.#files.release();
   }
 
   get manifests(): readonly Manifest[] {
@@ -87,7 +133,7 @@ export class ManifestFiles {
   /** Likely mistakes: each as a peer tells it, and with its place for people. */
   get mistakes(): readonly { readonly told: string; readonly placed: string }[] {
     return this.#sources.flatMap(({ manifest, document, file }) =>
-      mistakesIn(manifest).map((mistake) => {
+      [...mistakesIn(manifest), ...this.#withoutPackages(manifest)].map((mistake) => {
         const told = mistakeText(mistake);
         const odd = mistake.message.includes('(U+') ? document.oddAt(mistake.path) : undefined;
         const line = odd?.line ?? document.lineOf(mistake.path);
@@ -98,6 +144,16 @@ export class ManifestFiles {
         };
       }),
     );
+  }
+
+  /** A program that would not find its packages: git ignores them as a rule. */
+  #withoutPackages({ services }: Manifest): readonly Mistake[] {
+    return services.flatMap(({ name, spec }, index) => {
+      if (!this.#files.lacksPackages(spec)) return [];
+      const message =
+        'node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev';
+      return [{ service: name, path: ['spec', 'services', index, 'source'], message }];
+    });
   }
 
   /** `error` as a peer gave it for these manifests, with file and line of each issue. Anything else stays as it is. */
@@ -120,17 +176,45 @@ export class ManifestFiles {
   }
 }
 
+/** `sources` with the archives for which the digests in them stand. Throws the place of what cannot be packed. */
+async function packed(
+  sources: readonly FileManifest[],
+  archives: SourceFiles,
+): Promise<readonly FileManifest[]> {
+  await archives.pack((stand, error) => {
+    for (const { manifest, document, file } of sources) {
+      const index = manifest.services.findIndex(({ spec }) => spec.source?.digest === stand.digest);
+      if (index === -1) continue;
+      const path = ['spec', 'services', index, 'source'];
+      const issue = issueAt(document, path, error.message);
+      return new OrionError(error.code, describeIssue(issue, file), { issues: [issue], cause: error });
+    }
+    return error;
+  });
+  return sources.map((source) => ({
+    ...source,
+    manifest: {
+      ...source.manifest,
+      services: source.manifest.services.map((service) => {
+        const { source: stand } = service.spec;
+        if (stand === undefined) return service;
+        return { ...service, spec: { ...service.spec, source: archives.archiveOf(stand) } };
+      }),
+    },
+  }));
+}
+
 /** JSON is YAML, too, and read as that its values have lines. */
 function manifestsOf(
   text: string,
-  { isJson, resolvePath }: Required<ParseOptions> & { readonly isJson: boolean },
+  { isJson, ...options }: ParseOptions & { readonly isJson: boolean },
 ): readonly SourceManifest[] {
   if (isJson) parseDocument(text, 'json');
   try {
-    return readManifests(text, 'yaml', { resolvePath });
+    return readManifests(text, 'yaml', options);
   } catch (error) {
     // Sound JSON can still have more parts than are read as YAML; a peer takes it.
-    if (isJson && isOrionError(error, 'MALFORMED')) return readManifests(text, 'json', { resolvePath });
+    if (isJson && isOrionError(error, 'MALFORMED')) return readManifests(text, 'json', options);
     throw error;
   }
 }

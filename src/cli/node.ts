@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import type { Node } from '../protocol/objects.ts';
 import { parseLabelChanges } from '../protocol/label-changes.ts';
-import { parseDuration } from './arguments.ts';
+import { parseDuration } from '../lib/duration.ts';
 import { followDrain } from './drain-follow.ts';
 import { exitFailed, exitInterrupted } from './exit.ts';
 import { interruptible } from './interruptible.ts';

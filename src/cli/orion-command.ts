@@ -3,11 +3,13 @@
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
+import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import { ClusterAccess } from './cluster-access.ts';
 import { type Paint, paintFor } from './colour.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
 import { terminalSize } from './fit.ts';
+import { objectName } from './kinds.ts';
 import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output.ts';
 import { describeError } from './report.ts';
 import type { TableStyle } from './table.ts';
@@ -27,8 +29,20 @@ export abstract class OrionCommand extends Command<Context> {
     } catch (error) {
       const paint = paintFor(this.context.stderr, this.context.env);
       this.say(describeError(error).replace(/^error:/, (word) => paint(word, 'bad')));
-      return exitCodeOf(error);
+      const advice = this.advise(error);
+      if (advice !== undefined) this.say(advice);
+      return this.codeOf(error);
     }
+  }
+
+  /** What the process exits with after a failure. */
+  protected codeOf(error: unknown): number {
+    return exitCodeOf(error);
+  }
+
+  /** One more line below the message of a failure. */
+  protected advise(_error: unknown): string | undefined {
+    return undefined;
   }
 
   /** What remains to be done once `run` has resolved. */
@@ -65,10 +79,18 @@ export abstract class ClientCommand extends OrionCommand {
   cluster = Option.String('--context', { description: 'Name of the cluster (orion context ls)' });
   #access: ClusterAccess | undefined;
 
-  protected client(): OrionClient {
+  protected access(): ClusterAccess {
     const { peers, cluster, context } = this;
     this.#access ??= new ClusterAccess({ peers, context: cluster, env: context.env });
-    return this.#access.client;
+    return this.#access;
+  }
+
+  protected client(): OrionClient {
+    return this.access().client;
+  }
+
+  protected override advise(error: unknown): string | undefined {
+    return this.#access?.advise(error);
   }
 
   protected override finish(): void {
@@ -88,6 +110,15 @@ export abstract class OutputCommand extends ClientCommand {
   /** Prints `value` in `format`. */
   protected async show<T>(format: OutputFormat, value: T, views: Views<T>): Promise<void> {
     this.print(await rendered(format, value, views, this.tableStyle(format)));
+  }
+
+  /** Deletes an object and prints this. `action`: the word for it. */
+  protected async deleteObject(kind: ObjectKind, name: string, action = 'deleted'): Promise<void> {
+    const format = this.outputFormat();
+    await this.client().delete(collectionOf(kind), name);
+    const object = objectName(kind, name);
+    const views = { table: () => `${object} ${action}\n`, names: () => [object] };
+    await this.show(format, { kind, name, action }, views);
   }
 }
 

@@ -17,10 +17,11 @@ interface Program {
   readonly port: number | undefined;
 }
 
-/** Where a program begins that no package.json names. */
-const entries = ['server', 'app', 'main', 'index'].flatMap((name) =>
-  ['js', 'mjs', 'cjs'].map((extension) => `${name}.${extension}`),
-);
+/** Where a program begins that no package.json names, with one of `extensions`. */
+export const entriesWith = (extensions: readonly string[]): readonly string[] =>
+  ['server', 'app', 'main', 'index'].flatMap((name) => extensions.map((extension) => `${name}.${extension}`));
+
+const entries = entriesWith(['js', 'mjs', 'cjs']);
 
 export function projectIn(folder: string): Project {
   const { name, main, scripts } = packageIn(folder);
@@ -44,14 +45,18 @@ function programOf(folder: string, start: unknown, main: unknown): Program | und
   };
 }
 
-/** The number in `listen(3000)` of a program that never reads PORT. */
-function portIn(program: string): number | undefined {
-  const [, port] = /\bPORT\b/.test(program) ? [] : (/\blisten\(\s*(\d{2,5})\b/.exec(program) ?? []);
+/** The number in `listen(3000)`, or `port = 3000` before `listen(port)`, of a program that never reads PORT. */
+export function portIn(program: string): number | undefined {
+  if (/\bPORT\b/.test(program)) return undefined;
+  const [, given = ''] = /\blisten\(\s*(?:\{\s*port\s*:\s*)?(\d{2,5}|[A-Za-z_]\w*)\b/.exec(program) ?? [];
+  const [, port] = /^\d/.test(given)
+    ? [given, given]
+    : (new RegExp(`\\b${given || '(?!)'}\\s*=\\s*(\\d{2,5})\\b`).exec(program) ?? []);
   return port === undefined ? undefined : Number(port);
 }
 
 /** What cannot be read as JSON says nothing. */
-function packageIn(folder: string): Readonly<Record<string, unknown>> {
+export function packageIn(folder: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(textOf(join(folder, 'package.json')));
     return isMap(value) ? value : {};
@@ -60,18 +65,20 @@ function packageIn(folder: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function textOf(file: string): string {
+export function textOf(file: string): string {
   if (!existsSync(file)) return '';
   const decoded = decodeText(readFileSync(file));
   return decoded.kind === 'text' ? decoded.text : '';
 }
 
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** `My App_2` becomes `my-app-2`. */
-function nameFrom(title: string): string {
+/** `My Café_2` becomes `my-cafe-2`. */
+export function nameFrom(title: string): string {
   const name = title
+    .normalize('NFKD')
+    .replaceAll(/\p{M}/gu, '')
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')
     .slice(0, 63)

@@ -5,10 +5,8 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import { OrionError } from '../lib/errors.ts';
-import type { Assignment } from '../protocol/objects.ts';
+import { assertReplacement, isReplacement } from '../protocol/move-progress.ts';
 import type { PlannedMove } from '../protocol/rebalance.ts';
-import { hasFailed } from '../protocol/rollout.ts';
 import { exitInterrupted } from './exit.ts';
 import { interruptible } from './interruptible.ts';
 import { objectName } from './kinds.ts';
@@ -67,20 +65,9 @@ export class RebalanceCommand extends OutputCommand {
   /** R2. */
   async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
     const say = (text: string): void => this.say(text);
-    const isReplacement = ({ metadata, spec }: Assignment): boolean =>
-      spec.service === move.service &&
-      spec.index === move.index &&
-      spec.node === move.to &&
-      metadata.name !== move.assignment;
     for await (const objects of observe(client, ['Assignment'], { signal, say })) {
-      const replacement = objects.of('Assignment').find(isReplacement);
-      if (replacement === undefined || hasFailed(replacement)) {
-        const why = replacement?.status.reason ?? 'it was stopped';
-        throw new OrionError(
-          'CONFLICT',
-          `The replacement of ${move.assignment} on ${move.to} does not run: ${why}.`,
-        );
-      }
+      const replacement = objects.of('Assignment').find((one) => isReplacement(move, one));
+      assertReplacement(move, replacement);
       if (objects.get('Assignment', move.assignment) === undefined) return;
     }
   }

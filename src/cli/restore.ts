@@ -26,12 +26,17 @@ export class RestoreCommand extends OrionCommand {
     description: 'Data directory of the new peer; absent or empty',
   });
 
+  key = Option.String('--key', {
+    description: 'File with the recovery key, for the backup of a locked cluster',
+  });
+
   protected override async run(): Promise<void> {
     const restored = await this.context.programs.restore({
       backupFile: this.file,
       configFile: this.config,
       id: this.id,
       dataDir: this.dataDir,
+      keyFile: this.key,
     });
     const { header, clusterId, index, others } = restored;
     this.print(

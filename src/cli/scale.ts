@@ -24,9 +24,12 @@ export class ScaleCommand extends FollowCommand {
     const service = await client.scale(this.name, replicas);
     const name = objectName('service', this.name);
     await this.show(format, service, {
-      table: () => `${name} scaled to ${replicas}\n`,
+      table: ({ spec }) => {
+        const stopped = spec.stopped === true ? `; it stays stopped until orion start ${this.name}` : '';
+        return `${name} scaled to ${replicas}${stopped}\n`;
+      },
       names: () => [name],
     });
-    if (this.follows) await this.follow(client, [this.name]);
+    if (this.follows && service.spec.stopped !== true) await this.follow(client, [this.name]);
   }
 }

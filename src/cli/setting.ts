@@ -4,6 +4,7 @@ import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { type InputText, textOfFile, textOfInput } from './input-text.ts';
+import { isTerminal } from './is-terminal.ts';
 import { KindCommand, oneViews } from './kind-command.ts';
 import { objectName } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
@@ -91,8 +92,7 @@ export class SettingGetCommand extends OutputCommand {
   /** Without an end of its own, the next prompt would stand behind it. */
   #text(data: string): string {
     const { stdout } = this.context;
-    const isTerminal = 'isTTY' in stdout && stdout.isTTY === true;
-    return isTerminal && !data.endsWith('\n') ? `${data}\n` : data;
+    return isTerminal(stdout) && !data.endsWith('\n') ? `${data}\n` : data;
   }
 }
 
@@ -118,10 +118,6 @@ export class SettingRemoveCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    await this.client().delete('settings', this.name);
-    const name = objectName('setting', this.name);
-    const answer = { kind: 'Setting', name: this.name, action: 'deleted' };
-    await this.show(format, answer, { table: () => `${name} deleted\n`, names: () => [name] });
+    await this.deleteObject('Setting', this.name);
   }
 }

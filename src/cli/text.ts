@@ -59,3 +59,6 @@ export function bytesOf(bytes: number): string {
   }
   return `${Number(value.toFixed(1))}${units[unit]}`;
 }
+
+/** Processor cores with at most two decimals: `0.25`. */
+export const coresOf = (cores: number): string => String(Number(cores.toFixed(2)));

@@ -29,10 +29,10 @@ export class TuiCommand extends ClientCommand {
     if (!(stdin instanceof ReadStream) || !(stdout instanceof WriteStream)) {
       throw new OrionError('USAGE', 'The screen needs a terminal; a script asks with `orion get`.');
     }
-    const { peers, context } = findPeers({ peers: this.peers, context: this.cluster, env });
+    const { peers, context, credentials } = findPeers({ peers: this.peers, context: this.cluster, env });
     await programs.tui({
       peers,
-      openClient,
+      openClient: (urls) => openClient(urls, credentials),
       context,
       readOnly: this.readOnly,
       ascii: this.ascii,

@@ -5,7 +5,7 @@ import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import type { WatchUpdate } from '../client/watch.ts';
 import { OrionError } from '../lib/errors.ts';
 import type { OrionObject } from '../protocol/objects.ts';
-import { parseDuration } from './arguments.ts';
+import { parseDuration } from '../lib/duration.ts';
 import { exitFailed } from './exit.ts';
 import { type Goal, isReached, parseGoal } from './goal.ts';
 import { objectName, parseTarget } from './kinds.ts';

@@ -1,12 +1,14 @@
-// `orion why SERVICE|ASSIGNMENT`: what does not hold, what failed, what happened, and which node refuses it for what.
+// `orion why SERVICE|ASSIGNMENT|URL`: what does not hold, what failed, what happened, and which node refuses it for what.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
-import { isRevert } from '../protocol/progress.ts';
+import { isRevert, stoppedReason } from '../protocol/progress.ts';
 import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../protocol/why.ts';
+import { type WhyUrl, whyUrl } from '../protocol/why-url.ts';
 import { objectsNow } from './observe.ts';
 import { objectName, parseTarget } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
+import type { OutputFormat } from './output.ts';
 import { type Column, renderTable, type TableStyle } from './table.ts';
 import { ageOf, printable } from './text.ts';
 
@@ -17,19 +19,21 @@ export class WhyCommand extends OutputCommand {
   static override paths = [['why']];
   static override usage = {
     category: 'Looking',
-    description: 'Explain the status of a service or of one of its replicas.',
+    description: 'Explain the status of a service or replica, or what answers a URL.',
     details:
       'Shows conditions, failures of replicas, the last events, and for each node which requirement of another replica it does not meet. For an assignment, it shows where the replica would be placed now. `-o wide` includes the requirements that are met.',
     examples: [
       ['Why are there fewer replicas than asked for?', '$0 why hello'],
       ['What is wrong with this one?', '$0 why hello-0-17'],
+      ['Why does this page answer 503?', '$0 why https://shop.example.org/cart'],
     ] as [string, string][],
   };
 
-  name = Option.String({ name: 'SERVICE|ASSIGNMENT' });
+  name = Option.String({ name: 'SERVICE|ASSIGNMENT|URL' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
+    if (/^https?:\/\//i.test(this.name)) return this.#explainUrl(format, urlOf(this.name));
     const name = nameIn(this.name);
     const objects = await objectsNow(this.client(), ['Service', 'Assignment', 'Node', 'Event']);
     const why = whyOf(name, {
@@ -47,6 +51,32 @@ export class WhyCommand extends OutputCommand {
       names: (value) => [objectName(value.kind, value.name)],
     });
   }
+
+  async #explainUrl(format: OutputFormat, url: URL): Promise<void> {
+    const objects = await objectsNow(this.client(), ['Route', 'Service', 'Certificate', 'Node']);
+    const why = whyUrl(url, {
+      routes: objects.of('Route'),
+      services: objects.of('Service'),
+      certificates: objects.of('Certificate'),
+      nodes: objects.of('Node'),
+    });
+    await this.show(format, why, {
+      table: renderWhyUrl,
+      names: ({ service }) => (service === undefined ? [] : [objectName('service', service)]),
+    });
+  }
+}
+
+/** Throws `USAGE`. */
+function urlOf(text: string): URL {
+  if (URL.canParse(text)) return new URL(text);
+  throw new OrionError('USAGE', `"${text}" is no URL: write it as https://shop.example.org/cart`);
+}
+
+function renderWhyUrl({ answer, service, problems }: WhyUrl): string {
+  const lines = problems.length === 0 ? ['nothing is wrong with it, as far as the cluster knows'] : problems;
+  const more = service === undefined ? '' : `\norion why ${service} says more about the service.\n`;
+  return `answered by ${answer}\n${lines.map((line) => `  ${printable(line)}\n`).join('')}${more}`;
 }
 
 /** `service/hello` is taken as it is printed elsewhere. Throws `USAGE` for another kind. */
@@ -70,14 +100,18 @@ function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
       : renderTable(replicaColumns, why.replicas, style) + lastWords(why.replicas),
     why.nodes.length === 0
       ? 'There is no node.\n'
-      : `${placing}\n${renderTable(verdictColumns(why.nodes, style.isWide), why.nodes, style)}`,
+      : `${placing}\n${renderTable(verdictColumns(why.nodes, style.isWide), why.nodes, style)}${remedies(why.nodes)}`,
     why.events.length === 0 ? '' : renderTable(eventColumns(nowMs), why.events.slice(0, eventsShown), style),
   ];
   return sections.filter((section) => section !== '').join('\n');
 }
 
-function headline({ kind, name, missing, replicas, nodes }: Why): string {
+function headline({ kind, name, missing, replicas, nodes, conditions }: Why): string {
   const what = objectName(kind, name);
+  const stopped = conditions.find(({ reason }) => reason === stoppedReason);
+  if (kind === 'Service' && stopped !== undefined && replicas.length === 0) {
+    return `${what} is stopped: orion start ${name}`;
+  }
   if (missing.length > 0) {
     const held = new Set(replicas.filter(({ desired }) => desired === 'running').map(({ index }) => index));
     const old = missing.filter((index) => held.has(index));
@@ -153,6 +187,12 @@ function verdictColumns(nodes: readonly NodeVerdict[], isWide: boolean): readonl
       };
     }),
   ];
+}
+
+/** A line for each: what would let more nodes take a replica. */
+function remedies(nodes: readonly NodeVerdict[]): string {
+  const lines = nodes.flatMap(({ filters }) => filters.flatMap(({ remedy }) => remedy ?? []));
+  return [...new Set(lines)].map((line) => `  ${line}\n`).join('');
 }
 
 const eventColumns = (nowMs: number): readonly Column<Why['events'][number]>[] => [

@@ -6,6 +6,7 @@
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
+import { limits } from '../lib/limits.ts';
 import type {
   ApplyAnswer,
   ClusterView,
@@ -18,12 +19,20 @@ import type {
 } from '../protocol/api.ts';
 import type { RolloutAction } from '../protocol/command.ts';
 import type { LogLine } from '../protocol/logs.ts';
+import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/machines.ts';
 import type { AuditAnswer, OperationView } from '../protocol/operations.ts';
-import type { Node, OrionObject, Service, Setting } from '../protocol/objects.ts';
+import type { CertificateBody } from '../protocol/certificate-body.ts';
+import type { Certificate, Node, OrionObject, Secret, Service, Setting } from '../protocol/objects.ts';
+import type { SealSecret } from '../protocol/secrets.ts';
+import { keepsNoSecrets } from '../protocol/security.ts';
 import type { LeaderStats } from '../protocol/watch.ts';
 import type { RebalanceAnswer } from '../protocol/rebalance.ts';
+import type { AskedToken, NewToken, WhoAmI } from '../protocol/tokens.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../protocol/usage.ts';
+import type { ArchiveStatus } from '../protocol/archives.ts';
+import { ArchiveClient, type ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions, type Request } from './connection.ts';
-import { type Collection, collectionOf, type Collections, objectKinds } from '../protocol/kinds.ts';
+import { type Collection, collectionOf, type Collections, firstKinds } from '../protocol/kinds.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
   AddPeerOptions,
@@ -42,6 +51,8 @@ import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from
 const pageItems = 500;
 /** Times that a long list begins anew because what it is as of was forgotten meanwhile. */
 const listTriesMax = 3;
+/** Requests to lock a cluster whose outcome stays unknown. */
+const lockTriesMax = 5;
 
 /**
  * Every method throws an `OrionError` with the code that a peer gave (`src/protocol/error-meanings.ts`), with
@@ -51,10 +62,18 @@ const listTriesMax = 3;
  * write carries an Idempotency-Key, by which the cluster does it once. Changes of members are sent at most once.
  */
 export class OrionClient {
+  /** For clients of one platform (index.ts). */
+  protected readonly connect: Connection['connect'];
   readonly #connection: Connection;
+  readonly #archives: ArchiveClient;
+  readonly #seal: SealSecret | undefined;
 
-  constructor(options: ConnectionOptions, http: Http = fetchHttp) {
+  /** `seal`: without it, the peer that is asked seals secrets. */
+  constructor(options: ConnectionOptions, http: Http = fetchHttp, seal?: SealSecret) {
     this.#connection = new Connection(options, http);
+    this.#archives = new ArchiveClient(http, () => this.#connection.endpoints);
+    this.connect = (open) => this.#connection.connect(open);
+    this.#seal = seal;
   }
 
   /** URLs of all peers that are known, the one that answered last first. */
@@ -156,6 +175,27 @@ export class OrionClient {
     return this.#json({ method: 'PUT', path, ...jsonBody({ data }, options), ...keyOf(options) });
   }
 
+  /** Nobody can read it again. Throws CONFLICT unless the cluster is locked. */
+  async putSecret(name: string, secret: string | Uint8Array, options: PutOptions = {}): Promise<Secret> {
+    const { mode, secretKey } = await this.security();
+    if (secretKey === undefined) {
+      throw mode === 'locked'
+        ? new OrionError('BUSY', 'The peer does not have the keys of the cluster yet: try again.')
+        : new OrionError('CONFLICT', keepsNoSecrets(mode));
+    }
+    const text = (): string => (typeof secret === 'string' ? secret : new TextDecoder().decode(secret));
+    const body =
+      this.#seal === undefined ? { data: text() } : { sealed: this.#seal(secretKey, name, secret) };
+    const path = objectPath('secrets', name);
+    return this.#json({ method: 'PUT', path, ...jsonBody(body, options), ...keyOf(options) });
+  }
+
+  /** A certificate for hosts of routes, with its private key: both PEM. Throws CONFLICT unless the cluster is locked. */
+  async putCertificate(name: string, files: CertificateBody, options: PutOptions = {}): Promise<Certificate> {
+    const path = objectPath('certificates', name);
+    return this.#json({ method: 'PUT', path, ...jsonBody(files, options), ...keyOf(options) });
+  }
+
   async scale(name: string, replicas: number, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'scale', { replicas }, options);
   }
@@ -163,6 +203,16 @@ export class OrionClient {
   /** Starts every replica anew, as a new revision with the same spec. */
   async restart(name: string, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'restart', {}, options);
+  }
+
+  /** Ends every replica; `replicas` stays as it is, until the service is started. */
+  async stop(name: string, options: WriteOptions = {}): Promise<Service> {
+    return this.#postService(name, 'stop', {}, options);
+  }
+
+  /** Runs the replicas of a stopped service again. */
+  async start(name: string, options: WriteOptions = {}): Promise<Service> {
+    return this.#postService(name, 'start', {}, options);
   }
 
   /** Makes a kept revision's spec the newest one; the number of replicas stays. */
@@ -249,7 +299,7 @@ export class OrionClient {
   }
 
   async #snapshot(options: WatchOptions, isFirst: boolean, onTry: (peer: string) => void): Promise<Snapshot> {
-    const { kinds = objectKinds, labelSelector, fieldSelector } = options;
+    const { kinds = firstKinds, labelSelector, fieldSelector } = options;
     const items: OrionObject[] = [];
     const versions = new Map<string, string>();
     for (const kind of kinds) {
@@ -264,9 +314,9 @@ export class OrionClient {
 
   /** What the replicas of a service write, as it comes. The iteration's end closes the stream. */
   logs(service: string, options: LogsOptions = {}): AsyncGenerator<LogLine, void, undefined> {
-    const { follow, replica, previous } = options;
-    const open = async (tail: number, stop: AbortSignal): Promise<AsyncIterable<Uint8Array>> => {
-      const path = `${objectPath('services', service)}/logs${queryText({ follow, tail, replica, previous })}`;
+    const { signal: _signal, onBreak: _onBreak, follow, tail: _tail, ...query } = options;
+    const open = async (tail: number | undefined, stop: AbortSignal): Promise<AsyncIterable<Uint8Array>> => {
+      const path = `${objectPath('services', service)}/logs${queryText({ follow, tail, ...query })}`;
       const headers = { accept: 'application/x-ndjson' };
       return (await this.#connection.stream({ path, headers, stop, guard: 'leader' })).body;
     };
@@ -291,6 +341,21 @@ export class OrionClient {
     }
   }
 
+  /** What the cluster has of the files of a service. */
+  async archiveStatus(digest: string): Promise<ArchiveStatus> {
+    await this.cluster(); // tells of further peers
+    return this.#archives.status(digest);
+  }
+
+  /**
+   * Uploads the files of a service as a tar file, and resolves once a manifest may name them: soon where the cluster has them. Goes on where
+   * an upload before stopped. Throws STORE_FULL where peers have no room, and INVALID where the bytes are not those of the digest.
+   */
+  async uploadArchive(upload: ArchiveUpload): Promise<void> {
+    await this.cluster();
+    return this.#archives.upload(upload);
+  }
+
   /** The cluster as the first peer that answers knows it. */
   async cluster(): Promise<ClusterView> {
     return this.#connection.view();
@@ -299,6 +364,31 @@ export class OrionClient {
   /** What the leader knows of peers and nodes: disks, lag, load, builds. Throws NOT_FOUND where a peer of the first release answers. */
   async stats(): Promise<LeaderStats> {
     return this.#json({ method: 'GET', path: '/api/cluster/stats' });
+  }
+
+  /** What replicas and nodes use now. Throws NOT_FOUND where the leader is of an earlier version, as the next two do. */
+  async usage(): Promise<Usage> {
+    return this.#json({ method: 'GET', path: '/api/usage' });
+  }
+
+  /** What the replicas of a service used in the last 15 minutes. */
+  async serviceUsage(service: string): Promise<ServiceUsage> {
+    return this.#json({ method: 'GET', path: `${objectPath('services', service)}/usage` });
+  }
+
+  /** What a node used in the last 15 minutes. */
+  async nodeUsage(node: string): Promise<NodeHistory> {
+    return this.#json({ method: 'GET', path: `${objectPath('nodes', node)}/usage` });
+  }
+
+  /** The answer is the only one that has the token itself. Throws CONFLICT in an open cluster, or when the name is taken. */
+  async createToken(token: AskedToken): Promise<NewToken> {
+    return this.#json({ method: 'POST', path: '/api/tokens', ...jsonBody(token), key: 'new' });
+  }
+
+  /** The name and role that the cluster knows the caller by. */
+  async whoami(): Promise<WhoAmI> {
+    return this.#json({ method: 'GET', path: '/api/whoami' });
   }
 
   /** Adds a peer, which must be running with `--join`; the leader promotes it when it has caught up, unless `as: learner`. */
@@ -320,6 +410,37 @@ export class OrionClient {
   /** Has leadership handed over to the voter called `to`, or to the one that holds most. */
   async transferLeadership(to?: string): Promise<TransferAnswer> {
     return this.#json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
+  }
+
+  /** Whether the cluster is locked, and its certificates. */
+  async security(): Promise<SecurityAnswer> {
+    return this.#json({ method: 'GET', path: '/api/security' });
+  }
+
+  /** A token with which one box can join: with a peer, or with an agent alone. */
+  async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteAnswer> {
+    return this.#json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
+  }
+
+  /** Begins to lock an open cluster, or with `finish` ends plain text there. */
+  async lock(how: LockRequest): Promise<SecurityAnswer> {
+    const request = { method: 'POST', path: '/api/security/lock', ...jsonBody(how) } as const;
+    for (let tries = 1; ;) {
+      try {
+        const answer = await this.#json<SecurityAnswer>(request);
+        if (answer.mode !== 'open') return answer; // open: its keys are being made, and a peer waits a second before it says so
+      } catch (error) {
+        // The same request again changes nothing.
+        if (tries === lockTriesMax || !isOrionError(error, 'OUTCOME_UNKNOWN')) throw error;
+        tries += 1;
+      }
+    }
+  }
+
+  /** Replaces the authority of the cluster; with `finish`, forgets what was before the current one. */
+  async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityAnswer> {
+    const answerMs = limits.rotateMs;
+    return this.#json({ method: 'POST', path: '/api/security/rotate', answerMs, ...jsonBody({ finish }) });
   }
 
   /** Whether the first peer that answers can serve; if not, why. */

@@ -20,11 +20,19 @@ import { PeerList } from './peer-list.ts';
 import { parsedProblem, problemError } from './problem.ts';
 import { firstAnswer } from './race.ts';
 import { randomUuid } from './random-uuid.ts';
+import { securityOf } from './security.ts';
 import { withinMs } from './time-limit.ts';
 
 export interface ConnectionOptions {
   /** URLs of peers' APIs, as `http://127.0.0.1:6060`; at least one. Others of the same cluster are found from there. */
   readonly peers: readonly string[];
+  /**
+   * The authority of the cluster, whose peers are believed: its certificate as PEM, or the SHA-256 of that in hex. With it every connection
+   * is encrypted. Default: for `https:` what the system trusts. A browser decides itself.
+   */
+  readonly ca?: string | undefined;
+  /** An access token; it is sent over encrypted connections alone. */
+  readonly token?: string | undefined;
   /** For one answer of one peer, in milliseconds; above the 2 s within which a peer answers. Default 3,000. */
   readonly timeoutMs?: number | undefined;
   /** After which no further peer is asked, in milliseconds. Default 5,000. */
@@ -37,6 +45,8 @@ export interface Request {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** For its answer, where that takes longer than others, in milliseconds. */
+  readonly answerMs?: number;
   /** Each peer that is asked, for this or whether it is there. */
   readonly onTry?: ((peer: string) => void) | undefined;
   /** Of a write: `new` draws an Idempotency-Key for it, `none` sends it at most once. Anything else is the key. */
@@ -89,6 +99,7 @@ interface Contact {
 export class Connection {
   readonly #http: Http;
   readonly #peers: PeerList;
+  readonly #access: Omit<ApiEndpoint, 'target'>;
   readonly #timeoutMs: number;
   readonly #deadlineMs: number;
   /** Who answered the last probe, if nothing has failed there since. */
@@ -98,6 +109,7 @@ export class Connection {
   constructor(options: ConnectionOptions, http: Http) {
     this.#http = http;
     this.#peers = new PeerList(options.peers);
+    this.#access = { security: securityOf(options.ca), token: options.token };
     this.#timeoutMs = options.timeoutMs ?? 3_000;
     this.#deadlineMs = options.deadlineMs ?? 5_000;
   }
@@ -105,6 +117,11 @@ export class Connection {
   /** All peers that are known, the one that answered last first. */
   get peers(): readonly string[] {
     return this.#peers.urls;
+  }
+
+  /** The same, to ask each of them. */
+  get endpoints(): readonly ApiEndpoint[] {
+    return this.#peers.urls.map((peer) => this.#endpoint(peer));
   }
 
   /** As the cluster told last; empty before. */
@@ -152,7 +169,7 @@ export class Connection {
       const timer = setTimeout(abort, this.#timeoutMs);
       try {
         const signal = AbortSignal.any([ended.signal, stop]);
-        const { status, body } = await this.#http.stream(endpointOf(peer), { path, headers, signal });
+        const { status, body } = await this.#http.stream(this.#endpoint(peer), { path, headers, signal });
         if (status !== 200) throw problemError(status, await textOf(body));
         if (guard === undefined) return { peer, body };
         const check = async (): Promise<void> => {
@@ -166,11 +183,25 @@ export class Connection {
     });
   }
 
+  /**
+   * What `open` makes of a connection to a peer that is up. `check` rejects when that peer is gone, or another one leads than when it
+   * was opened.
+   */
+  async connect<T>(open: (peer: ApiEndpoint, check: () => Promise<void>) => Promise<T>): Promise<T> {
+    return this.#somewhere({ canRepeat: true }, ({ peer, view }) => {
+      const check = async (): Promise<void> => {
+        const { term } = await this.#probe(peer, new AbortController().signal);
+        if (term !== view.term) throw new Error('another peer leads');
+      };
+      return open(this.#endpoint(peer), check);
+    });
+  }
+
   /** The answer of the first peer that gives any to a GET, whatever its status. */
   async answer(path: string): Promise<{ readonly status: number; readonly body: string }> {
     const failures = new Map<string, unknown>();
     const ask = (peer: string, loser: AbortSignal): Promise<{ status: number; body: string }> =>
-      withinMs(this.#timeoutMs, (signal) => this.#http.text(endpointOf(peer), { path, signal }), loser);
+      withinMs(this.#timeoutMs, (signal) => this.#http.text(this.#endpoint(peer), { path, signal }), loser);
     const first = await firstAnswer(this.#peers.urls, ask, (peer, error) => failures.set(peer, error));
     if (first === undefined) throw unreachable(failures);
     return first.value;
@@ -248,7 +279,7 @@ export class Connection {
   async #probe(peer: string, loser: AbortSignal): Promise<ClusterView> {
     const { status, body } = await withinMs(
       Math.min(probeMs, this.#timeoutMs),
-      (signal) => this.#http.text(endpointOf(peer), { path: '/api/cluster', signal }),
+      (signal) => this.#http.text(this.#endpoint(peer), { path: '/api/cluster', signal }),
       loser,
     );
     const view = isSuccess(status) ? parsedView(body) : undefined;
@@ -257,9 +288,15 @@ export class Connection {
     throw new Error('not an orion peer');
   }
 
-  async #ask(peer: string, { method, path, headers, body }: Request): Promise<string> {
-    const answer = await withinMs(this.#timeoutMs, (signal) =>
-      this.#http.text(endpointOf(peer), {
+  /** `peer`: URL of its API. */
+  #endpoint(peer: string): ApiEndpoint {
+    return { target: peer, ...this.#access };
+  }
+
+  async #ask(peer: string, request: Request): Promise<string> {
+    const { method, path, headers, body, answerMs = this.#timeoutMs } = request;
+    const answer = await withinMs(answerMs, (signal) =>
+      this.#http.text(this.#endpoint(peer), {
         method,
         path,
         signal,
@@ -271,9 +308,6 @@ export class Connection {
     throw problemError(answer.status, answer.body);
   }
 }
-
-/** `peer`: URL of its API. */
-const endpointOf = (peer: string): ApiEndpoint => ({ target: peer });
 
 const notModified = 304;
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;

@@ -6,6 +6,7 @@
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
+import type { LogLevel } from '../protocol/log-level.ts';
 import type { LogLine } from '../protocol/logs.ts';
 import { SeenLines } from '../protocol/seen-lines.ts';
 import { textLines } from './event-stream.ts';
@@ -15,19 +16,31 @@ import { pause } from './pause.ts';
 export interface LogsOptions {
   /** Go on with new lines until `signal` or the end of the iteration, over lost connections, too. Default false. */
   readonly follow?: boolean | undefined;
-  /** Lines of each replica to begin with. Default 100. */
+  /** Lines of each replica to begin with. Default 100, or 10,000 if lines are selected. */
   readonly tail?: number | undefined;
   /** What earlier runs and replaced replicas wrote, as far as nodes keep it. Not with `follow`. Default false. */
   readonly previous?: boolean | undefined;
+  /** What proxies answered for the service; `index` then tells the nodes apart. Default false. */
+  readonly access?: boolean | undefined;
   /** Only this replica. */
   readonly replica?: number | undefined;
+  /** Only lines from then on: how long ago (`10m`, `2h`, `7d`), or a time (RFC 3339). */
+  readonly since?: string | undefined;
+  /** Only lines up to then. Not with `follow`. */
+  readonly until?: string | undefined;
+  /** Only lines with this text, or that match an expression between slashes: `/time(d )?out/`. */
+  readonly grep?: string | undefined;
+  /** `grep` takes upper and lower case for the same. Default false. */
+  readonly ignoreCase?: boolean | undefined;
+  /** Only JSON lines at least as serious, and lines that name no level. */
+  readonly level?: LogLevel | undefined;
   readonly signal?: AbortSignal | undefined;
   /** The stream broke off, and is taken up again; with what happened. */
   readonly onBreak?: ((error: unknown) => void) | undefined;
 }
 
-/** Opens the stream, with `tail` lines of each replica before the end. */
-export type OpenLogs = (tail: number, stop: AbortSignal) => Promise<AsyncIterable<Uint8Array>>;
+/** Opens the stream, with `tail` lines of each replica before the end; undefined: as many as the peer gives. */
+export type OpenLogs = (tail: number | undefined, stop: AbortSignal) => Promise<AsyncIterable<Uint8Array>>;
 
 /** Without success for this long a broken stream is given up, in milliseconds. */
 const resumeMs = 30_000;
@@ -39,7 +52,7 @@ export async function* readLogs(
   open: OpenLogs,
   options: LogsOptions,
 ): AsyncGenerator<LogLine, void, undefined> {
-  const { follow = false, tail = limits.logTailLines, signal } = options;
+  const { follow = false, tail, signal } = options;
   const done = new AbortController();
   const stop = signal === undefined ? done.signal : AbortSignal.any([done.signal, signal]);
   const seen = new SeenLines();

@@ -3,7 +3,7 @@
 // L1. Peers that the caller named are never forgotten: the others may know addresses that nobody reaches from here.
 // L2. A peer elsewhere does not send anyone to this machine's own ports: its loopback addresses are not ours.
 
-import { isLoopback } from '../lib/address.ts';
+import { addressOfUrl, isLoopback } from '../lib/address.ts';
 import { OrionError } from '../lib/errors.ts';
 
 /** Peers that are remembered; a cluster has at most a few. */
@@ -53,4 +53,4 @@ const normalised = (url: string): string => url.replace(/\/+$/, '');
 
 const isUsable = (url: string): boolean => URL.canParse(url) && /^https?:$/.test(new URL(url).protocol);
 
-const isLocal = (url: string): boolean => isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, ''));
+const isLocal = (url: string): boolean => isLoopback(addressOfUrl(url).host);

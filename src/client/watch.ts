@@ -22,7 +22,7 @@ import { problemError } from './problem.ts';
 import { SilenceTimer } from './silence.ts';
 
 export interface WatchOptions {
-  /** Default: all kinds of objects. */
+  /** Default: the kinds of the first release, which every peer knows. */
   readonly kinds?: readonly ObjectKind[] | undefined;
   /** Changes after this resourceVersion. Default: what there is now as a RESET, then what changes. */
   readonly from?: string | undefined;

@@ -22,7 +22,10 @@ import { parseToml } from './toml.ts';
 
 const apiSchema = z
   .string()
-  .refine((url) => apiAddress(url) !== undefined, 'not a URL of the form http://HOST:PORT');
+  .refine(
+    (url) => apiAddress(url) !== undefined,
+    'not a URL of the form http://HOST:PORT or https://HOST:PORT',
+  );
 
 const raftSchema = z
   .string()
@@ -43,8 +46,10 @@ const clusterSchema = z.strictObject({
   cluster: z.strictObject({
     /** Tells two clusters apart: peers of another name are refused. */
     name: nameSchema,
-    /** Allows addresses that other machines reach, though nothing is encrypted or authenticated yet. */
+    /** Allows addresses that other machines reach, to a peer without credentials: everyone there may do everything. */
     insecure: z.boolean().default(false),
+    /** Peers and agents whose addresses have changed find each other by multicast. */
+    discovery: z.boolean().default(true),
   }),
   peer: z.array(peerSchema),
 });
@@ -54,6 +59,7 @@ type PeerConfig = z.infer<typeof peerSchema>;
 export interface ClusterConfig {
   readonly name: string;
   readonly insecure: boolean;
+  readonly discovery: boolean;
   /** In the order of the file: the founders, 1, 3 or 5; any number for a peer that joins. */
   readonly peers: readonly PeerConfig[];
 }
@@ -61,6 +67,8 @@ export interface ClusterConfig {
 export interface ClusterOptions {
   /** The peer joins a running cluster: the file may list any number of peers. Default false. */
   readonly joins?: boolean;
+  /** The peer has credentials, and so speaks TLS; or nothing listens. Default false. */
+  readonly isEncrypted?: boolean;
 }
 
 /** Reads and checks a file. Throws `USAGE` when it cannot be read, `CONFIG_INVALID` with every problem found. */
@@ -83,7 +91,7 @@ export function loadCluster(file: string, options: ClusterOptions = {}): Cluster
 export function parseCluster(
   text: string,
   fileName: string,
-  { joins = false }: ClusterOptions = {},
+  { joins = false, isEncrypted = false }: ClusterOptions = {},
 ): ClusterConfig {
   const document = parseToml(text);
   if (document.kind === 'broken') {
@@ -95,7 +103,7 @@ export function parseCluster(
     error: ({ input }) => (input === undefined ? 'it is required' : undefined),
   });
   const problems = parsed.success
-    ? relationProblems(parsed.data, joins)
+    ? relationProblems(parsed.data, { joins, isEncrypted })
     : parsed.error.issues.flatMap(schemaProblems);
   if (!parsed.success || problems.length > 0) {
     throw invalid(
@@ -103,7 +111,7 @@ export function parseCluster(
       problems.map((problem) => placed(problem, lines)),
     );
   }
-  return { name: parsed.data.cluster.name, insecure: parsed.data.cluster.insecure, peers: parsed.data.peer };
+  return { ...parsed.data.cluster, peers: parsed.data.peer };
 }
 
 /** The problem with its line, or with that of its table when the key is missing. */
@@ -134,7 +142,10 @@ function dotted(path: readonly PropertyKey[]): string {
 }
 
 /** What no single value shows: the number of peers, what is there twice, and who could reach it. */
-function relationProblems({ cluster, peer: peers }: z.infer<typeof clusterSchema>, joins: boolean): Issue[] {
+function relationProblems(
+  { cluster, peer: peers }: z.infer<typeof clusterSchema>,
+  { joins, isEncrypted }: Required<ClusterOptions>,
+): Issue[] {
   const problems: Issue[] = [];
   if (!joins && ![1, 3, 5].includes(peers.length)) {
     const message = `${peers.length} peers; have 1 (to try things out), 3 (survives the loss of one) or 5 (of two)`;
@@ -146,13 +157,20 @@ function relationProblems({ cluster, peer: peers }: z.infer<typeof clusterSchema
     const twin = seen.get(peer.id);
     if (twin !== undefined) problems.push({ path: id, message: `${peer.id} is ${twin} already` });
     seen.set(peer.id, id);
+    if (/^https:/i.test(peer.api) && !isEncrypted) {
+      const message =
+        'this peer has no credentials, and so no https: write http://, or let it join with `orion cluster join`';
+      problems.push({ path: `peer[${at}].api`, message });
+    }
     for (const [key, address] of [
       ['api', apiAddress(peer.api)],
       ['raft', parseAddress(peer.raft)],
     ] as const) {
       if (address === undefined) continue;
       const path = `peer[${at}].${key}`;
-      problems.push(...addressProblems({ path, address, insecure: cluster.insecure, seen }));
+      problems.push(
+        ...addressProblems({ path, address, mayBeReached: cluster.insecure || isEncrypted, seen }),
+      );
     }
   }
   return problems;
@@ -161,11 +179,11 @@ function relationProblems({ cluster, peer: peers }: z.infer<typeof clusterSchema
 function addressProblems(options: {
   readonly path: string;
   readonly address: Address;
-  readonly insecure: boolean;
+  readonly mayBeReached: boolean;
   /** Addresses and ids so far, with the path at which each stands; `address` is added. */
   readonly seen: Map<string, string>;
 }): Issue[] {
-  const { path, address, insecure, seen } = options;
+  const { path, address, mayBeReached, seen } = options;
   const problems: Issue[] = [];
   const text = formatAddress(address);
   const twin = seen.get(text);
@@ -173,8 +191,8 @@ function addressProblems(options: {
   seen.set(text, path);
   if (isWildcard(address.host)) {
     problems.push({ path, message: `${address.host} reaches nobody; name the address of that machine` });
-  } else if (!insecure && !isLoopback(address.host)) {
-    const message = `other machines reach ${address.host}, and nothing is encrypted yet; set insecure = true in [cluster] if that network is yours alone`;
+  } else if (!mayBeReached && !isLoopback(address.host)) {
+    const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a locked cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
     problems.push({ path, message });
   }
   return problems;

@@ -16,7 +16,7 @@
 // K9. A plan may name a time at which it wants to be made anew: a rollout waits until replicas have been ready for a while.
 
 import { backoffMs } from '../lib/backoff.ts';
-import { isOrionError, OrionError } from '../lib/errors.ts';
+import { isOrionError, OrionError, passingCodes } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
 import type { Node } from '../protocol/objects.ts';
@@ -64,6 +64,8 @@ interface Run {
   readonly claims: Map<string, Claim>;
   /** Whether those were looked at since the last tick, and whether nodes or room have changed since (K6). */
   newRoom: 'unseen' | 'seen' | 'due';
+  /** A node is not ready any more: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere with the next tick. */
+  hasLostNode: boolean;
   readonly standings: Standings;
   resyncedMs: number;
   isAwake: boolean;
@@ -80,8 +82,6 @@ function mayMoveReplicas(before: Node, after: Node): boolean {
   const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
   return isDrainNew || before.metadata.labels !== after.metadata.labels;
 }
-
-const expectedCodes = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
 
 export class Control {
   readonly #options: ControlOptions;
@@ -108,6 +108,7 @@ export class Control {
       unplaced: new Set(),
       claims: new Map(),
       newRoom: 'unseen',
+      hasLostNode: false,
       standings: new Standings(),
       resyncedMs: nowMs,
       isAwake: false,
@@ -144,6 +145,7 @@ export class Control {
       }
       // A node takes nothing before its session is open, which is told apart.
       const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
+      if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
       if (isUsable || givesRoomBack({ before, after })) this.#onNewRoom(run);
     }
   }
@@ -155,8 +157,9 @@ export class Control {
     this.#onNewRoom(run);
   }
 
-  sessionClosed(node: string): void {
-    this.#run?.liveness.sessionClosed(node);
+  /** `isGoodbye`: the agent ended it. */
+  sessionClosed(node: string, isGoodbye = false): void {
+    this.#run?.liveness.sessionClosed(node, isGoodbye);
   }
 
   heartbeat(node: string): void {
@@ -185,6 +188,8 @@ export class Control {
     const isRoomDue = run.newRoom === 'due';
     run.newRoom = 'unseen';
     if (isRoomDue) this.#onNewRoom(run);
+    if (run.hasLostNode) this.#enqueue(run, run.unplaced);
+    run.hasLostNode = false;
     if (nowMs - run.resyncedMs >= limits.controlResyncMs) {
       run.resyncedMs = nowMs;
       this.#enqueueAll(run);
@@ -317,7 +322,7 @@ export class Control {
       if (result.kind !== 'refused') return true;
       if (result.code !== 'STALE') this.#options.onError(new OrionError(result.code, result.message));
     } catch (error) {
-      if (!isOrionError(error, ...expectedCodes)) this.#options.onError(error);
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
     }
     return false;
   }

@@ -2,7 +2,11 @@
 // database that restarts must not keep its clients down.
 
 import type { Service } from '../protocol/objects.ts';
+import { progressingType, stoppedReason } from '../protocol/progress.ts';
 import type { View } from '../state/view.ts';
+
+/** Reason of the condition Progressing of a service that waits. */
+export const dependencyMissing = 'DependencyMissing';
 
 /** The first service for which `service` waits; undefined if it may start, or has started before. */
 export function awaited(service: Service, view: View): string | undefined {
@@ -11,11 +15,12 @@ export function awaited(service: Service, view: View): string | undefined {
   return dependsOn.find((name) => !isAvailable(view.services.get(name)));
 }
 
-function hasStarted({ metadata: { name, uid } }: Service, view: View): boolean {
-  return (
-    view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid) ||
-    view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete')
-  );
+function hasStarted({ metadata: { name, uid }, status }: Service, view: View): boolean {
+  if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
+  // One that was stopped starts like a new one, and waits again.
+  const said = status.conditions.find(({ type }) => type === progressingType);
+  if (said?.reason === stoppedReason || said?.reason === dependencyMissing) return false;
+  return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');
 }
 
 export const isAvailable = (service: Service | undefined): boolean =>

@@ -5,7 +5,7 @@
 // D2. After the deadline the replicas that are left are asked to stop, in one entry.
 // D3. The condition Drained changes only with what it says: a drain that waits writes nothing.
 
-import { drainedType } from '../protocol/node.ts';
+import { drainedType, drainMessageOf } from '../protocol/node.ts';
 import type { Assignment, Condition, Node, Service } from '../protocol/objects.ts';
 import { progressingType } from '../protocol/progress.ts';
 import { isLive, isReserving } from '../protocol/replica.ts';
@@ -63,7 +63,7 @@ function conditionOf(
     ...(more > 0 ? [`${more} more wait, too`] : []),
   ];
   const reason = obstacles.length === 0 ? 'Moving' : 'Blocked';
-  return { type, status: 'False', reason, message: parts.join('; ') };
+  return { type, status: 'False', reason, message: drainMessageOf(parts) };
 }
 
 /** Why a replica does not move; undefined while it does, or only waits for its turn. */

@@ -4,10 +4,12 @@
 // secrets). Changes of settings and events cause no events.
 
 import { unreachable } from '../lib/assert.ts';
+import { orderedType } from '../protocol/certificate-schema.ts';
 import { shownNodeState } from '../protocol/node.ts';
-import type { Assignment, Condition, Event, Node, Service } from '../protocol/objects.ts';
+import type { Assignment, Certificate, Condition, Event, Node, Service } from '../protocol/objects.ts';
 import { isRevert, progressingType } from '../protocol/progress.ts';
 import { isLive } from '../protocol/replica.ts';
+import { filesMissingReason } from '../protocol/why.ts';
 import type { RowChange } from '../state/view.ts';
 
 export type EventSpec = Event['spec'];
@@ -27,6 +29,8 @@ export function eventsOf({ before, after }: RowChange): readonly EventSpec[] {
       return ofAssignment({ before, after } as Change<Assignment>);
     case 'Node':
       return ofNode({ before, after } as Change<Node>);
+    case 'Certificate':
+      return ofCertificate({ before, after } as Change<Certificate>);
     default:
       return [];
   }
@@ -34,7 +38,10 @@ export function eventsOf({ before, after }: RowChange): readonly EventSpec[] {
 
 type About = Pick<EventSpec, 'regarding' | 'source'>;
 
-function about({ kind, metadata }: Service | Assignment | Node, source: EventSpec['source']): About {
+function about(
+  { kind, metadata }: Service | Assignment | Node | Certificate,
+  source: EventSpec['source'],
+): About {
   return { regarding: { kind, name: metadata.name, uid: metadata.uid }, source };
 }
 
@@ -71,8 +78,15 @@ function ofService({ before, after }: Change<Service>): readonly EventSpec[] {
   if (isEveryNode !== (before.spec.everyNode === true)) {
     const what = isEveryNode ? 'to a replica on every node' : `from every node to ${replicas} replica(s)`;
     events.push(normal(subject, 'Scaled', what));
-  } else if (replicas !== before.spec.replicas) {
+  } else if (replicas !== before.spec.replicas && after.spec.scale === undefined) {
+    // Of what the load decides, apply tells with the reason (state/apply/scaling.ts).
     events.push(normal(subject, 'Scaled', `from ${before.spec.replicas} to ${replicas} replica(s)`));
+  }
+  const isStopped = after.spec.stopped === true;
+  if (isStopped !== (before.spec.stopped === true)) {
+    events.push(
+      isStopped ? normal(subject, 'Stopped', 'it was stopped') : normal(subject, 'Started', 'it was started'),
+    );
   }
   return [...events, ...ofConditions({ before, after })];
 }
@@ -146,9 +160,10 @@ function ofState(assignment: Assignment): readonly EventSpec[] {
     case 'pending':
       return [];
     case 'stopping': {
-      if (status.reason !== 'UNHEALTHY') return [];
+      const title = { UNHEALTHY: 'Unhealthy', OOM: 'OutOfMemory' }[status.reason ?? ''];
+      if (title === undefined) return [];
       const why = `${where} is started again: ${firstSentence(status.message ?? '')}`;
-      return [warning(subject, 'Unhealthy', why)];
+      return [warning(subject, title, why)];
     }
     case 'starting':
       return [normal(subject, 'Started', `${where} was started`)];
@@ -158,6 +173,9 @@ function ofState(assignment: Assignment): readonly EventSpec[] {
       if (status.reason === 'STOPPED') return []; // told when its row goes
       return [normal(subject, 'Completed', `${where} ended: exit code ${status.exitCode ?? 'unknown'}`)];
     case 'failed': {
+      if (status.reason === 'OOM') {
+        return [warning(subject, 'OutOfMemory', `${where} failed: ${firstSentence(status.message ?? '')}`)];
+      }
       const why = [status.reason, status.exitCode && `exit code ${status.exitCode}`];
       if (status.exitCode === undefined) why.push(status.message && firstSentence(status.message));
       const message = [`${where} failed`, ...why.filter(Boolean)].join(': ');
@@ -176,7 +194,7 @@ function ofNode({ before, after }: Change<Node>): readonly EventSpec[] {
   }
   const subject = about(after, 'node');
   const { state } = after.status;
-  if (before?.status.state === state) return ofMaintenance(before, after);
+  if (before?.status.state === state) return [...ofMaintenance(before, after), ...ofProxy(before, after)];
   switch (state) {
     case 'ready':
       return [normal(subject, 'NodeReady', 'its agent has a session')];
@@ -189,6 +207,14 @@ function ofNode({ before, after }: Change<Node>): readonly EventSpec[] {
     default:
       return unreachable(state);
   }
+}
+
+/** What the proxy of a node cannot serve since now. */
+function ofProxy(before: Node, after: Node): readonly EventSpec[] {
+  const known = before.status.proxy?.problems ?? [];
+  return (after.status.proxy?.problems ?? [])
+    .filter((problem) => !known.includes(problem))
+    .map((problem) => warning(about(after, 'node'), 'ProxyProblem', problem));
 }
 
 /** What people ask of a node, and its end. */
@@ -219,6 +245,8 @@ function ofMaintenance(before: Node, after: Node): readonly EventSpec[] {
 export interface MemberFact {
   readonly id: string;
   readonly voter: boolean;
+  /** Of services. */
+  readonly lacksFiles?: boolean;
 }
 
 /** What a change of members means; nothing when there is none. */
@@ -227,8 +255,11 @@ export function memberEvents(
   after: readonly MemberFact[],
 ): readonly EventSpec[] {
   const events: EventSpec[] = [];
-  for (const { id, voter } of after) {
+  for (const { id, voter, lacksFiles = false } of after) {
     const known = before.find((member) => member.id === id);
+    if (lacksFiles && known?.lacksFiles !== true) {
+      events.push(warning(aboutPeer(id), filesMissingReason, `${id} lacks files of services`));
+    }
     if (known?.voter === voter) continue;
     const what = voter ? 'votes' : 'learns, and does not vote yet';
     const reason = known === undefined ? 'PeerAdded' : voter ? 'PeerPromoted' : 'PeerReplaced';
@@ -248,4 +279,16 @@ const aboutPeer = (id: string): About => ({ regarding: { kind: 'Peer', name: id,
 /** Without the lines of its log that an agent adds. */
 function firstSentence(message: string): string {
   return message.split(/[;\n]/, 1)[0] ?? '';
+}
+
+function ofCertificate({ before, after }: Change<Certificate>): readonly EventSpec[] {
+  if (after === undefined) return [];
+  const subject = about(after, 'peer');
+  const { chain, attempts = 0, conditions } = after.status;
+  if (chain !== undefined && chain !== before?.status.chain) {
+    return [normal(subject, 'Issued', `there is a new certificate for ${after.spec.hosts.join(', ')}`)];
+  }
+  const failure = conditions.find(({ type, status }) => type === orderedType && status === 'False');
+  if (failure === undefined || attempts <= (before?.status.attempts ?? 0)) return [];
+  return [warning(subject, failure.reason, failure.message)];
 }

@@ -4,9 +4,10 @@
 //
 // X1. A service that only waits for others to roll out keeps its old replica until then.
 // X2. In a circle in which nobody can go on, one service alone gives way: the first by name whose old replica is in the way of
-//     another one of the circle. All services of the circle find the same one, each by itself.
-// X3. No replica waits for old ones of its own service in other slots, which take their turns only if nothing waits; nor for a rollout
-//     that finds no room itself; nor for a lower priority, whose room it takes (preemption.ts).
+//     another one of the circle, or if each waits for several, the first by name. All services of the circle find the same one, each
+//     by itself.
+// X3. No replica waits for old ones of its own service in other slots; nor for a rollout that nothing brings forward; nor for a lower
+//     priority, whose room it takes (preemption.ts).
 
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { isLive, priorityOf } from '../protocol/replica.ts';
@@ -23,49 +24,82 @@ interface Blocked {
   readonly blockers: readonly string[];
 }
 
+interface Planning {
+  readonly view: View;
+  readonly pass: SchedulingPass;
+}
+
 /**
  * What a replica that fits no node as it is can hope for. `never`: no node has room for it, whatever others do. `later`: others
  * give back the room that it needs. `giveWay`: nobody of those can go on before its old replica is gone.
  */
-export function outlook(
-  service: Service,
-  { index, old }: Slot,
-  { view, pass }: { readonly view: View; readonly pass: SchedulingPass },
-): 'never' | 'later' | 'giveWay' {
+export function outlook(service: Service, slot: Slot, planning: Planning): 'never' | 'later' | 'giveWay' {
   const { name } = service.metadata;
-  const leaving = [...pass.leaving.values()].flat();
-  if (pass.wouldPlace(service, index, leaving).kind === 'unplaced') return 'never';
-  const others = new Set(leaving.map(({ spec }) => spec.service));
-  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { view, pass })));
-  const freed = leaving.filter(
-    (row) => row.spec.desired === 'stopped' || old.includes(row) || moving.has(row.spec.service),
-  );
-  if (pass.wouldPlace(service, index, freed).kind === 'unplaced') return 'never';
-  if (!old.some(isLive)) return 'later';
-  const blocked = new Map<string, Blocked>();
-  const queue = [name];
-  for (const next of queue) {
-    if (blocked.has(next)) continue;
-    const found = blockedService(next, view, pass);
-    if (found === undefined) return 'later'; // X1
-    blocked.set(next, found);
-    queue.push(...found.blockers);
-  }
+  if (roomToCome(service, slot, planning) === undefined) return 'never';
+  if (!slot.old.some(isLive)) return 'later';
+  const { names, blocked } = queueOf(name, judging(planning));
+  if (blocked.size < names.size) return 'later'; // X1
+  const { pass } = planning;
   const circle = [...blocked.keys()].filter((other) => reaches(blocked, other, name)).sort();
-  const first = circle.find((candidate) => isInTheWay(candidate, circle, { blocked, pass })); // X2
+  const first = circle.find((candidate) => isInTheWay(candidate, circle, { blocked, pass })) ?? circle[0]; // X2
   return first === name ? 'giveWay' : 'later';
+}
+
+/** The node on which others give back the room for the replica in `slot`: what is being stopped comes before what may be replaced. */
+export function roomToCome(service: Service, { index, old }: Slot, planning: Planning): string | undefined {
+  const { pass } = planning;
+  const nodeWithout = (freed: readonly Assignment[]): string | undefined => {
+    const placement = pass.wouldPlace(service, index, freed);
+    return placement.kind === 'placed' ? placement.node : undefined;
+  };
+  const leaving = [...pass.leaving.values()].flat();
+  if (nodeWithout(leaving) === undefined) return undefined;
+  const isGoing = (row: Assignment): boolean => row.spec.desired === 'stopped' || old.includes(row);
+  const soonest = nodeWithout(leaving.filter(isGoing));
+  if (soonest !== undefined) return soonest;
+  const others = new Set(leaving.map(({ spec }) => spec.service));
+  const judge = judging(planning);
+  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { ...planning, judge })));
+  return nodeWithout(leaving.filter((row) => isGoing(row) || moving.has(row.spec.service)));
+}
+
+type Judge = (name: string) => Blocked | undefined;
+
+/** Judges each service once for the answer to one question: nothing is placed meanwhile. */
+function judging({ view, pass }: Planning): Judge {
+  const judged = new Map<string, Blocked | undefined>();
+  return (name) => {
+    if (!judged.has(name)) judged.set(name, blockedService(name, view, pass));
+    return judged.get(name);
+  };
+}
+
+/** The service `name`, those that it waits for, and those that these wait for. `blocked`: those of them that cannot go on. */
+function queueOf(
+  name: string,
+  judge: Judge,
+): { readonly names: ReadonlySet<string>; readonly blocked: ReadonlyMap<string, Blocked> } {
+  const names = new Set([name]);
+  const blocked = new Map<string, Blocked>();
+  for (const next of names) {
+    const found = judge(next);
+    if (found === undefined) continue;
+    blocked.set(next, found);
+    for (const blocker of found.blockers) names.add(blocker);
+  }
+  return { names, blocked };
 }
 
 /** X3. */
 function mayWaitFor(
   other: string,
   service: Service,
-  { view, pass }: { readonly view: View; readonly pass: SchedulingPass },
+  { view, judge }: Pick<Planning, 'view'> & { readonly judge: Judge },
 ): boolean {
   if (other === service.metadata.name) return false;
   if (priorityOf(view.services.get(other)) < priorityOf(service)) return false;
-  const blocked = blockedService(other, view, pass);
-  return blocked === undefined || blocked.blockers.length > 0;
+  const { names, blocked } = queueOf(other, judge);
+  return blocked.size < names.size || [...names].some((name) => reaches(blocked, name, name));
 }
 
 /** Undefined for a service that can go on, or that something happens to already. */

@@ -4,7 +4,8 @@
 //     apply what would follow. It is upgraded or removed first.
 // V2. One command is in flight. One that fails is proposed again with a later tick.
 
-import { isOrionError } from '../lib/errors.ts';
+import { isOrionError, passingCodes } from '../lib/errors.ts';
+import { LeaderSteps } from '../lib/leader-steps.ts';
 import type { CommandBody } from '../protocol/command.ts';
 import type { View } from '../state/view.ts';
 
@@ -18,44 +19,26 @@ export interface LevelRaiseOptions {
   readonly onError: (error: unknown) => void;
 }
 
-const expectedCodes = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
-
-export class LevelRaise {
+export class LevelRaise extends LeaderSteps {
   readonly #options: LevelRaiseOptions;
-  #term: number | undefined;
-  #isProposing = false;
 
   constructor(options: LevelRaiseOptions) {
+    super();
     this.#options = options;
   }
 
-  start(term: number): void {
-    this.#term = term;
-  }
-
-  stop(): void {
-    this.#term = undefined;
-  }
-
-  onChanges(): void {
-    // The level depends on the members, not on objects.
-  }
-
-  tick(): void {
+  protected next(term: number): (() => Promise<void>) | undefined {
     const { view, supportedLevel, members } = this.#options;
-    if (this.#term === undefined || this.#isProposing || view.level >= supportedLevel) return;
+    if (view.level >= supportedLevel) return undefined;
     const level = members().reduce<number>((common, one) => Math.min(common, one ?? 0), supportedLevel); // V1
-    if (level > view.level) void this.#propose(this.#term, level);
+    return level > view.level ? () => this.#propose(term, level) : undefined;
   }
 
   async #propose(term: number, level: number): Promise<void> {
-    this.#isProposing = true;
     try {
       await this.#options.propose(term, { kind: 'level.raise', fence: { term }, level });
     } catch (error) {
-      if (!isOrionError(error, ...expectedCodes)) this.#options.onError(error);
-    } finally {
-      this.#isProposing = false;
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
     }
   }
 }

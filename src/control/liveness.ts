@@ -9,7 +9,8 @@
 //     `nodeUnknownMs` of its grace are left at least, in which a living agent finds the new leader. So a node is given up in
 //     time although leaders change.
 // L4. A node that is down comes back by registering, never by a heartbeat alone: only then is known what it still runs.
-// L5. A node whose machine shuts down is given up as soon as its session has ended.
+// L5. A node whose machine shuts down is given up as soon as its agent has said goodbye: nothing runs there then. If the session ends
+//     otherwise, replicas may still be stopping.
 
 import { limits } from '../lib/limits.ts';
 import type { Node, NodeState } from '../protocol/objects.ts';
@@ -29,6 +30,8 @@ const sleepMs = limits.nodeUnknownMs / 2;
 
 export class Liveness {
   readonly #sessions = new Set<string>();
+  /** Nodes whose agents said goodbye, and have no session since. */
+  readonly #parted = new Set<string>();
   readonly #silences = new Map<string, Silence>();
   readonly #startMs: number;
   /** The same moment by the wall clock. */
@@ -48,11 +51,14 @@ export class Liveness {
 
   sessionOpened(node: string, nowMs: number): void {
     this.#sessions.add(node);
+    this.#parted.delete(node);
     this.#heard(node, nowMs);
   }
 
-  sessionClosed(node: string): void {
+  /** `isGoodbye`: the agent ended it. */
+  sessionClosed(node: string, isGoodbye = false): void {
     this.#sessions.delete(node);
+    if (isGoodbye) this.#parted.add(node);
   }
 
   heartbeat(node: string, nowMs: number): void {
@@ -82,6 +88,7 @@ export class Liveness {
     for (const node of this.#silences.keys()) {
       if (!known.has(node) && !this.#sessions.has(node)) this.#silences.delete(node);
     }
+    for (const node of this.#parted) if (!known.has(node)) this.#parted.delete(node);
     return commands;
   }
 
@@ -107,7 +114,7 @@ export class Liveness {
       silence = { sinceMs: this.#startMs - this.#silentBeforeMs(node), isHeard: false, isExcused: false };
       this.#silences.set(name, silence);
     }
-    if (node.status.leaving === true && silence.isHeard && !this.#sessions.has(name)) return 'down'; // L5
+    if (node.status.leaving === true && this.#parted.has(name)) return 'down'; // L5
     const silentMs = nowMs - silence.sinceMs;
     if (silentMs > limits.nodeDownMs) return 'down';
     if (silentMs > limits.nodeUnknownMs) return 'unknown';

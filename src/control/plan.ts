@@ -13,6 +13,8 @@ export type ConditionsCommand = Of<'service.conditions'>;
 export type NodeStateCommand = Of<'node.state'>;
 export type DrainCommand = Of<'node.evict' | 'node.drained'>;
 
+export type HookCommand = Of<'hook.give' | 'hook.lose'>;
+
 export type RolloutCommand = Of<'rollout.promote' | 'rollout.revert'>;
 
 export type ControlCommand =
@@ -22,7 +24,8 @@ export type ControlCommand =
   | ConditionsCommand
   | NodeStateCommand
   | DrainCommand
-  | RolloutCommand;
+  | RolloutCommand
+  | HookCommand;
 
 /** A replica of the current revision of `service` for `node`. */
 export function creation(service: Service, index: number, node: string): CreateCommand {

@@ -61,17 +61,18 @@ export function preempt(
 
 const highest = (victims: readonly Victim[]): number => Math.max(...victims.map(({ priority }) => priority));
 
-/** The fewest of `lower` without which `service` has cpu, memory and ports on a node; undefined if all are too few. */
+/** The fewest of `lower` without which `service` has cpu, memory, ports and graphics processors on a node; undefined if all are too few. */
 function victimsIn(room: Room, service: Service, lower: readonly Victim[]): Victim[] | undefined {
   const { cpu, memory } = service.spec.resources;
   const lacking = {
     milliCpu: cpu === 0 ? 0 : milli(cpu) - room.milliCpu,
     memory: memory === 0 ? 0 : memory - room.memory,
     ports: takenPorts(service.spec, room),
+    gpus: (service.spec.placement.gpus ?? 0) - room.gpus.length,
   };
   const left = new Set(lower);
   const victims: Victim[] = [];
-  while (lacking.milliCpu > 0 || lacking.memory > 0 || lacking.ports.length > 0) {
+  while (lacking.milliCpu > 0 || lacking.memory > 0 || lacking.ports.length > 0 || lacking.gpus > 0) {
     const next = mostUseful(left, lacking);
     if (next === undefined) return undefined;
     left.delete(next);
@@ -80,6 +81,7 @@ function victimsIn(room: Room, service: Service, lower: readonly Victim[]): Vict
     const freed = portsOf(next.assignment);
     lacking.milliCpu -= milli(resources.cpu);
     lacking.memory -= resources.memory;
+    lacking.gpus -= next.assignment.spec.gpus?.length ?? 0;
     lacking.ports = lacking.ports.filter((port) => !freed.includes(port));
   }
   return victims.length === 0 ? undefined : victims;
@@ -89,6 +91,7 @@ interface Lacking {
   readonly milliCpu: number;
   readonly memory: number;
   readonly ports: readonly number[];
+  readonly gpus: number;
 }
 
 /** The one that gives most of what is lacking; of equals, the one with the lowest priority. */
@@ -112,6 +115,7 @@ function useOf(assignment: Assignment, lacking: Lacking): number {
   return (
     share(milli(resources.cpu), lacking.milliCpu) +
     share(resources.memory, lacking.memory) +
+    share(assignment.spec.gpus?.length ?? 0, lacking.gpus) +
     lacking.ports.filter((port) => ports.includes(port)).length
   );
 }

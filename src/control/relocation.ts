@@ -3,7 +3,8 @@
 // M1. The replacement starts first, on another node. The replica that it replaces then counts as an old one, and stops by the rules
 //     of rollouts (V3 in service-reconciler.ts).
 // M2. As many replicas of a service move at a time as its rollout may replace. If that may start none beside the old ones, or must
-//     never run two copies, the replica stops first, once there is a node for its replacement.
+//     never run two copies, the replica stops first, once there is a node for its replacement. Replicas that are missing for other reasons
+//     count as well.
 // M3. While no node takes its replacement, a replica stays.
 // M4. One that does not serve has nothing to wait for: it stops at once, and starts elsewhere.
 // M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
@@ -62,9 +63,10 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
 } {
   const { strategy, surge, unavailable } = rolloutRules(service.spec, view.level);
   const startsFirst = view.level >= 2 && strategy === 'rolling' && surge > 0; // M2
-  const most = startsFirst ? surge : Math.max(1, unavailable);
+  const stopsSome = view.level >= 2 && strategy === 'rolling' && !startsFirst;
+  const most = startsFirst ? surge : Math.max(1, unavailable) - (stopsSome ? missingOf(service, view) : 0);
   const commands: ControlCommand[] = [];
-  for (const one of misplaced.slice(0, most)) {
+  for (const one of misplaced.slice(0, Math.max(0, most))) {
     const { index } = one.spec;
     const placement = startsFirst
       ? pass.place(service, index, [one])
@@ -76,4 +78,13 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
     );
   }
   return { commands, obstacle: undefined };
+}
+
+/** Indexes that no ready replica on a ready node serves. */
+function missingOf({ metadata, spec }: Service, view: View): number {
+  const serving = view
+    .assignmentsOfService(metadata.name)
+    .filter((one) => isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready')
+    .filter((one) => one.spec.index < spec.replicas);
+  return spec.replicas - new Set(serving.map((one) => one.spec.index)).size;
 }

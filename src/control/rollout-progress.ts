@@ -8,6 +8,7 @@
 // P3. A rollout is late if a replica that was started is not ready, or one fits no node, `deadlineSeconds` after the last progress: a replica
 //     was started or became ready, or a user asked for something. A pause and a healthy canary do not count as delay.
 // P4. A new leader judges no delay before it has led for `limits.rolloutGraceMs`: until then agents may have news.
+// P5. The clocks of leaders differ. A time that lies in the future by the clock of this one counts as the moment at which it began to lead.
 
 import { limits } from '../lib/limits.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
@@ -44,9 +45,17 @@ interface Judging {
   readonly ledSinceMs: number;
 }
 
+/** In milliseconds since 1970 (P5); 0 for a replica that was ready before readiness was recorded. */
+type TimeOf = (text: string | undefined) => number;
+
 export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging): RolloutProgress {
   const { metadata, spec, status } = service;
   const rules = rolloutRules(spec, view.level);
+  const timeOf: TimeOf = (text) => {
+    const timeMs = text === undefined ? 0 : Date.parse(text);
+    if (timeMs <= wallMs) return timeMs;
+    return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; its own clock was set back, if that lies in the future, too
+  };
   const revisions = view.revisionsOf(metadata.name).filter((row) => row.serviceUid === metadata.uid);
   const revision = revisions.find((row) => row.revision === status.revision);
   const isOver = revision === undefined || revision.result === 'complete';
@@ -55,7 +64,7 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
   /** P1. */
   const healthySinceMs = (one: Assignment): number => {
     const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
-    return (readySinceMs(one) ?? 0) + (isProven ? 0 : rules.healthySeconds * 1_000);
+    return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);
   };
   const current = slots.flatMap((slot) => slot.current ?? []);
 
@@ -69,7 +78,7 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
   const asked = status.rollout;
   const isCanary =
     rules.canary !== undefined && !isOver && asked?.promoted !== true && revision.reverts === undefined; // P2
-  const canary = isCanary ? canaryOf(slots, { rules, isHealthy, wallMs }) : undefined;
+  const canary = isCanary ? canaryOf(slots, { rules, isHealthy, wallMs, timeOf }) : undefined;
   if (canary?.provenMs !== undefined) times.push(canary.provenMs);
   const hold = !isOver && asked?.paused === true ? 'paused' : canary?.hold;
 
@@ -78,7 +87,12 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
     !isOver && !isDone && hold !== 'paused' && (hold === undefined || !current.every(isReady));
   let delay: string | undefined;
   if (mayBeLate && Number.isFinite(rules.deadlineSeconds)) {
-    const progressMs = lastProgressMs(service, current, { revision, healthySinceMs, wallMs });
+    const progressMs = lastProgressMs(service, current, {
+      revision,
+      healthySinceMs,
+      wallMs,
+      timeOf,
+    });
     const dueMs = Math.max(
       progressMs + rules.deadlineSeconds * 1_000, // P3
       ledSinceMs + limits.rolloutGraceMs, // P4
@@ -93,27 +107,27 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
 
 /** P1. It became ready so late only because its port stays closed. */
 function hasClosedPort(one: Assignment): boolean {
-  const { metadata, spec } = one;
+  const { metadata, spec, status } = one;
   if (spec.health?.ready !== undefined || spec.workload.ports.length === 0) return false;
-  return (readySinceMs(one) ?? 0) - Date.parse(metadata.createdAt) >= limits.closedPortMs;
-}
-
-/** Undefined for a replica that was ready before readiness was recorded. */
-function readySinceMs({ status }: Assignment): number | undefined {
-  return status.readySince === undefined ? undefined : Date.parse(status.readySince);
+  return Date.parse(status.readySince ?? '') - Date.parse(metadata.createdAt) >= limits.closedPortMs;
 }
 
 /** P2; undefined while replicas are still missing to it, or none is left to be held back. */
 function canaryOf(
   slots: readonly Slot[],
-  { rules, isHealthy, wallMs }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<Judging, 'wallMs'>,
+  {
+    rules,
+    isHealthy,
+    wallMs,
+    timeOf,
+  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<Judging, 'wallMs'> & { readonly timeOf: TimeOf },
 ): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
   const { replicas = 0, seconds } = rules.canary ?? {};
   const tried = slots.flatMap((slot) => slot.current ?? []);
   const isLastStep = !slots.some((slot) => slot.current === undefined && slot.old.some(isLive));
   if (isLastStep || tried.length < replicas) return undefined;
   if (seconds === undefined || !tried.every(isHealthy)) return { hold: 'canary' };
-  const provenMs = Math.max(...tried.map((one) => readySinceMs(one) ?? 0)) + seconds * 1_000;
+  const provenMs = Math.max(...tried.map((one) => timeOf(one.status.readySince))) + seconds * 1_000;
   return { hold: provenMs <= wallMs ? 'proven' : 'canary', provenMs };
 }
 
@@ -124,17 +138,17 @@ function lastProgressMs(
     revision,
     healthySinceMs,
     wallMs,
+    timeOf,
   }: {
     readonly revision: RevisionRow | undefined;
     readonly healthySinceMs: (replica: Assignment) => number;
     readonly wallMs: number;
+    readonly timeOf: TimeOf;
   },
 ): number {
-  const started = current.map(({ metadata }) => Date.parse(metadata.createdAt));
+  const started = current.map(({ metadata }) => timeOf(metadata.createdAt));
   const ready = current.filter(isReady).map((one) => Math.min(wallMs, healthySinceMs(one)));
-  const asked = [revision?.time, status.rollout?.since].map((time) =>
-    time === undefined ? 0 : Date.parse(time),
-  );
+  const asked = [revision?.time, status.rollout?.since].map(timeOf);
   return Math.max(...started, ...ready, ...asked);
 }
 

@@ -4,7 +4,7 @@
 // S2. An old replica stops once the new one of its index is healthy. At most `surge` new replicas run beside the old ones that they
 //     replace, and at most `unavailable` indexes are without a healthy replica because their old one stopped first.
 // S3. An old replica that has the port or the room of its successor goes first, one index at a time, whatever `unavailable` says. So it is
-//     if two services wait for each other's room (exchange.ts).
+//     if two services wait for each other's room (exchange.ts). Indexes that nothing serves come first.
 // S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
 // S5. With `recreate`, all old replicas end before a new one starts.
 
@@ -35,7 +35,8 @@ export interface Planning {
 
 export interface Steps {
   readonly commands: readonly ControlCommand[];
-  readonly obstacle: Obstacle | undefined;
+  /** Replicas that find no room, and for which nobody gives any back. */
+  readonly obstacles: readonly Obstacle[];
   /** A replica waits for room that others give back. */
   readonly isWaiting: boolean;
   /** Nothing is missing, on its way, or left to be replaced. */
@@ -57,11 +58,11 @@ export function stepsFor(planning: Planning): Steps {
   /** Indexes between their old replica and a healthy new one. */
   const moving = new Set<number>();
   const isEveryNode = service.spec.everyNode === true; // a node without room holds up no other
-  let obstacle: Obstacle | undefined;
+  const obstacles: Obstacle[] = [];
   let isWaiting = false;
   const take = (step: Step): void => {
     commands.push(...step.commands);
-    obstacle ??= step.obstacle;
+    if (step.obstacle !== undefined) obstacles.push(step.obstacle);
     isWaiting ||= step.isWaiting === true;
   };
   for (const slot of slots) {
@@ -70,7 +71,7 @@ export function stepsFor(planning: Planning): Steps {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
       else if (rollout.hold !== 'paused') take(stops(slot.old, service)); // S2
     } else if (!slot.old.some(isLive)) {
-      const mayFill = isEveryNode || (obstacle === undefined && !isWaiting);
+      const mayFill = isEveryNode || (obstacles.length === 0 && !isWaiting);
       const step = mayFill ? fill(slot, planning) : none;
       if (slot.isVacating || step.commands.length > 0) moving.add(slot.index);
       take(step);
@@ -78,11 +79,11 @@ export function stepsFor(planning: Planning): Steps {
   }
   const left = slots.filter((slot) => slot.current === undefined && slot.old.some(isLive));
   const isHeld = planning.hasFailed || rollout.hold !== undefined; // S4
-  if (!isHeld && !isWaiting && commands.length < limits.controlCommandsMax) {
+  if (!isHeld && commands.length < limits.controlCommandsMax) {
     take(isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning));
   }
   const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);
-  return { commands, obstacle, isWaiting, isSteady };
+  return { commands, obstacles, isWaiting, isSteady };
 }
 
 const stops = (replicas: readonly Assignment[], service: Service): Step => ({
@@ -115,7 +116,8 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
   let missing = slots.filter((slot) => !isServed(slot)).length;
   let untried = rollout.isCanary ? (canary?.replicas ?? 0) - (slots.length - left.length) : left.length;
   const commands: ControlCommand[] = [];
-  for (const slot of left) {
+  const unserved = left.filter((slot) => !isServed(slot));
+  for (const slot of new Set([...unserved, ...left])) {
     if (untried <= 0 || moving.size >= surge + unavailable) break;
     if (commands.length >= limits.controlCommandsMax) break;
     const mayStop = !isServed(slot) || missing < unavailable;

@@ -15,7 +15,7 @@ interface Turning {
   readonly rollout: RolloutProgress;
   /** New replicas that failed for good. */
   readonly failed: readonly Assignment[];
-  readonly view: Pick<View, 'revisionsOf' | 'settings'>;
+  readonly view: Pick<View, 'revisionsOf' | 'table'>;
 }
 
 /** Undefined for a rollout that keeps its direction. */
@@ -28,8 +28,8 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   }
   if (isOver || rules.onFailure === 'stop') return undefined;
   if (hold === 'paused' || revision?.reverts !== undefined) return undefined; // T2
-  const target = revertTarget(service, view.revisionsOf(service.metadata.name), (setting) => {
-    const version = view.settings.get(setting)?.metadata.resourceVersion;
+  const target = revertTarget(service, view.revisionsOf(service.metadata.name), (table, name) => {
+    const version = view.table(table).get(name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });
   if (typeof target === 'string') return undefined;

@@ -8,21 +8,25 @@
 // D4. Replicas of a service that are to be replaced hold their room, but do not count when the service is spread: a rollout
 //     ends as evenly as it began.
 // D5. A node on which the service could not start for a reason of the node is avoided (protocol/avoidance.ts).
-// D6. Within a pass rooms only shrink. So all nodes are judged once for all services that ask the same of
-//     them, and afterwards the chosen one alone.
+// D6. Within a pass rooms only shrink. So all nodes are judged once for all services that ask the same of them, and afterwards the
+//     chosen one alone. For each service, only the nodes are judged on which it stands or failed.
 // D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and there to a node by the
 //     strategy. Nodes without the label count as one value.
 // D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
+// D9. A replica waits for a node whose agent may return any moment, if it would be spread better there: the first agents that find a new
+//     leader do not take everything. The wait ends when the node is connected, or is not ready any more. Rollouts do not wait.
 
 import { unreachable } from '../lib/assert.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../protocol/avoidance.ts';
 import { nodeOfIndex } from '../protocol/every-node.ts';
 import {
+  commonFilters,
   fitKey,
   type FitFilter,
   isWantOfRoom,
   milli,
   misfit,
+  ownFilters,
   type Room,
   roomOf,
   roomWith,
@@ -91,6 +95,8 @@ interface Place {
   own: number;
   /** Nodes with the same value of `spreadBy` share it. */
   readonly value: { own: number };
+  /** Why this service may not use a node that others may. */
+  barrier: Reason | undefined;
 }
 
 /** The nodes as one service finds them, and others that ask the same of nodes. */
@@ -99,10 +105,16 @@ interface Search {
   service: Service | undefined;
   /** Where they stand: a place for each. */
   counted: Place[];
+  /** Those with a barrier. */
+  barred: Place[];
   /** All nodes, in the order of names (D2). */
   readonly places: readonly Place[];
-  /** Those with room, in the same order. */
-  fitting: Place[];
+  /** Those with room for any such service, in the same order. */
+  fitting: readonly Place[];
+  /** Of these, the ones without a barrier. */
+  open: readonly Place[];
+  /** Nodes that would fit, were their agents connected (D9). */
+  readonly awaited: readonly Place[];
   /** Of the other nodes. */
   readonly reasons: Map<Reason, number>;
 }
@@ -203,10 +215,14 @@ export class SchedulingPass {
   place(service: Service, index: number, replaced: readonly Assignment[] = []): Placement {
     const search = this.#searchFor(service);
     const chosen = this.#choose(search, service, { index, replaced });
-    if (chosen === undefined) return this.#unplaced(search, service, index);
+    if (chosen === undefined || this.#isBetterSoon(search, chosen, service, { index, replaced })) {
+      return this.#unplaced(search, service, index);
+    }
     this.#add(chosen.candidate, service);
     count(chosen, 1);
     search.counted.push(chosen);
+    this.#maybeBar(search, service, chosen);
+    if (!isOpen(chosen)) search.open = without(search.open, chosen);
     return { kind: 'placed', node: nameOf(chosen) };
   }
 
@@ -266,9 +282,16 @@ export class SchedulingPass {
       for (const place of search.fitting) this.#stillFits(search, service, place); // whose turn it is depends on all
     }
     for (;;) {
-      const chosen = this.#best(search, search.fitting, service, wanted);
+      const chosen = this.#best(search, search.open, service, wanted);
       if (chosen === undefined || this.#stillFits(search, service, chosen)) return chosen;
     }
+  }
+
+  /** D9. */
+  #isBetterSoon({ awaited }: Search, chosen: Place, service: Service, { index, replaced }: Wanted): boolean {
+    if (awaited.length === 0 || replaced.length > 0 || service.spec.placement.strategy !== 'spread')
+      return false;
+    return permitted(awaited, service, index).some((place) => isOpen(place) && bySpread(place, chosen) < 0);
   }
 
   /** Of the places `fitting`. Replicas that are to be replaced do not count (D4). */
@@ -291,7 +314,7 @@ export class SchedulingPass {
   #unplaced(search: Search, service: Service, index: number): Unplaced {
     const node = nodeOfIndex(service, index);
     const place = node === undefined ? undefined : this.#placeOn(search, node);
-    if (place === undefined) return unplaced(search.reasons, service);
+    if (place === undefined) return unplaced(reasonsIn(search), service);
     const reason = this.#misfit(service, place.candidate, place.candidate.room);
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
     return { ...rest, explanation: `${explanation} (${node})` };
@@ -305,40 +328,55 @@ export class SchedulingPass {
   #stillFits(search: Search, service: Service, place: Place): boolean {
     const { room } = place.candidate;
     if (place.room === room) return true;
-    const reason = this.#misfit(service, place.candidate, room);
+    const reason = this.#commonMisfit(service, place.candidate, room);
     if (reason === undefined) {
       place.room = room;
       return true;
     }
-    search.fitting = search.fitting.filter((other) => other !== place);
+    search.fitting = without(search.fitting, place);
+    search.open = without(search.open, place);
     addTo(search.reasons, reason);
     return false;
   }
 
   #searchFor(service: Service): Search {
     if (this.#search?.service === service) return this.#search;
-    const { name, uid } = service.metadata;
-    const isAlone = service.spec.placement.apart === true || this.#troubledNodes(service).size > 0;
-    const key = `${isAlone ? uid : ''} ${priorityOf(service)} ${fitKey(service)}`;
+    const { name } = service.metadata;
+    const key = `${priorityOf(service)} ${fitKey(service)}`;
     const search = this.#searches.get(key) ?? this.#newSearch(service);
     this.#searches.set(key, search);
     this.#search = search;
     if (search.service === service) return search;
     for (const place of search.counted) count(place, -1);
-    const standing = this.#options.view.assignmentsOfService(name).filter(isLive);
+    const own = this.#options.view.assignmentsOfService(name);
+    const placed = (this.#placed.get(name) ?? []).flatMap(({ position }) => search.places[position] ?? []);
     search.counted = [
-      ...standing.flatMap(({ spec }) => this.#placeOn(search, spec.node) ?? []),
-      ...(this.#placed.get(name) ?? []).flatMap(({ position }) => search.places[position] ?? []),
+      ...own.filter(isLive).flatMap(({ spec }) => this.#placeOn(search, spec.node) ?? []),
+      ...placed,
     ];
     for (const place of search.counted) count(place, 1);
+    for (const place of search.barred) place.barrier = undefined;
+    search.barred = [];
+    for (const { spec } of own) this.#maybeBar(search, service, this.#placeOn(search, spec.node));
+    for (const place of placed) this.#maybeBar(search, service, place);
+    for (const node of this.#troubledNodes(service))
+      this.#maybeBar(search, service, this.#placeOn(search, node));
+    search.open = search.barred.length === 0 ? search.fitting : search.fitting.filter(isOpen);
     search.service = service;
     return search;
+  }
+
+  #maybeBar(search: Search, service: Service, place: Place | undefined): void {
+    if (place === undefined || place.barrier !== undefined) return;
+    place.barrier = this.#barrier(service, place.candidate, place.candidate.room);
+    if (place.barrier !== undefined) search.barred.push(place);
   }
 
   #newSearch(service: Service): Search {
     const { spreadBy } = service.spec.placement;
     const places: Place[] = [];
     const fitting: Place[] = [];
+    const awaited: Place[] = [];
     const reasons = new Map<Reason, number>();
     const everywhere = { own: 0 };
     const values = new Map<string | undefined, Place['value']>();
@@ -350,22 +388,36 @@ export class SchedulingPass {
     for (const candidate of this.#all().list) {
       const { room, standing } = candidate;
       const value = spreadBy === undefined ? everywhere : valueOf(standing.node, spreadBy);
-      const place = { candidate, room, own: 0, value };
+      const place = { candidate, room, own: 0, value, barrier: undefined };
       places.push(place);
-      const reason = this.#misfit(service, candidate, room);
+      const reason = this.#commonMisfit(service, candidate, room);
       if (reason === undefined) fitting.push(place);
       else addTo(reasons, reason);
+      if (reason === hasSession && this.#misfitOfNode(service, candidate, room) === undefined)
+        awaited.push(place);
     }
-    return { service: undefined, counted: [], places, fitting, reasons };
+    return { service: undefined, counted: [], barred: [], places, fitting, open: fitting, awaited, reasons };
   }
 
-  #misfit(service: Service, { standing }: Candidate, room: Room): Reason | undefined {
-    const { name } = standing.node.metadata;
-    const isReady = standing.node.status.state === 'ready';
-    if (isReady && !this.#options.liveNodes.has(name)) return hasSession; // D3
-    const reason = misfit(service, standing.node, this.#unclaimed(service, name, room));
-    if (reason !== undefined) return reason;
-    return this.#troubledNodes(service).has(name) ? hasStarted : undefined;
+  #misfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
+    return this.#commonMisfit(service, candidate, room) ?? this.#barrier(service, candidate, room);
+  }
+
+  /** The same for all services that share a search. */
+  #commonMisfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
+    const { metadata, status } = candidate.standing.node;
+    if (status.state === 'ready' && !this.#options.liveNodes.has(metadata.name)) return hasSession; // D3
+    return this.#misfitOfNode(service, candidate, room);
+  }
+
+  /** As far as the rows of the node say. */
+  #misfitOfNode(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
+    return misfit(service, node, this.#unclaimed(service, node.metadata.name, room), commonFilters);
+  }
+
+  #barrier(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
+    const reason = misfit(service, node, room, ownFilters);
+    return reason ?? (this.#troubledNodes(service).has(node.metadata.name) ? hasStarted : undefined);
   }
 
   /** D8. */
@@ -439,6 +491,20 @@ function byNode(assignments: readonly Assignment[]): ReadonlyMap<string, readonl
 const addTo = (reasons: Map<Reason, number>, reason: Reason): void =>
   void reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
 
+function without(places: readonly Place[], place: Place): readonly Place[] {
+  const at = places.indexOf(place);
+  return at === -1 ? places : places.toSpliced(at, 1);
+}
+
+const isOpen = ({ barrier }: Place): boolean => barrier === undefined;
+
+/** Why each node but those that `search` found open cannot be used. */
+function reasonsIn({ fitting, reasons }: Search): ReadonlyMap<Reason, number> {
+  const all = new Map(reasons);
+  for (const { barrier } of fitting) if (barrier !== undefined) addTo(all, barrier);
+  return all;
+}
+
 /** Counts `more` replicas of the service on a node. */
 function count(place: Place, more: number): void {
   place.own += more;
@@ -484,7 +550,7 @@ function choose(fitting: readonly Place[], service: Service, index: number): Pla
   const { strategy } = service.spec.placement;
   switch (strategy) {
     case 'spread':
-      return first(fitting, (a, b) => a.value.own - b.value.own || a.own - b.own || byUse(a, b));
+      return first(fitting, (a, b) => bySpread(a, b) || byUse(a, b));
     case 'binpack':
       return first(fitting, (a, b) => a.value.own - b.value.own || byUse(b, a));
     case 'roundRobin': {
@@ -503,6 +569,9 @@ function first(places: readonly Place[], order: (a: Place, b: Place) => number):
   for (const place of places) if (best !== undefined && order(place, best) < 0) best = place;
   return best;
 }
+
+/** By replicas of the service: for the same value of `spreadBy`, then on the node. */
+const bySpread = (a: Place, b: Place): number => a.value.own - b.value.own || a.own - b.own;
 
 /** By cpu in use, then memory, then replicas. */
 function byUse({ candidate: a }: Place, { candidate: b }: Place): number {

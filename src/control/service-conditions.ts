@@ -2,10 +2,18 @@
 // It writes them only if they change: an idle cluster writes nothing.
 
 import type { Assignment, Condition, Service } from '../protocol/objects.ts';
-import { isRevert, progressingType, revertOf, rolledOut, rollingOut } from '../protocol/progress.ts';
+import {
+  isRevert,
+  progressingType,
+  revertOf,
+  rolledOut,
+  rollingOut,
+  stoppedAs,
+} from '../protocol/progress.ts';
 import { isLive, isUnknown, messageOfReplica } from '../protocol/replica.ts';
 import { hasFailed } from '../protocol/rollout.ts';
 import type { View } from '../state/view.ts';
+import { dependencyMissing } from './dependencies.ts';
 import type { ConditionsCommand } from './plan.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
@@ -31,6 +39,8 @@ export interface Findings {
   readonly retried: readonly Assignment[];
   /** What is to be said of the nodes that the service avoids. */
   readonly usable: Statement | undefined;
+  /** What is to be said of hooks that wait. */
+  readonly started: Statement | undefined;
   readonly rollout: RolloutProgress;
   /** Why the rollout failed that the current revision reverts; empty if it reverts none. */
   readonly revertedFor: string;
@@ -41,16 +51,19 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   const how = progressing(service, slots, findings);
   const conditions = [placed(service, findings.obstacle), asRevert(how, findings)];
   if (findings.usable !== undefined) conditions.push(findings.usable);
+  if (findings.started !== undefined) conditions.push(findings.started);
   return sayingOf(service, conditions);
 }
 
 /** The same while the first replicas wait for the service `dependency`. */
 export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
   const message = `the first replicas wait for the service ${dependency}`;
-  return sayingOf(service, [
-    { ...rollingOut(service.status.revision), reason: 'DependencyMissing', message },
-  ]);
+  return sayingOf(service, [{ ...rollingOut(service.status.revision), reason: dependencyMissing, message }]);
 }
+
+/** The same of a service that is stopped. */
+export const reportStop = (service: Service): ConditionsCommand[] =>
+  sayingOf(service, [stoppedAs(service.metadata.name)]);
 
 function sayingOf(service: Service, conditions: readonly Statement[]): ConditionsCommand[] {
   const { name, uid, generation } = service.metadata;

@@ -20,6 +20,8 @@ import { isEnded, isFaultOfNode, isLive } from '../protocol/replica.ts';
 import { hasFailed } from '../protocol/rollout.ts';
 import type { View } from '../state/view.ts';
 import { awaited } from './dependencies.ts';
+import { roomToCome } from './exchange.ts';
+import { hookSteps } from './hooks.ts';
 import { type ControlCommand, stopping } from './plan.ts';
 import { preempt } from './preemption.ts';
 import { idleOf, isMisplaced, relocate, replacedOf } from './relocation.ts';
@@ -27,7 +29,7 @@ import { progressOf } from './rollout-progress.ts';
 import { type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
 import type { Claim, SchedulingPass } from './scheduler.ts';
-import { type Findings, reportOn, reportWait } from './service-conditions.ts';
+import { type Findings, reportOn, reportStop, reportWait } from './service-conditions.ts';
 import { type Slot, slotsOf } from './slots.ts';
 
 export interface ServicePlan {
@@ -55,6 +57,10 @@ export function reconcileService(
   const service = view.services.get(name);
   if (service === undefined) return { commands: [], unplaced: false };
   const assignments = view.assignmentsOfService(name);
+  if (service.spec.stopped === true) {
+    const stops = excessOf(service, assignments).map((one) => stopping(one, service));
+    return { commands: [...stops, ...reportStop(service)], unplaced: false };
+  }
   const dependency = awaited(service, view); // V8
   if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
   const excess = excessOf(service, assignments);
@@ -75,16 +81,18 @@ export function reconcileService(
   const move = rolling.isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
   const planned = {
     commands: [...rolling.commands, ...(move?.commands ?? [])],
-    obstacle: rolling.obstacle ?? move?.obstacle,
+    obstacles: [...rolling.obstacles, ...(move?.obstacle === undefined ? [] : [move.obstacle])],
     isWaiting: rolling.isWaiting,
   };
   const steps = withPreemption(service, slots, { steps: planned, view, pass });
+  const hooks = hookSteps(service, view);
   const conditions = reportOn(service, slots, {
-    obstacle: steps.obstacle,
+    obstacle: steps.obstacles[0],
     misplaced,
     nodes: view.nodes,
     retried,
     usable: usableNodes(service, retried, pass),
+    started: hooks.started,
     rollout,
     revertedFor: failureBefore(service, rollout, view),
   });
@@ -94,11 +102,11 @@ export function reconcileService(
     // The row of a failed replica goes when it is stopped: what it showed of its node is written down before.
     commands:
       retried.length > 0
-        ? [...conditions, ...stops, ...steps.commands]
-        : [...stops, ...steps.commands, ...conditions],
-    unplaced: steps.obstacle !== undefined || steps.isWaiting,
+        ? [...conditions, ...stops, ...steps.commands, ...hooks.commands]
+        : [...stops, ...steps.commands, ...conditions, ...hooks.commands],
+    unplaced: steps.obstacles.length > 0 || steps.isWaiting,
     lookAgainMs,
-    claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, pass) : undefined),
+    claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
   };
 }
 
@@ -110,27 +118,31 @@ function withPreemption(
   slots: readonly Slot[],
   { steps, view, pass }: { readonly steps: Planned; readonly view: View; readonly pass: SchedulingPass },
 ): Planned & { readonly claim?: Claim } {
-  const { obstacle } = steps;
-  if (obstacle === undefined || obstacle.isProvisional) return steps;
-  const { index } = obstacle;
-  const preemption = preempt(service, { index, own: replacedIn(slots, index) }, { view, pass });
-  if (preemption === undefined) return steps;
-  const { node, commands } = preemption;
-  return {
-    commands: [...steps.commands, ...commands],
-    obstacle: undefined,
-    isWaiting: true,
-    claim: { service, node },
-  };
+  if (steps.commands.some(({ kind }) => kind === 'assignment.stop')) return steps; // its own room may do
+  for (const { index, isProvisional } of steps.obstacles) {
+    const own = replacedIn(slots, index);
+    const preemption = isProvisional ? undefined : preempt(service, { index, own }, { view, pass });
+    if (preemption === undefined) continue;
+    const { node, commands } = preemption;
+    return {
+      commands: [...steps.commands, ...commands],
+      obstacles: [],
+      isWaiting: true,
+      claim: { service, node },
+    };
+  }
+  return steps;
 }
 
 /** Where the first replica without a place will find room. */
-function claimOf(service: Service, slots: readonly Slot[], pass: SchedulingPass): Claim | undefined {
+function claimOf(
+  service: Service,
+  slots: readonly Slot[],
+  planning: { readonly view: View; readonly pass: SchedulingPass },
+): Claim | undefined {
   const slot = slots.find(({ current }) => current === undefined);
-  if (slot === undefined) return undefined;
-  const freed = [...replacedIn(slots, slot.index), ...[...pass.leaving.values()].flat()];
-  const placement = pass.wouldPlace(service, slot.index, [...new Set(freed)]);
-  return placement.kind === 'placed' ? { service, node: placement.node } : undefined;
+  const node = slot === undefined ? undefined : roomToCome(service, slot, planning);
+  return node === undefined ? undefined : { service, node };
 }
 
 /** What leaves when replica `index` is placed anew. */

@@ -51,7 +51,7 @@ const desiredOf = ({ spec }: Assignment): Assigned['desired'] =>
 
 function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
-  const { service, index, revision, workload, health, onIsolation, fence } = spec;
+  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -62,5 +62,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(health !== undefined && { health }),
     ...(onIsolation !== undefined && { onIsolation }),
     ...(fence !== undefined && { fence }),
+    ...(hooks !== undefined && { hooks }),
+    ...(gpus !== undefined && { gpus }),
   };
 }

@@ -7,12 +7,16 @@
 // G2. When the control term changes, every session of the old one ends before anything else is done.
 // G3. At most `agentSessionsMax` connections; one more is refused.
 // G4. A node that is given up has no session: its agent registers anew, and says then what it still runs.
+// G5. After the rise to level 2, each agent registers anew: only then the row of its node tells what the agent supports.
+// G6. When many agents connect, speak or leave at once, they are served a few at a time (lib/pacer.ts): heartbeats of Raft never wait for all
+//     of them. The connections themselves and what was read of each bound what waits.
 
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../lib/clock.ts';
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { LookupFunction } from '../lib/sockets.ts';
+import { Pacer } from '../lib/pacer.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import {
   announcedCapabilities,
@@ -21,28 +25,46 @@ import {
   parseCapabilities,
   relayedForHeader,
   relayHeader,
+  tunnelHeader,
 } from '../protocol/capabilities.ts';
 import type { LogRequest, LogSink, LogSource } from '../protocol/logs.ts';
 import type { Event, Resources } from '../protocol/objects.ts';
 import type { NodeStats } from '../protocol/watch.ts';
+import { noSecurity, type PortSecurity, securityToPeers } from '../security/entrance.ts';
 import type { RowChange } from '../state/view.ts';
 import { changesByNode } from './assigned.ts';
+import { type AgentLocking, Equipping } from './equipping.ts';
+import { newHooks } from './hooks.ts';
 import { ServiceLogs } from './service-logs.ts';
+import { NetworkFeed } from './network-feed.ts';
+import { NetworkSecrets } from './network-secrets.ts';
+import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { Relay, type Upgrade } from './relay.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
+import { nodeOf } from './speaking-for.ts';
+import { FleetTraffic } from './traffic.ts';
+import { Tunnels } from './tunnels.ts';
+import { FleetUsage } from './usage.ts';
 
 export interface GatewayOptions {
   readonly controlPlane: ControlPlane;
-  /** Who keeps the nodes' state hears of every session and heartbeat. */
+  /** The keeper of the nodes' state: it hears of every session and heartbeat. */
   readonly liveness: {
     sessionOpened(node: string): void;
-    sessionClosed(node: string): void;
+    /** `isGoodbye`: the agent ended it. */
+    sessionClosed(node: string, isGoodbye: boolean): void;
     heartbeat(node: string): void;
   };
   /** Called with events that no change of an object causes. */
   readonly onEvent: (event: Event['spec']) => void;
   /** Finds the addresses of peers. */
   readonly lookup: LookupFunction;
+  /** Default: this peer speaks plain text. */
+  readonly security?: PortSecurity;
+  /** Gives credentials to agents of a cluster that is being locked. Default: nobody does. */
+  readonly locking?: AgentLocking;
+  /** Default: agents are told no secrets. */
+  readonly deliver?: Deliver;
   readonly clock: Clock;
   readonly log: (fields: object, message: string) => void;
 }
@@ -55,6 +77,15 @@ export class Gateway implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: (fields: object, message: string) => void;
+  readonly withSecrets: WithSecrets;
+  /** G6. */
+  readonly pacer: Pacer;
+  /** Of replicas and nodes. */
+  readonly usage: FleetUsage;
+  /** Through the proxies of nodes. */
+  readonly traffic: FleetTraffic;
+  /** To the replicas of nodes. */
+  readonly tunnels: Tunnels;
   readonly #options: GatewayOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -62,11 +93,15 @@ export class Gateway implements LogSource, SessionHost {
     perMessageDeflate: false,
   });
   readonly #relay: Relay;
+  readonly #security: PortSecurity;
   readonly #sessions = new Set<Session>();
   /** By node with a session. */
   readonly #used = new Map<string, NodeStats>();
   readonly #byNode = new Map<string, { readonly session: Session; readonly agentId: string }>();
   readonly #logs: ServiceLogs;
+  readonly #equipping: Equipping | undefined;
+  /** What proxies need to know. */
+  readonly #network: readonly (NetworkFeed | NetworkSecrets)[];
   readonly #unsubscribe: (() => void)[];
   #term: number | undefined;
   #sweptMs: number;
@@ -77,7 +112,15 @@ export class Gateway implements LogSource, SessionHost {
     this.controlPlane = options.controlPlane;
     this.clock = options.clock;
     this.log = options.log;
-    this.#relay = new Relay(options.lookup);
+    this.pacer = new Pacer(options.clock, limits.agentTurnMs);
+    const { deliver } = options;
+    this.withSecrets = deliver === undefined ? (_node, assigned) => assigned : secretDelivery(deliver);
+    this.#network = [
+      new NetworkFeed({ ...options, pacer: this.pacer }),
+      ...(deliver === undefined ? [] : [new NetworkSecrets({ ...options, pacer: this.pacer, deliver })]),
+    ];
+    this.#security = options.security ?? noSecurity;
+    this.#relay = new Relay({ lookup: options.lookup, security: () => securityToPeers(this.#security) });
     this.#logs = new ServiceLogs({
       view: options.controlPlane.view,
       streamsOf: (node) => this.#liveSession(node)?.logs,
@@ -85,8 +128,40 @@ export class Gateway implements LogSource, SessionHost {
         const session = this.#liveSession(node);
         return session?.capabilities.has('previousLogs') === true ? session.logs : undefined;
       },
-      wallMs: () => options.clock.wallMs(),
+      accessStreamsOf: (node) => {
+        const session = this.#liveSession(node);
+        return session?.capabilities.has('network') === true ? session.logs : undefined;
+      },
+      clock: options.clock,
       openStreams: () => [...this.#sessions].reduce((sum, session) => sum + session.logs.size, 0),
+    });
+    this.#equipping =
+      options.locking &&
+      new Equipping({
+        locking: options.locking,
+        sessions: () => [...this.#byNode].map(([node, { session }]) => ({ node, session })),
+        nowMs: () => options.clock.monotonicMs(),
+        log: options.log,
+      });
+    this.usage = new FleetUsage({
+      view: options.controlPlane.view,
+      nodes: () => this.#used,
+      historyOf: (node) => {
+        const session = this.#liveSession(node);
+        return session?.capabilities.has('usage') === true ? session.history : undefined;
+      },
+      wallMs: () => options.clock.wallMs(),
+    });
+    this.traffic = new FleetTraffic({
+      view: this.controlPlane.view,
+      nowMs: () => options.clock.monotonicMs(),
+    });
+    this.tunnels = new Tunnels({
+      view: options.controlPlane.view,
+      sessionOf: (node) => this.#liveSession(node),
+      onEvent: options.onEvent,
+      log: options.log,
+      clock: options.clock,
     });
     this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));
     this.#sweptMs = options.clock.monotonicMs();
@@ -103,26 +178,45 @@ export class Gateway implements LogSource, SessionHost {
     return this.#sessions.size;
   }
 
-  /** Of a request whose Host and Origin were judged. */
+  /** Of a request whose Host and Origin were judged. Throws UNAUTHENTICATED. */
   readonly upgrade: Upgrade = (request, socket, head) => {
+    const node = nodeOf(request, this.#security.isConverting());
     const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
     const isRelayed = request.headers[relayHeader] !== undefined && !this.#relay.isFull;
-    if (leader === undefined || !isRelayed) this.#upgrade(request, socket, head);
-    else this.#relay.open(leader, [request, socket, head], () => this.#upgrade(request, socket, head));
+    const take = (): void => this.#upgrade([request, socket, head], node);
+    if (leader === undefined || !isRelayed) take();
+    else this.#relay.open(leader, { agent: [request, socket, head], node, refuse: take });
   };
 
-  readonly #upgrade: Upgrade = (request, socket, head) => {
+  /** Of an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
+  readonly upgradeTunnel: Upgrade = (request, socket, head) => {
+    const node = nodeOf(request, this.#security.isConverting());
+    const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
+    if (leader === undefined || request.headers[relayHeader] === undefined || this.#relay.isFull) {
+      return this.tunnels.accept(String(request.headers[tunnelHeader]), node, [request, socket, head]);
+    }
+    this.#relay.open(leader, { agent: [request, socket, head], node, refuse: () => socket.destroy() });
+  };
+
+  #upgrade([request, socket, head]: Parameters<Upgrade>, node: string | undefined): void {
     const { headers } = request;
     const agent = {
       capabilities: parseCapabilities(headers[capabilitiesHeader]),
       build: parseBuild(headers),
       address: addressOf(request),
+      node,
     };
-    this.#server.handleUpgrade(request, socket, head, (webSocket) => this.#accept(webSocket, agent));
-  };
+    const onError = (): void => void socket.destroy();
+    socket.on('error', onError); // Nobody else listens while it waits.
+    this.pacer.take(() => {
+      socket.off('error', onError);
+      if (socket.destroyed) return;
+      this.#server.handleUpgrade(request, socket, head, (webSocket) => this.accept(webSocket, agent));
+    });
+  }
 
-  /** `agent`: what its connection tells of it. */
-  #accept(socket: WebSocket, agent: Pick<Session, 'capabilities' | 'build' | 'address'>): void {
+  /** Begins a session over an open connection. `agent`: what the connection tells of it. */
+  accept(socket: WebSocket, agent: Pick<Session, 'capabilities' | 'build' | 'address' | 'node'>): void {
     const term = this.controlPlane.controlTerm();
     const session = new Session(this, socket, { ...agent, term: term ?? 0 });
     if (term === undefined || term !== this.#term) return session.redirect();
@@ -140,7 +234,9 @@ export class Gateway implements LogSource, SessionHost {
     for (const end of this.#unsubscribe) end();
     this.#cancelSweep();
     this.#onTerm(undefined);
+    await this.pacer.done();
     this.#relay.close();
+    this.tunnels.close();
     this.#server.close();
   }
 
@@ -178,8 +274,11 @@ export class Gateway implements LogSource, SessionHost {
     );
   }
 
-  onLive(_session: Session, node: string): void {
+  onLive(session: Session, node: string): void {
     this.#options.liveness.sessionOpened(node);
+    if (session.capabilities.has('network') && this.controlPlane.view.level >= 2) {
+      for (const part of this.#network) part.begin(session, node);
+    }
     this.log({ node }, 'an agent has a session');
     this.#logs.refresh();
   }
@@ -193,12 +292,28 @@ export class Gateway implements LogSource, SessionHost {
     });
   }
 
+  onUsage(...told: Parameters<SessionHost['onUsage']>): void {
+    this.usage.onTold(...told);
+  }
+
+  onOffer(...offer: Parameters<SessionHost['onOffer']>): void {
+    void this.#equipping?.onOffer(...offer);
+  }
+
+  onEvent(event: Event['spec']): void {
+    this.#options.onEvent(event);
+  }
+
   onClosed(session: Session, agent: AgentIdentity | undefined): void {
     this.#sessions.delete(session);
+    for (const part of this.#network) part.end(session);
     if (agent === undefined || this.#byNode.get(agent.nodeId)?.session !== session) return;
     this.#byNode.delete(agent.nodeId);
     this.#used.delete(agent.nodeId);
-    this.#options.liveness.sessionClosed(agent.nodeId);
+    this.usage.forget(agent.nodeId);
+    this.traffic.forget(agent.nodeId);
+    this.tunnels.endNode(agent.nodeId);
+    this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
     this.log({ node: agent.nodeId }, 'an agent has no session any more');
   }
 
@@ -209,10 +324,13 @@ export class Gateway implements LogSource, SessionHost {
     this.#term = term;
     // First, so that no reader takes the end of the sessions for that of the logs.
     this.#logs.endAll(new OrionError('NO_LEADER', 'This peer does not lead any more.'));
+    this.tunnels.endAll('The leader of the cluster has changed.');
     for (const session of this.#sessions) session.redirect(); // G2
+    for (const part of this.#network) part.reset();
   }
 
   #onChanges(index: number, changes: readonly RowChange[]): void {
+    for (const part of this.#network) part.onChanges(changes);
     if (this.#sessions.size === 0) return;
     for (const { after } of changes) {
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
@@ -221,6 +339,7 @@ export class Gateway implements LogSource, SessionHost {
     for (const [node, assigned] of changesByNode(changes)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
     }
+    for (const { node, message } of newHooks(changes)) this.#byNode.get(node)?.session.sendHook(message);
     this.#logs.refresh();
   }
 
@@ -244,7 +363,9 @@ export class Gateway implements LogSource, SessionHost {
     for (const session of this.#sessions) {
       if (slept) session.excuse(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
+      else if (session.isIncomplete) session.redirect(); // G5
     }
+    this.#equipping?.look();
   }
 }
 

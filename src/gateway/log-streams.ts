@@ -7,13 +7,29 @@
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { AgentDown, AgentUp } from '../protocol/agent.ts';
+import type { LogSelection } from '../protocol/log-selection.ts';
 import type { LogSink } from '../protocol/logs.ts';
+
+export interface StreamSink extends LogSink {
+  /** All lines from before the stream was opened have come. Only from agents that can select. */
+  readonly onCurrent: () => void;
+}
 
 export interface PreviousRequest {
   readonly service: string;
   /** Undefined: all. */
   readonly replica: number | undefined;
   readonly tail: number;
+  readonly select: LogSelection | undefined;
+}
+
+export interface AccessRequest {
+  readonly service: string;
+  /** Put on every line. */
+  readonly index: number;
+  readonly tail: number;
+  readonly follow: boolean;
+  readonly select: LogSelection | undefined;
 }
 
 export interface StreamRequest {
@@ -22,10 +38,11 @@ export interface StreamRequest {
   readonly index: number;
   readonly tail: number;
   readonly follow: boolean;
+  readonly select: LogSelection | undefined;
 }
 
 interface Stream {
-  readonly sink: LogSink;
+  readonly sink: StreamSink;
   /** Undefined: each line brings its own. */
   readonly index: number | undefined;
   /** Lines that the agent may still send. */
@@ -37,8 +54,12 @@ export class LogStreams {
   readonly #send: (message: AgentDown) => void;
   #lastId = 0;
 
-  constructor(send: (message: AgentDown) => void) {
+  /** The agent selects lines itself, and takes `select`. */
+  readonly canSelect: boolean;
+
+  constructor(send: (message: AgentDown) => void, canSelect: boolean) {
     this.#send = send;
+    this.canSelect = canSelect;
   }
 
   get size(): number {
@@ -46,18 +67,19 @@ export class LogStreams {
   }
 
   /** The answer closes the stream; its sink hears nothing more. */
-  open({ assignmentId, index, tail, follow }: StreamRequest, sink: LogSink): () => void {
+  open({ assignmentId, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.open',
       ...stream,
       assignmentId,
       tail,
       follow,
+      ...this.#selected(select),
     }));
   }
 
   /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. Only for agents with `previousLogs`. */
-  openPrevious({ service, replica, tail }: PreviousRequest, sink: LogSink): () => void {
+  openPrevious({ service, replica, tail, select }: PreviousRequest, sink: StreamSink): () => void {
     const one = replica === undefined ? {} : { replica };
     return this.#begin(sink, undefined, (stream) => ({
       type: 'logs.previous',
@@ -65,11 +87,26 @@ export class LogStreams {
       service,
       ...one,
       tail,
+      ...this.#selected(select),
     }));
   }
 
+  /** The access log of a service on this node; as {@link open}. Only for agents with `network`. */
+  openAccess({ index, select, ...request }: AccessRequest, sink: StreamSink): () => void {
+    return this.#begin(sink, index, (stream) => ({
+      type: 'logs.access',
+      ...stream,
+      ...request,
+      ...this.#selected(select),
+    }));
+  }
+
+  #selected(select: LogSelection = {}): { readonly select?: LogSelection } {
+    return this.canSelect ? { select } : {};
+  }
+
   #begin(
-    sink: LogSink,
+    sink: StreamSink,
     index: number | undefined,
     request: (stream: { readonly streamId: number; readonly credit: number }) => AgentDown,
   ): () => void {
@@ -84,12 +121,13 @@ export class LogStreams {
   }
 
   /** False: the agent sent what it had no credit for (F1). A chunk of a stream closed meanwhile is nobody's. */
-  onChunk({ streamId, lines, end, error }: Extract<AgentUp, { type: 'logs.chunk' }>): boolean {
+  onChunk({ streamId, lines, current, end, error }: Extract<AgentUp, { type: 'logs.chunk' }>): boolean {
     const stream = this.#streams.get(streamId);
     if (stream === undefined) return true;
     if (lines.length > stream.credit) return false;
     stream.credit -= lines.length;
     if (lines.length > 0) void this.#deliver(streamId, stream, lines);
+    if (current === true) stream.sink.onCurrent();
     if (end) {
       this.#streams.delete(streamId);
       stream.sink.onEnd(error === undefined ? undefined : new OrionError('NOT_FOUND', error));

@@ -6,9 +6,17 @@
 // Y4. If the leader cannot be reached from here either, the agent is accepted as without a relay, and redirected.
 
 import { type WebSocket, WebSocketServer } from 'ws';
+import type { Security } from '../lib/endpoint.ts';
 import { limits } from '../lib/limits.ts';
 import { type LookupFunction, openWebSocket } from '../lib/sockets.ts';
-import { buildHeaders, capabilitiesHeader, relayedForHeader } from '../protocol/capabilities.ts';
+import {
+  buildHeaders,
+  capabilitiesHeader,
+  relayedForHeader,
+  relayedNodeHeader,
+  tunnelHeader,
+} from '../protocol/capabilities.ts';
+import { passMessages } from '../tunnels/joining.ts';
 
 type UpgradeArguments = Parameters<WebSocketServer['handleUpgrade']>;
 type Request = UpgradeArguments[0];
@@ -20,16 +28,31 @@ const socketOptions = {
   autoPong: false, // Y2
 } as const;
 
+interface RelayOptions {
+  /** Finds the address of the leader. */
+  readonly lookup: LookupFunction;
+  /** How this peer and the leader prove who they are. */
+  readonly security: () => Security | undefined;
+}
+
+interface Relayed {
+  /** Its request. */
+  readonly agent: Parameters<Upgrade>;
+  /** That of its certificate. */
+  readonly node: string | undefined;
+  /** Y4. */
+  readonly refuse: () => void;
+}
+
 export class Relay {
-  readonly #lookup: LookupFunction;
+  readonly #options: RelayOptions;
   readonly #server = new WebSocketServer({ noServer: true, ...socketOptions });
   /** Of the leader, for each request that is being accepted. */
   readonly #capabilities = new WeakMap<Request, string>();
   readonly #leaders = new Set<WebSocket>();
 
-  /** `lookup`: finds the address of the leader. */
-  constructor(lookup: LookupFunction) {
-    this.#lookup = lookup;
+  constructor(options: RelayOptions) {
+    this.#options = options;
     this.#server.on('headers', (headers, request) => {
       headers.push(`${capabilitiesHeader}: ${this.#capabilities.get(request) ?? ''}`);
     });
@@ -39,13 +62,14 @@ export class Relay {
     return this.#leaders.size >= limits.agentSessionsMax;
   }
 
-  /** Connects the agent of `request` with the leader at the URL `target`. `refuse`: Y4. */
-  open(target: string, [request, socket, head]: Parameters<Upgrade>, refuse: () => void): void {
-    const leader = openWebSocket({ target }, '/ws', {
+  /** Connects an agent with the leader at the URL `target`, on the path that the agent asked for. */
+  open(target: string, { agent: [request, socket, head], node, refuse }: Relayed): void {
+    const { lookup, security } = this.#options;
+    const leader = openWebSocket({ target, security: security() }, request.url ?? '/ws', {
       ...socketOptions,
-      lookup: this.#lookup,
+      lookup,
       handshakeTimeout: limits.agentConnectMs,
-      headers: passedHeaders(request),
+      headers: { ...passedHeaders(request), ...(node !== undefined && { [relayedNodeHeader]: node }) },
     });
     this.#leaders.add(leader);
     let state: 'opening' | 'open' | 'refused' = 'opening';
@@ -79,7 +103,7 @@ export class Relay {
 
 function passedHeaders({ headers, socket }: Request): Record<string, string> {
   const passed: Record<string, string> = { [relayedForHeader]: socket.remoteAddress ?? '' };
-  for (const name of [capabilitiesHeader, ...Object.values(buildHeaders)]) {
+  for (const name of [capabilitiesHeader, tunnelHeader, ...Object.values(buildHeaders)]) {
     const value = headers[name];
     if (typeof value === 'string') passed[name] = value;
   }
@@ -87,12 +111,7 @@ function passedHeaders({ headers, socket }: Request): Record<string, string> {
 }
 
 function pass(from: WebSocket, to: WebSocket): void {
-  from.on('message', (data: Buffer, binary) => {
-    to.send(data, { binary }, () => {
-      if (to.bufferedAmount < limits.agentMessageBytesMax && from.isPaused) from.resume();
-    });
-    if (to.bufferedAmount >= limits.agentMessageBytesMax) from.pause(); // Y3
-  });
+  passMessages(from, to, limits.agentMessageBytesMax); // Y3
   from.on('ping', (data) => to.ping(data));
   from.on('pong', (data) => to.pong(data));
   from.on('error', () => {}); // `close` follows

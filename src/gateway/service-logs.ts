@@ -6,14 +6,17 @@
 // L2. A reader that does not follow gets the end once every replica has sent what it had; replicas that have not started have
 //     nothing to send.
 // L3. A log whose node is away holds up no other: a line of orion's own says what is missing, once for each replica and node.
+// L4. Lines are in the order of time (log-merge.ts).
 
+import type { Clock } from '../lib/clock.ts';
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { LogLine, LogRequest, LogSink } from '../protocol/logs.ts';
 import type { Assignment } from '../protocol/objects.ts';
 import { SeenLines } from '../protocol/seen-lines.ts';
 import type { View } from '../state/view.ts';
-import type { LogStreams } from './log-streams.ts';
+import { LogMerge } from './log-merge.ts';
+import type { LogStreams, StreamSink } from './log-streams.ts';
 
 export interface ServiceLogsOptions {
   readonly view: View;
@@ -21,7 +24,9 @@ export interface ServiceLogsOptions {
   readonly streamsOf: (node: string) => LogStreams | undefined;
   /** The same for agents that keep previous logs. */
   readonly previousStreamsOf: (node: string) => LogStreams | undefined;
-  readonly wallMs: () => number;
+  /** The same for agents with a proxy. */
+  readonly accessStreamsOf: (node: string) => LogStreams | undefined;
+  readonly clock: Clock;
   /** Streams open in all sessions. */
   readonly openStreams: () => number;
 }
@@ -39,6 +44,7 @@ export class ServiceLogs {
     if (this.#readers.size >= limits.logStreamsMax) {
       throw new OrionError('BUSY', 'Too many readers of logs: close one.');
     }
+    this.#assertSelectable(request);
     const reader = new Reader(this.#options, request, {
       onLines: (lines) => sink.onLines(lines),
       onEnd: (error) => {
@@ -54,6 +60,19 @@ export class ServiceLogs {
     };
   }
 
+  #assertSelectable({ service, replica, previous, access, select }: LogRequest): void {
+    if (select === undefined) return;
+    const { view, streamsOf } = this.#options;
+    const nodes =
+      previous === true || access === true
+        ? [...view.nodes.values()].map(({ metadata }) => metadata.name)
+        : view
+            .assignmentsOfService(service)
+            .filter(({ spec }) => replica === undefined || spec.index === replica)
+            .map(({ spec }) => spec.node);
+    for (const node of nodes) if (streamsOf(node)?.canSelect === false) throw cannotSelect(node);
+  }
+
   /** Assignments or sessions have changed. */
   refresh(): void {
     for (const reader of this.#readers) reader.refresh();
@@ -63,6 +82,12 @@ export class ServiceLogs {
     for (const reader of this.#readers) reader.end(error);
   }
 }
+
+const cannotSelect = (node: string): OrionError =>
+  new OrionError(
+    'LEVEL_TOO_LOW',
+    `The agent of node ${node} cannot select lines of logs: upgrade it, or ask without since, until, grep and level.`,
+  );
 
 interface OpenStream {
   readonly node: string;
@@ -74,6 +99,7 @@ class Reader {
   readonly #options: ServiceLogsOptions;
   readonly #request: LogRequest;
   readonly #sink: LogSink;
+  readonly #merge: LogMerge;
   /** By assignment; of previous logs by node. */
   readonly #open = new Map<string, OpenStream>();
   /** By assignment whose stream was open once, the lines that were sent. */
@@ -90,6 +116,7 @@ class Reader {
     this.#options = options;
     this.#request = request;
     this.#sink = sink;
+    this.#merge = new LogMerge((lines) => sink.onLines(lines), options.clock); // L4
   }
 
   refresh(): void {
@@ -100,6 +127,8 @@ class Reader {
     this.#leaveAway();
     if (this.#request.previous === true) {
       if (isFirst) this.#openPrevious();
+    } else if (this.#request.access === true) {
+      if (isFirst || this.#request.follow) this.#openAccess(isFirst);
     } else if (isFirst || this.#request.follow) {
       for (const row of this.#options.view.assignmentsOfService(this.#request.service)) {
         if (this.#isWanted(row)) this.#openStream(row, isFirst);
@@ -113,12 +142,18 @@ class Reader {
     this.#state = 'ended';
     for (const { close } of this.#open.values()) close();
     this.#open.clear();
+    this.#merge.close();
   }
 
   end(error?: OrionError): void {
     if (this.#state === 'ended') return;
     this.close();
     this.#sink.onEnd(error);
+  }
+
+  /** Its streams are those of replicas, and not of nodes. */
+  get #hasReplicas(): boolean {
+    return this.#request.previous !== true && this.#request.access !== true;
   }
 
   #isWanted({ metadata, spec, status }: Assignment): boolean {
@@ -138,7 +173,7 @@ class Reader {
       return;
     }
     this.#missing.delete(id);
-    const { follow } = this.#request;
+    const { follow, select } = this.#request;
     const tail = isFirst ? this.#request.tail : limits.logTailLinesMax; // L1
     const before = this.#seen.get(id);
     const seen = before ?? new SeenLines();
@@ -147,39 +182,64 @@ class Reader {
     this.#begin(
       id,
       spec,
-      (sink) => streams.open({ assignmentId: id, index: spec.index, tail, follow }, sink),
+      streams,
+      (sink) => streams.open({ assignmentId: id, index: spec.index, tail, follow, select }, sink),
       (line) => seen.isNew(line),
     );
   }
 
   #openPrevious(): void {
-    const { service, replica, tail } = this.#request;
+    const { service, replica, tail, select } = this.#request;
     for (const { metadata } of this.#options.view.nodes.values()) {
       const streams = this.#options.previousStreamsOf(metadata.name);
       if (streams === undefined) continue;
       const place = { node: metadata.name, index: replica ?? 0 };
-      this.#begin(metadata.name, place, (sink) => streams.openPrevious({ service, replica, tail }, sink));
+      this.#begin(metadata.name, place, streams, (sink) =>
+        streams.openPrevious({ service, replica, tail, select }, sink),
+      );
+    }
+  }
+
+  #openAccess(isFirst: boolean): void {
+    const { service, follow, select } = this.#request;
+    const tail = isFirst ? this.#request.tail : 0;
+    for (const [index, { metadata }] of [...this.#options.view.nodes.values()].entries()) {
+      const { name } = metadata;
+      const streams = this.#options.accessStreamsOf(name);
+      if (streams === undefined || this.#open.has(name) || this.#finished.has(name)) continue;
+      this.#begin(name, { node: name, index }, streams, (sink) =>
+        streams.openAccess({ service, index, tail, follow, select }, sink),
+      );
     }
   }
 
   #begin(
     id: string,
     { node, index }: { readonly node: string; readonly index: number },
-    open: (sink: LogSink) => () => void,
+    { canSelect }: LogStreams,
+    open: (sink: StreamSink) => () => void,
     isWanted: (line: LogLine) => boolean = () => true,
   ): void {
+    if (this.#state === 'ended') return; // By a node before this one.
+    if (this.#request.select !== undefined && !canSelect) return this.end(cannotSelect(node));
+    const merged = this.#merge.begin();
+    // Others do not say when they have sent what there was.
+    if (this.#request.follow && !canSelect) merged.onCurrent();
     let hasEnded = false; // A session that does not take the request ends within the call.
     const close = open({
-      onLines: async (lines) => {
-        const wanted = lines.filter(isWanted);
-        if (wanted.length > 0) await this.#sink.onLines(wanted);
-      },
+      onLines: (lines) => merged.add(lines.filter(isWanted)),
+      onCurrent: () => merged.onCurrent(),
       onEnd: (error) => {
         hasEnded = true;
+        merged.end();
         this.#onStreamEnd(id, { node, index }, error);
       },
     });
-    if (!hasEnded) this.#open.set(id, { node, index, close });
+    const closeAll = (): void => {
+      close();
+      merged.end();
+    };
+    if (!hasEnded) this.#open.set(id, { node, index, close: closeAll });
   }
 
   /** L3: a node that is not heard of may hold its session for a while. */
@@ -190,15 +250,15 @@ class Reader {
       close();
       this.#open.delete(id);
       this.#finished.add(id);
-      if (this.#request.previous !== true) this.#tellMissing(id, { node, index });
+      if (this.#hasReplicas) this.#tellMissing(id, { node, index });
     }
   }
 
   #tellMissing(id: string, { node, index }: { readonly node: string; readonly index: number }): void {
     if (this.#missing.has(id)) return;
     this.#missing.add(id);
-    const { view, wallMs } = this.#options;
-    const now = new Date(wallMs()).toISOString();
+    const { view, clock } = this.#options;
+    const now = new Date(clock.wallMs()).toISOString();
     const ready = view.nodes.get(node)?.status.conditions.find(({ type }) => type === 'Ready');
     const since = ready?.status === 'True' ? now : (ready?.lastTransitionTime ?? now);
     const isReplaced = view
@@ -225,7 +285,7 @@ class Reader {
     if (!isAway) {
       this.#failure ??= error;
       this.#finished.add(id);
-    } else if (this.#request.previous !== true) this.#tellMissing(id, place);
+    } else if (this.#hasReplicas) this.#tellMissing(id, place);
     this.#settle();
   }
 

@@ -13,6 +13,7 @@
 import type { WebSocket } from 'ws';
 import { unreachable } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
+import type { Pacer } from '../lib/pacer.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
@@ -24,10 +25,19 @@ import {
   type Assigned,
 } from '../protocol/agent.ts';
 import { type Capability, parseTolerant } from '../protocol/capabilities.ts';
-import type { Resources } from '../protocol/objects.ts';
+import type { NewMachine } from '../protocol/machines.ts';
+import { isTold, takenBy } from '../protocol/field-capabilities.ts';
+import type { Event, Resources } from '../protocol/objects.ts';
+import { isFirstRuntime } from '../protocol/runtime-names.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
+import { HistoryRequests } from './history-requests.ts';
+import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { LogStreams } from './log-streams.ts';
+import { withUrls } from './network.ts';
+import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
+import type { WithSecrets } from './secrets.ts';
+import type { FleetTraffic } from './traffic.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
@@ -36,10 +46,19 @@ export interface SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: (fields: object, message: string) => void;
+  /** Does what all agents may ask for at once. */
+  readonly pacer: Pacer;
   /** The session speaks for this node from now on, unless it has ended meanwhile; or the reason why it may not. */
   claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
+  readonly withSecrets: WithSecrets;
+  readonly traffic: Pick<FleetTraffic, 'onTold'>;
   onLive(session: Session, node: string): void;
   onHeartbeat(node: string, used: Resources): void;
+  onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
+  /** No change of an object causes it. */
+  onEvent(event: Event['spec']): void;
+  /** Public keys of its agent, which was asked for them. */
+  onOffer(session: Session, node: string, machine: NewMachine): void;
   onClosed(session: Session, agent: AgentIdentity | undefined): void;
 }
 
@@ -70,35 +89,55 @@ export class Session {
   readonly capabilities: ReadonlySet<Capability>;
   /** Where its agent is, without a port. */
   readonly address: string;
+  /** The only one for which its agent may speak; undefined: any. */
+  readonly node: string | undefined;
   /** Which one its agent is, for people. */
   readonly build: { readonly version?: string; readonly level?: number };
-  readonly logs = new LogStreams((message) => this.send(message));
+  /** Digest of what its agent knows for its proxy (protocol/network-digest.ts). */
+  network: string | undefined;
+  readonly logs: LogStreams;
+  readonly history: HistoryRequests;
   readonly #host: SessionHost;
   readonly #socket: WebSocket;
   readonly #openedMs: number;
+  readonly #proxy: ProxyReports;
   #heardMs: number;
   #state: State = { kind: 'greeting' };
+  /** Runs of hooks whose end is being written. */
+  readonly #endingHooks = new Set<string>();
+  #isGoodbye = false;
+  /** Messages read and not taken yet; while there are any, no more is read. */
+  #waiting = 0;
 
   constructor(
     host: SessionHost,
     socket: WebSocket,
-    of: Pick<Session, 'term' | 'capabilities' | 'build' | 'address'>,
+    of: Pick<Session, 'term' | 'capabilities' | 'build' | 'address' | 'node'>,
   ) {
     this.term = of.term;
     this.capabilities = of.capabilities;
+    this.logs = new LogStreams((message) => this.send(message), of.capabilities.has('logQueries'));
     this.build = of.build;
     this.address = of.address;
+    this.node = of.node;
     this.#host = host;
+    this.history = new HistoryRequests(host.clock, (message) => this.send(message));
+    this.#proxy = new ProxyReports(this, host);
     this.#socket = socket;
     this.#openedMs = host.clock.monotonicMs();
     this.#heardMs = this.#openedMs;
-    socket.on('message', (data: Buffer, isBinary: boolean) => this.#onMessage(data, isBinary));
-    socket.on('error', (error) => this.#drop(messageOf(error)));
-    socket.on('close', () => this.#closed());
+    socket.on('message', (data: Buffer, isBinary: boolean) => this.#onRead(data, isBinary));
+    socket.on('error', (error) => host.pacer.take(() => this.#drop(messageOf(error)))); // behind what was read
+    socket.on('close', () => host.pacer.take(() => this.#closed()));
   }
 
   get isLive(): boolean {
     return this.#state.kind === 'live';
+  }
+
+  /** The agent ended it. */
+  get isGoodbye(): boolean {
+    return this.#isGoodbye;
   }
 
   get isClosed(): boolean {
@@ -135,29 +174,32 @@ export class Session {
     this.#heardMs = nowMs;
   }
 
+  /** Its node was registered before level 2, without what its agent supports. */
+  get isIncomplete(): boolean {
+    if (this.#state.kind !== 'live') return false;
+    const { view } = this.#host.controlPlane;
+    const node = view.nodes.get(this.#state.agent.nodeId);
+    return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
+  }
+
   sendChanges(version: number, changes: readonly AssignedChange[]): void {
     const state = this.#state;
     if (state.kind !== 'live' || version <= state.sentVersion || state.cancelCatchUp !== undefined) return;
     if (this.#host.controlPlane.controlTerm() !== this.term) return this.#catchUpLater(state); // S1
     const previous = state.sentVersion;
     state.sentVersion = version;
-    const known = changes.map((change) =>
-      change.type === 'put' ? { ...change, assignment: this.#known(change.assignment) } : change,
-    );
+    const known = changes.flatMap((change): AssignedChange[] => {
+      if (change.type === 'delete') return [change];
+      return this.#toldOf(state, change.assignment).map((assignment) => ({ type: 'put', assignment }));
+    });
     this.#sendAssignments({ version, previous, complete: false, changes: known });
   }
 
-  /** As much of an assignment as the agent understands. */
-  #known(assigned: Assigned): Assigned {
-    const { health, onIsolation, fence, ...known } = assigned;
-    return {
-      ...known,
-      ...(this.capabilities.has('health') && health !== undefined && { health }),
-      ...(this.capabilities.has('isolation') && {
-        ...(onIsolation !== undefined && { onIsolation }),
-        ...(fence !== undefined && { fence }),
-      }),
-    };
+  sendHook(message: RunMessage): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('hooks')) return;
+    if (this.#host.controlPlane.controlTerm() === this.term) this.send(message);
+    else this.#catchUpLater(state); // S1
   }
 
   #catchUpLater(state: Live): void {
@@ -171,18 +213,30 @@ export class Session {
   }
 
   send(message: AgentDown): void {
+    this.sendText(JSON.stringify(message));
+  }
+
+  /** The text of a message; several sessions may share its bytes. */
+  sendText(text: string | Buffer): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
-    const text = JSON.stringify(message);
     if (this.#socket.bufferedAmount + text.length > limits.agentQueueBytesMax) return this.#drop('too slow'); // S4
-    this.#socket.send(text);
+    this.#socket.send(text, { binary: false });
+  }
+
+  /** False while what was sent last is still on its way out. */
+  get hasRoom(): boolean {
+    return this.#socket.bufferedAmount < limits.agentMessageBytesMax;
   }
 
   /** Tells the agent where to go, and ends the session. */
   redirect(): void {
-    const { controlPlane } = this.#host;
-    const leader = controlPlane.leaderApi() ?? null;
-    this.send({ type: 'redirect', leader, peers: [...controlPlane.peerApis()] });
-    this.end('another peer leads');
+    const { controlPlane, pacer } = this.#host;
+    this.#closed();
+    pacer.take(() => {
+      const leader = controlPlane.leaderApi() ?? null;
+      this.send({ type: 'redirect', leader, peers: [...controlPlane.peerApis()] });
+      this.end('another peer leads');
+    });
   }
 
   refuse(reason: string): void {
@@ -214,8 +268,21 @@ export class Session {
     this.#state = { kind: 'closed' };
     if (state.kind !== 'greeting') state.reports.stop();
     if (state.kind === 'live') state.cancelCatchUp?.();
-    this.logs.endAll(new OrionError('NO_LEADER', 'The node of the replica is not connected any more.'));
+    if (this.logs.size > 0) {
+      this.logs.endAll(new OrionError('NO_LEADER', 'The node of the replica is not connected any more.'));
+    }
+    this.history.endAll();
     this.#host.onClosed(this, state.kind === 'greeting' ? undefined : state.agent);
+  }
+
+  #onRead(data: Buffer, isBinary: boolean): void {
+    this.#waiting += 1;
+    this.#host.pacer.take(() => {
+      this.#waiting -= 1;
+      if (this.#waiting === 0 && this.#socket.isPaused) this.#socket.resume();
+      this.#onMessage(data, isBinary);
+    });
+    if (this.#waiting > 0) this.#socket.pause();
   }
 
   #onMessage(data: Buffer, isBinary: boolean): void {
@@ -247,7 +314,25 @@ export class Session {
       case 'logs.chunk':
         if (!this.logs.onChunk(message)) this.#drop('more log lines than it had credit for');
         return;
+      case 'usage':
+        if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
+        return;
+      case 'usage.history':
+        return this.history.onAnswer(message);
+      case 'hook.end':
+        if (state.kind === 'live') this.#onHookEnd(state.agent, message);
+        return;
+      case 'proxy':
+        if (state.kind === 'live') this.#proxy.tell(state.agent.nodeId, message.proxy);
+        return;
+      case 'traffic':
+        if (state.kind === 'live') this.#host.traffic.onTold(state.agent.nodeId, message.traffic);
+        return;
+      case 'credentials.offer':
+        if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
+        return;
       case 'goodbye':
+        this.#isGoodbye = true;
         return this.end('goodbye');
       case 'shutdown':
         if (state.kind === 'live') void this.#giveUp(state.agent);
@@ -257,10 +342,29 @@ export class Session {
     }
   }
 
+  #onHookEnd({ nodeId: node }: AgentIdentity, message: Extract<AgentUp, { type: 'hook.end' }>): void {
+    const { service, run, end } = message;
+    if (run !== undefined) {
+      if (this.#endingHooks.has(run)) return; // The agent repeats it while the state does not have it.
+      this.#endingHooks.add(run);
+      const reported = reportHook(this, { node, service, run, end }, this.#host);
+      return void reported.finally(() => this.#endingHooks.delete(run));
+    }
+    const event = startEvent(node, message, this.#host.controlPlane.view);
+    if (event !== undefined) this.#host.onEvent(event);
+  }
+
   async #register(hello: Hello): Promise<void> {
     if (hello.protocol !== agentProtocolVersion) {
       return this.refuse(`protocol ${hello.protocol} is not spoken here: use ${agentProtocolVersion}`);
     }
+    if (this.node !== undefined && this.node !== hello.nodeId) {
+      const remedy = 'start it with that --node-id, or let this machine join again';
+      return this.refuse(
+        `its certificate is that of node "${this.node}", and it says that it is "${hello.nodeId}": ${remedy}`,
+      );
+    }
+    this.network = hello.network;
     const agent = { nodeId: hello.nodeId, agentId: hello.agentId };
     const reports = this.#reportQueue(agent.nodeId);
     this.#state = { kind: 'registering', agent, reports };
@@ -268,7 +372,8 @@ export class Session {
     if (this.isClosed) return;
     if (refusal !== undefined) return this.refuse(refusal);
     try {
-      const { nodeId: node, address, labels, capacity, runtimes } = hello;
+      const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
+      const isPlain = this.#host.controlPlane.view.level < 2;
       const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
         kind: 'node.register',
         fence: { term: this.term },
@@ -276,12 +381,15 @@ export class Session {
         address,
         labels,
         capacity,
-        runtimes,
+        runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
+        ...(!isPlain && { capabilities: [...this.capabilities], ...(facts !== undefined && { facts }) }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });
-      if (this.#state.kind !== 'registering') return; // it ended meanwhile
-      if (result.kind === 'refused') return this.refuse(result.message);
-      this.#welcome(agent, reports);
+      this.#host.pacer.take(() => {
+        if (this.#state.kind !== 'registering') return; // it ended meanwhile
+        if (result.kind === 'refused') this.refuse(result.message);
+        else this.#welcome(agent, reports);
+      });
     } catch (error) {
       this.#host.log({ node: agent.nodeId, error: messageOf(error) }, 'a node could not be registered');
       this.redirect();
@@ -334,8 +442,17 @@ export class Session {
 
   #sendSet({ agent, sentVersion: version }: Live): void {
     const rows = this.#host.controlPlane.view.assignmentsOfNode(agent.nodeId);
-    const set = assignedSet(rows).map((one) => this.#known(one));
+    const set = assignedSet(rows).flatMap((one) => this.#toldOf({ agent }, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
+    if (!this.capabilities.has('hooks')) return;
+    for (const message of hooksOfNode(agent.nodeId, this.#host.controlPlane.view)) this.send(message);
+  }
+
+  /** Nothing of a replica that its agent must not run. */
+  #toldOf({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
+    if (!isTold(this.capabilities, assigned)) return [];
+    const told = takenBy(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
+    return [this.capabilities.has('network') ? withUrls(told, this.#host.controlPlane.view) : told];
   }
 
   #sendAssignments(

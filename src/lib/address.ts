@@ -35,10 +35,18 @@ export function isDialable(address: Address | undefined): boolean {
   return address !== undefined && address.port > 0;
 }
 
-/** Host and port of a peer's `api` URL (port 80 when it names none), or undefined when it is not a plain http URL. */
+/** Host and port of a URL (80 or 443 when it names none). */
+export function addressOfUrl(url: string): Address {
+  const { hostname, port, protocol } = new URL(url);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
+}
+
+/** The same of a peer's `api` URL, or undefined when it is no URL without a path. */
 export function apiAddress(url: string): Address | undefined {
-  if (!/^http:\/\/[^/?#@\s]+\/?$/i.test(url) || !URL.canParse(url)) return undefined;
-  const { hostname, port } = new URL(url);
-  const address = parseAddress(`${hostname}:${port === '' ? '80' : port}`);
+  if (!/^https?:\/\/[^/?#@\s]+\/?$/i.test(url) || !URL.canParse(url)) return undefined;
+  const address = parseAddress(formatAddress(addressOfUrl(url)));
   return isDialable(address) ? address : undefined;
 }
+
+/** Names of interfaces of containers and virtual machines on this box: nobody calls it by their addresses, and they come and go. */
+export const virtualInterface = /^(docker|br-|veth|virbr|cni|flannel|podman|lxc)/;

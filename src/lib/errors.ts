@@ -4,7 +4,10 @@
 export type ErrorCode =
   // What a caller got wrong.
   | 'MALFORMED'
+  | 'UNAUTHENTICATED'
   | 'FORBIDDEN'
+  // Plain text to a cluster that speaks TLS alone.
+  | 'LOCKED'
   | 'NOT_FOUND'
   | 'METHOD_NOT_ALLOWED'
   | 'TIMEOUT'
@@ -14,6 +17,10 @@ export type ErrorCode =
   | 'IDEMPOTENCY_MISMATCH'
   // Some members run a build that is too old for it.
   | 'LEVEL_TOO_LOW'
+  // A manifest names files that no peer has.
+  | 'MISSING_ARCHIVE'
+  // Peers have no room for files of services.
+  | 'STORE_FULL'
   // A change of members that cannot be made now.
   | 'CHANGE_IN_PROGRESS'
   | 'ALREADY_MEMBER'
@@ -83,6 +90,9 @@ export class OrionError extends Error {
 export function isOrionError(error: unknown, ...codes: readonly ErrorCode[]): error is OrionError {
   return error instanceof OrionError && (codes.length === 0 || codes.includes(error.code));
 }
+
+/** Codes of a proposal that failed for now: a later one may pass. */
+export const passingCodes = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
 
 /** What a caught value says, for a log line or a person. */
 export function messageOf(error: unknown): string {

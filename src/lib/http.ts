@@ -1,15 +1,15 @@
 // HTTP requests to an endpoint, with nothing but `fetch`: every request of the client in a browser begins here.
-// Encryption is the browser's; a token will be added here. What Node does otherwise is in node-http.ts.
+// Encryption is the browser's. What Node does otherwise is in node-http.ts.
 
-import type { ApiEndpoint } from './endpoint.ts';
+import { type ApiEndpoint, authorization } from './endpoint.ts';
 
-interface HttpRequest {
+export interface HttpRequest {
   /** Default `GET`. */
   readonly method?: string;
   /** Path and query. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Uint8Array<ArrayBuffer>;
   /** Ends the request, and later the answer. */
   readonly signal: AbortSignal;
 }
@@ -44,8 +44,10 @@ export const fetchHttp: Http = {
   },
 };
 
-function open({ target }: ApiEndpoint, { path, ...request }: HttpRequest): Promise<Response> {
-  return fetch(target + path, { ...request, redirect: 'error' });
+function open(endpoint: ApiEndpoint, { path, ...request }: HttpRequest): Promise<Response> {
+  const { target, token } = endpoint;
+  const headers = { ...request.headers, ...authorization({ target, token }) };
+  return fetch(target + path, { ...request, headers, redirect: 'error' });
 }
 
 /** Not every browser iterates over a stream itself. */

@@ -21,12 +21,62 @@ export const limits = {
   commandBytesMax: 2 * MiB,
   /** The data of one setting. */
   settingBytesMax: 256 * KiB,
+  /** One secret. */
+  secretBytesMax: 64 * KiB,
+  secretsMax: 1_000,
+  /** For one request to a DNS provider, in milliseconds. */
+  dnsProviderMs: 10_000,
+  /** Between two requests to a DNS provider on average, in milliseconds. */
+  dnsRequestMs: 250,
+  /** So many go at once after a pause. */
+  dnsBurst: 4,
+  /** After this peer became the leader, until it writes the first record, in milliseconds: requests of the last leader have ended. */
+  dnsTakeOverMs: 12_000,
+  /** Between two looks whether somebody changed the records, in milliseconds. */
+  dnsLookMs: 600_000,
+  /** The same while the provider does not take the records of some host, in milliseconds. */
+  dnsRefusedMs: 60_000,
+  /** After a change of nodes or routes, until the records follow, in milliseconds: further changes come along. */
+  dnsSettleMs: 1_000,
+  /** After a failure at a DNS provider, until the next try, in milliseconds; twice as long after each further one. */
+  dnsRetryMs: 5_000,
+  dnsRetryMaxMs: 600_000,
+  /** The longest pause that a DNS provider may ask for, in milliseconds. */
+  dnsPauseMaxMs: 3_600_000,
+  /** Of one answer of a DNS provider. */
+  dnsAnswerBytesMax: 4 * MiB,
+  /** Records of a zone that the cluster keeps records in. */
+  dnsZoneRecordsMax: 10_000,
+  /** For hosts of routes. */
+  certificatesMax: 1_000,
+  /** Characters of a chain, and of a private key. */
+  certificateTextMax: 64 * KiB,
+  /** Orders of certificates at the same time. */
+  ordersMax: 4,
+  /** For one order, in milliseconds. */
+  orderMs: 600_000,
+  /** From the answer to a challenge until the authority is told to ask for it, in milliseconds: all nodes have it by then. */
+  challengeSpreadMs: 1_500,
+  /** A certificate of the cluster that no route needs is kept for, in milliseconds: authorities sign few for the same name. */
+  unusedCertificateMs: 604_800_000,
+  /** All secrets of one replica, sealed. */
+  replicaSecretsBytesMax: 384 * KiB,
+  /** Access tokens that are not revoked. */
+  tokensMax: 1_000,
+  /** Between two looks whether the tokens of open connections are still valid, in milliseconds. */
+  tokenLookMs: 1_000,
+  /** Refused callers that wait for their answer at once; others get it without a wait, as RATE_LIMITED. */
+  refusedWaitingMax: 100,
   /** Manifests in one request. */
   manifestDocumentsMax: 100,
   /** Values within one YAML document, each alias counted as what it stands for. */
   documentPartsMax: 400_000,
   /** Services in one request. */
   manifestServicesMax: 1_000,
+  /** Routes in one request, and in the cluster. */
+  routesMax: 500,
+  /** What every node keeps of each route. */
+  errorPageCharsMax: 16 * KiB,
   /** Replicas of one service. */
   replicasMax: 1_000,
   /** Problems listed in one answer. */
@@ -129,8 +179,20 @@ export const limits = {
   lookupIdleMs: 30_000,
   /** Time from the start of a TCP connection until it and the others of its try make a link, in milliseconds. */
   dialMs: 2_000,
+  /** Time from the start of a connection to a locked peer until its TLS handshake is over, in milliseconds. */
+  handshakeMs: 5_000,
+  /** Connections to one port whose handshake is not over; the next is dropped. */
+  handshakesMax: 1_024,
+  /** Those from one address. */
+  handshakesPerClientMax: 512,
   /** Before the first try to reach a peer again, at most, in milliseconds; doubled with each failure. */
   dialBackoffBaseMs: 50,
+  /** How long a peer waits for another that should dial it, before it dials itself, in milliseconds. */
+  patientDialMs: 2_000,
+  /** Addresses at which a peer may be, beside those that are known: the newest. */
+  hintsMax: 2,
+  /** Between two such hints for one peer, in milliseconds; others are ignored. */
+  hintPauseMs: 1_000,
   /** Before any try to reach a peer again, at most, in milliseconds. */
   dialBackoffMaxMs: 1_000,
   /** A link that stood this long begins anew with the shortest back-off when it ends, in milliseconds. */
@@ -157,6 +219,20 @@ export const limits = {
   diskRunsMax: 8,
   /** Stores whose last run is remembered; the store that connected longest ago is forgotten first. */
   seenRunsMax: 256,
+  /** Addresses that an agent tries beside the known ones while no peer answers: the newest. */
+  agentPeersFoundMax: 8,
+  /** From one search for peers by multicast to the next, at first, in milliseconds; doubled each time. */
+  discoveryPauseMs: 1_000,
+  /** The same, at most, in milliseconds. */
+  discoveryPauseMaxMs: 60_000,
+  /** Between two answers to those who search, in milliseconds: all of them hear each answer. */
+  discoveryAnswerMs: 500,
+  /** Datagrams read from one search to the next; others are dropped. */
+  discoveryHeardMax: 1_000,
+  /** Between two looks whether this machine still has the addresses at which its peer listens, in milliseconds. */
+  ownAddressLookMs: 2_000,
+  /** Between two changes of the configuration that only bring addresses up to date, in milliseconds. */
+  readdressPauseMs: 5_000,
   /** Refusals remembered, each told only once; the oldest is forgotten first. */
   refusalsToldMax: 64,
   /** One segment file of the log; a larger batch still stands in one segment. */
@@ -203,16 +279,28 @@ export const limits = {
   flushRetryMs: 1_000,
   /** One frame of a backup: a chunk of rows, of which one may be as large as a row may be. */
   backupFrameBytesMax: 16 * MiB,
-  /** Sessions of agents on one leader. */
-  agentSessionsMax: 1_000,
+  /** Sessions of agents on one leader: of 1,000 nodes, each of which may connect again before its old connection is known to be dead. */
+  agentSessionsMax: 2_000,
   /** One message of an agent. */
   agentMessageBytesMax: 4 * MiB,
+  /** Changes of services, routes and certificates are collected for so long before all agents are told, in milliseconds. */
+  networkCollectMs: 50,
+  /** What the proxy of a node cannot serve: problems that its agent tells. */
+  proxyProblemsMax: 8,
+  /** Characters of each. */
+  proxyProblemChars: 400,
+  /** Between two commands that tell of the proxy of one node, in milliseconds. */
+  proxyReportMs: 1_000,
   /** Given to a session that is being closed to close itself, in milliseconds. */
   agentCloseMs: 1_000,
   /** Bytes queued to one agent; past it the session is closed, and a new one starts from the whole set. */
   agentQueueBytesMax: 16 * MiB,
   /** All that one node is to run, as JSON: no more is placed there than one message tells its agent. */
   agentSetBytesMax: 15 * MiB,
+  /** How long the leader serves agents before everything else has its turn, in milliseconds: after an election all come at once. */
+  agentTurnMs: 5,
+  /** How long a peer begins to serve new connections before everything else has its turn, in milliseconds. */
+  acceptTurnMs: 5,
   /** Given to an agent to answer a ping when another one comes with its identity, in milliseconds. */
   agentPongMs: 1_000,
   /** From the opening of an agent's connection to its hello, in milliseconds. */
@@ -223,6 +311,20 @@ export const limits = {
   agentReportsMax: 32,
   /** Between two heartbeats of an agent, in milliseconds. */
   agentHeartbeatMs: 1_000,
+  /** Between two looks of an agent at what is installed on its machine, in milliseconds. */
+  agentLookMs: 30_000,
+  /** Between two measurements of what the replicas of a node use, in milliseconds. */
+  usageSampleMs: 5_000,
+  /** Measurements that are averaged into one value of the history. */
+  usageStepSamples: 2,
+  /** Values of the history of a replica or a node: 15 minutes. */
+  usageStepsMax: 90,
+  /** For an agent to answer with its history, in milliseconds. */
+  usageAnswerMs: 1_500,
+  /** Histories that one agent is asked for at once; a further request is answered as if it kept none. */
+  usageRequestsMax: 32,
+  /** A control group that nobody has used for so long after it was made belongs to no start, in milliseconds. */
+  abandonedGroupMs: 60_000,
   /** Without a heartbeat for this long a node is unknown, in milliseconds. */
   nodeUnknownMs: 4_000,
   /** Without a heartbeat for this long a node is down, and its replicas run elsewhere, in milliseconds. */
@@ -248,11 +350,72 @@ export const limits = {
   /** Kept of the failure on such a node, in characters. */
   avoidedFailureChars: 256,
   /** How long the controllers plan before everything else has its turn, in milliseconds, and up to one service more. */
-  controlTurnMs: 10,
+  controlTurnMs: 6,
   /** A new leader waits so long before it judges that a rollout is late, in milliseconds: agents have to find it first. */
   rolloutGraceMs: 15_000,
+  /** Files of one service: its archive, uncompressed. */
+  archiveBytesMax: 2 * 1024 * MiB,
+  /** Files and links in it. */
+  sourceFilesMax: 500_000,
+  /** All archives on one peer. */
+  archiveStoreBytesMax: 20 * 1024 * MiB,
+  /** Bytes free on the disk of a peer that archives leave: far more than the log needs. */
+  archiveFreeBytesMin: 512 * MiB,
+  /** Written of an archive before it is synced, at least and at most: as much as the disk takes in a moment. */
+  archiveWriteBytesMin: 512 * KiB,
+  archiveWriteBytesMax: 4 * MiB,
+  /** Read of an archive at once. */
+  archiveReadBytes: 256 * KiB,
+  /** Archives that arrive on one peer at once, and requests that wait to go on with one of them; the next is refused with BUSY. */
+  archiveUploadsMax: 16,
+  /** Archives that one peer sends at once; the next is refused with BUSY. */
+  archiveReadsMax: 64,
+  /** Bytes of archives that one peer sends in a second, to all together: the rest of its network is for the cluster. */
+  archiveBytesPerSecond: 64 * MiB,
+  /** Archives that a peer copies from others at once. */
+  archiveFetchesMax: 2,
+  /** Archives that wait for that; the next is refused with BUSY. */
+  archivesWaitingMax: 10_000,
+  /** A transfer of an archive that does not come forward for so long fails, in milliseconds. */
+  archiveIdleMs: 60_000,
+  /** After its last use, an archive that nothing names is removed, in milliseconds. */
+  archiveUnusedMs: 3_600_000,
+  /** The same where room is needed, in milliseconds: long enough for an apply to follow its upload. */
+  archiveGraceMs: 600_000,
+  /** Between two looks of a peer whether it has all archives, in milliseconds. */
+  archiveLookMs: 1_000,
+  /** Between two tries of a peer to copy an archive, in milliseconds. */
+  archiveRetryMs: 5_000,
+  /** A peer that lacks archives for so long raises an alarm, in milliseconds. */
+  archiveAlarmMs: 30_000,
+  /** Between two looks of a peer whether the file of an archive is still what it was, in milliseconds. */
+  archiveVerifyMs: 86_400_000,
+  /** Read for that in a second. */
+  archiveVerifyBytesPerSecond: 16 * MiB,
   /** Revisions kept of one service. */
   revisionsMax: 10,
+  /** Invitations to join the cluster that are open at once. */
+  invitesMax: 100,
+  /** Secrets of a cluster that are kept: after so many replacements, access tokens from before end. */
+  clusterSecretsMax: 8,
+  /** How long an invitation is valid, in seconds. */
+  inviteSeconds: 900,
+  /** For one try to join a cluster, or to renew a certificate, in milliseconds: a small board signs slowly. */
+  joinMs: 15_000,
+  /** For the replacement of the authority, in milliseconds: it signs twice, and seals the keys of all secrets anew. */
+  rotateMs: 60_000,
+  /** Between two rounds of such tries, in milliseconds. */
+  joinRetryMs: 500,
+  /** Between two looks of a peer whether its certificate is good, in milliseconds. */
+  peerRenewalMs: 5_000,
+  /** Between two questions of an agent, or of a peer without a leader, whether its certificate is good, in milliseconds. */
+  renewalAskMs: 30_000,
+  /** IP addresses in one certificate. */
+  certificateAddressesMax: 16,
+  /** Certificates that lead from earlier authorities to the current one: each connection sends them. */
+  crossCertificatesMax: 4,
+  /** Between two looks at the load of services that scale with it, in milliseconds. */
+  scaleEveryMs: 10_000,
   /** Between two ticks of the controllers, in milliseconds. */
   controlTickMs: 250,
   /** From an agent's dial until its WebSocket is open, in milliseconds: a paused peer costs no more than this. */
@@ -275,10 +438,42 @@ export const limits = {
   agentPeersMax: 32,
   /** Characters that tell of the end of a replica, in one report. */
   agentReportChars: 4_096,
+  /** Actions of one hook of a service. */
+  hookActionsMax: 16,
+  /** Runs of hooks of one service whose end is not known; beyond it the oldest is forgotten. */
+  hookRunsMax: 8,
+  /** Ends of such runs that an agent remembers. */
+  hookEndsMax: 200,
+  /** Characters of the answer of a hook, and of its last output, each. */
+  hookReportChars: 2_048,
+  /** What the engine keeps of the output of one container, in each of two files: the agent copies it to the log of the replica. */
+  containerLogBytesMax: 10 * MiB,
+  /** Until the engine has something to say of an image that it fetches, in milliseconds. */
+  imageAnswerMs: 600_000,
+  /** Between two notes of how much of an image has arrived, in milliseconds. */
+  imageNoteMs: 5_000,
+  /** How long the agent asks an engine that does not answer how a container ended, in milliseconds. */
+  containerEndMs: 30_000,
   /** Moments of reading remembered for one log file; beyond it neighbours become one. */
   logMarksMax: 20_000,
   /** Bytes of a log file read at once. */
   logReadBytes: 64 * KiB,
+  /** Bytes of one frame of a tunnel (protocol/tunnel.ts). */
+  tunnelFrameBytesMax: 128 * KiB,
+  /** Bytes of a tunnel that wait on one peer for each side; beyond it the other side waits. */
+  tunnelQueueBytesMax: 1 * MiB,
+  /** Tunnels open at once through one leader, and to one agent; the next is refused. */
+  tunnelsMax: 256,
+  /** From the opening of a client's connection to its request, and from there to the connection of the agent, in milliseconds. */
+  tunnelOpenMs: 10_000,
+  /** Processes that a program left in the background may still write after its end, until they pause for so long, in milliseconds. */
+  tunnelRestMs: 100,
+  /** Between two pings on each connection of a tunnel, in milliseconds: one that is not read does not tell of its end otherwise. */
+  tunnelPingMs: 5_000,
+  /** Files, folders and links in one copy to or from a replica. */
+  copyEntriesMax: 1_000_000,
+  /** Bytes of one such copy. */
+  copyBytesMax: 1024 * 1024 * MiB,
   /** Log lines that one stream may have in flight from agent to reader. */
   logCreditLines: 1_000,
   /** Log streams open at once on one leader. */
@@ -287,6 +482,14 @@ export const limits = {
   logTailLines: 100,
   /** Lines before the end that a reader of logs may ask for, of each replica. */
   logTailLinesMax: 10_000,
+  /** A text or an expression that lines of logs are searched for, in characters. */
+  logGrepChars: 1_000,
+  /** Lines that an agent looks at before it looks at its clock. */
+  logScanLines: 250,
+  /** How long one look at logs may take on an agent before everything else has its turn, in milliseconds. */
+  logTurnMs: 10,
+  /** For how long lines of a service wait for a node that has sent none yet, so that all are in the order of time, in milliseconds. */
+  logMergeWaitMs: 3_000,
   /** One log line; the rest of a longer one is cut off. */
   logLineBytesMax: 16 * KiB,
   /** Lines of a process's own log that wait for a file or reader that takes none; further ones are dropped. */
@@ -303,6 +506,110 @@ export const limits = {
   logPreviousBytesMax: 100 * MiB,
   /** Between two looks for such logs that are too old, in milliseconds. */
   logPruneMs: 3_600_000,
+} as const;
+
+/** Bounds of the files of services (`source`) on a node. */
+export const sourceLimits = {
+  /** Files and folders of one archive that an agent unpacks. */
+  entriesMax: 500_000,
+  /** Versions that are fetched, unpacked or built at the same time; others wait. */
+  preparedMax: 4,
+  /** For one build, in milliseconds. */
+  buildMs: 1_800_000,
+  /** Versions that no replica of the node uses; the one that was used longest ago goes first. */
+  keptMax: 20,
+  /** All of them together. */
+  keptBytesMax: 2 * 1024 * MiB,
+  /** Between two looks for versions to remove, in milliseconds. */
+  pruneMs: 600_000,
+  /** Left free on the disk for everything else, or a tenth of a smaller disk. */
+  reserveBytes: 128 * MiB,
+  /** Between two looks how much is free while files are prepared, in milliseconds. */
+  roomLookMs: 500,
+} as const;
+
+/** Bounds of the proxy of a machine. */
+export const proxyLimits = {
+  /** Connections of clients to services at once; the next is closed. */
+  connectionsMax: 16_384,
+  /** After so long without a byte, the system asks whether the other side of a connection is still there, in milliseconds. */
+  keepAliveMs: 60_000,
+  /** From the choice of a replica until it has accepted the connection, in milliseconds. */
+  connectMs: 2_000,
+  /** Replicas that are tried for one connection. */
+  triesMax: 4,
+  /** Until replicas that refused a connection are tried again for it, in milliseconds. */
+  tryAgainMs: 250,
+  /** Requests to a replica that may fail in a row before others are chosen for a while. */
+  failuresMax: 3,
+  /** The first such while, in milliseconds; doubled with each further failure. */
+  leftOutMs: 1_000,
+  /** The longest, in milliseconds. */
+  leftOutMaxMs: 30_000,
+  /** Until a replica that was left out has served again, it gets a request no more often than this, in milliseconds. */
+  trialMs: 1_000,
+  /** For the first bytes of a connection that may speak HTTP, in milliseconds: in other protocols, servers may speak first. */
+  firstBytesMs: 50,
+  /** Between two tries to listen on a port that is in use, in milliseconds. */
+  listenRetryMs: 5_000,
+  /** How long proxies speak both plain text and TLS after their agent got its first credentials, in milliseconds: others get theirs meanwhile. */
+  conversionMs: 60_000,
+  /** Between two reports of traffic, in milliseconds. */
+  trafficMs: 5_000,
+  /** Between two looks at the directories of agents, in milliseconds. */
+  directoryLookMs: 5_000,
+  /** Requests that a proxy sends through itself before it takes over from another one. */
+  warmUpRequests: 4_000,
+  /** For them, in milliseconds. */
+  warmUpMs: 5_000,
+  /** For another build of the proxy to start, and again to take over, in milliseconds. */
+  replacementMs: 30_000,
+  /** A proxy to which no agent attaches ends after so long, in milliseconds. */
+  firstAgentMs: 60_000,
+  /** One message of an agent. */
+  linkMessageBytesMax: 64 * MiB,
+  /** Bytes queued to one agent; past it the connection is closed. */
+  linkQueueBytesMax: 4 * MiB,
+  /** Agents that are connected at once; the next is refused. */
+  linksMax: 1_024,
+  /** What a proxy says to another one before the bytes of a connection. */
+  preambleBytesMax: 1 * KiB,
+  /** For that, in milliseconds. */
+  preambleMs: 5_000,
+  /** Clients of UDP ports at once; the one that was silent for longest makes room. */
+  udpClientsMax: 4_096,
+  /** A client of a UDP port that is silent in both directions for so long is forgotten, in milliseconds. */
+  udpIdleMs: 60_000,
+  /** Its datagrams that wait for the connection to a replica; further ones are dropped. */
+  udpWaitingMax: 16,
+  /** Bytes of datagrams that wait on a connection between two proxies; further ones are dropped. */
+  udpQueueBytesMax: 1 * MiB,
+} as const;
+
+/** Bounds of the name server of a node. */
+export const nameLimits = {
+  /** Of one question with all that belongs to it; a larger one is refused. */
+  queryBytesMax: 4 * KiB,
+  /** Questions that wait for other name servers; the next fails. */
+  questionsMax: 512,
+  /** Clients that wait for them, some for the same answer; the next gets a failure. */
+  waitingMax: 4_096,
+  /** For the answer of one name server, in milliseconds: three fit into the time that programs wait. */
+  answerMs: 1_500,
+  /** For how long a name server that did not answer is asked after the others, in milliseconds. */
+  askLastMs: 30_000,
+  /** TCP connections of clients; the next is closed. */
+  connectionsMax: 128,
+  /** A client that says nothing for so long is closed, in milliseconds. */
+  idleMs: 10_000,
+  /** Questions of one TCP connection that wait for their answers; the next are read later. */
+  pipelineMax: 16,
+  /** For how long a port that is in use is tried before another one is taken, in milliseconds: a proxy that is replaced gives it up soon. */
+  portWaitMs: 3_000,
+  /** Between two tries, in milliseconds. */
+  portRetryMs: 500,
+  /** Between two tries to have the port back that was in use, in milliseconds. */
+  portReturnMs: 30_000,
 } as const;
 
 /** Bounds of the API towards its clients. */
@@ -427,6 +734,7 @@ assert(
   limits.agentReportsMax * limits.agentStatusBytesMax < limits.commandBytesMax,
   'a command holds as many reports as it may',
 );
+assert(limits.dnsProviderMs < limits.dnsTakeOverMs, 'one leader at a time writes records');
 assert(limits.settingBytesMax < limits.workloadBytesMax, 'a replica can use the largest setting');
 assert(limits.workloadBytesMax < limits.commandBytesMax, 'a row is no larger than a command');
 assert(limits.agentSetBytesMax < limits.agentQueueBytesMax, 'an agent can be told all that its node runs');
@@ -454,13 +762,18 @@ assert(limits.applyPortionEntries < limits.applyTurnEntries, 'a turn has portion
 assert(limits.tickMs * 10 < limits.stallMs, 'a stall is longer than late ticks');
 assert(limits.tickMs * 10 < limits.diskStallMs, 'ticks tell how long a write takes');
 assert(limits.diskFullBytes < limits.diskRoomBytes, 'a disk that gets room does not flap');
+assert(limits.diskRoomBytes * 2 < limits.archiveFreeBytesMin, 'archives leave the log its room');
+assert(limits.archiveBytesMax < limits.archiveStoreBytesMax, 'a peer has room for several archives');
+assert(limits.archiveIdleMs < limits.archiveGraceMs, 'no upload is removed while it goes on');
 assert(limits.diskGiveUpMs < limits.installGiveUpMs, 'a whole state takes longer than a write');
+assert(limits.diskRoomBytes < sourceLimits.reserveBytes, 'files of services do not stop the log of a peer');
 assert(limits.diskStallMs * 2 < limits.diskGiveUpMs, 'a leader hands over before its peer ends');
 assert(limits.handOverMs + limits.diskGiveUpMs < limits.stopMs, 'a slow disk makes no stop a kill');
 assert(limits.handOverLookMs < limits.handOverMs, 'whoever waits looks');
 assert(limits.linkMembersMax < limits.seenRunsMax, 'every member is remembered');
 assert(limits.diskRunsMax <= limits.linkMembersMax, 'a handshake holds the ids of all runs');
 assert(limits.agentPeersMax <= limits.lookupsMax, 'a name that is not answered delays no other one');
+assert(limits.handshakesPerClientMax * 2 <= limits.handshakesMax, 'one client does not keep all others out');
 assert(limits.dialBackoffBaseMs <= limits.dialBackoffMaxMs, 'back-off grows');
 
 assert(servingLimits.headerReadMs < servingLimits.requestReadMs, 'a head is read before its body');

@@ -5,6 +5,7 @@
 // N2. A metric that is not known (a follower's view of another follower) is absent, never zero.
 
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
 
 /** One value, or several that differ by their labels. */
 export type Reading = number | undefined | readonly { readonly labels: Labels; readonly value: number }[];
@@ -42,7 +43,7 @@ export class Metrics {
   /** The series that were met already: looking one up by its labels is what costs. */
   readonly #series = new Map<string, { observe(seconds: number): void }>();
 
-  constructor(options: { readonly about: Labels; readonly metrics: readonly Metric[] }) {
+  constructor(options: { readonly about: Labels; readonly metrics: readonly (Metric | HistogramMetric)[] }) {
     const registers = [this.#registry];
     collectDefaultMetrics({ register: this.#registry, prefix: 'orion_' });
     for (const name of misnamed) this.#registry.removeSingleMetric(`orion_nodejs_active_${name}_total`);
@@ -81,7 +82,9 @@ export class Metrics {
     series.observe(milliseconds / 1_000);
   }
 
-  #add({ name, help, kind, labels = [], read }: Metric): void {
+  #add(metric: Metric | HistogramMetric): void {
+    if (metric.kind === 'histogram') return void new ReadHistogram(metric, this.#registry);
+    const { name, help, kind, labels = [], read } = metric;
     const options = { name: `orion_${name}`, help, labelNames: [...labels], registers: [this.#registry] };
     if (kind === 'gauge') {
       const gauge: Gauge = new Gauge({ ...options, collect: () => fill(gauge, read(), 'set') });

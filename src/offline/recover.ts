@@ -28,7 +28,7 @@ import { lookAt } from './survivor.ts';
  * throws.
  */
 export async function recover(options: RecoverOptions): Promise<Recovery> {
-  const config = loadCluster(options.configFile, { joins: true });
+  const config = loadCluster(options.configFile, { joins: true, isEncrypted: true });
   const listed = config.peers.find(({ id }) => id === options.id);
   if (listed === undefined) {
     throw new OrionError('CONFIG_INVALID', `${options.configFile} has no [[peer]] "${options.id}"`);

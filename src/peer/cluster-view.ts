@@ -3,9 +3,10 @@
 import { membersOf } from '../../raft/membership.ts';
 import type { RaftStatus } from '../../raft/status.ts';
 import type { Member, PeerId, StoreId } from '../../raft/types.ts';
+import type { AddressBook } from './address-book.ts';
 import type { ClusterView, PeerView } from './control-plane.ts';
 import type { Links } from './links.ts';
-import type { Alarm, LogStore } from './ports.ts';
+import type { LogStore } from './ports.ts';
 import { countQuorum } from './quorum.ts';
 
 export interface ClusterFacts {
@@ -24,8 +25,9 @@ export interface ClusterFacts {
   readonly status: RaftStatus | undefined;
   readonly appliedIndex: number;
   readonly links: Links;
+  readonly addresses: AddressBook;
   readonly log: Pick<LogStore, 'base' | 'stats'>;
-  readonly alarms: readonly Alarm[];
+  readonly alarms: ClusterView['alarms'];
   readonly nowMs: number;
   /** A voter counts as present when it was heard within this time, in milliseconds. */
   readonly presentMs: number;
@@ -74,11 +76,12 @@ function memberView(facts: ClusterFacts, status: RaftStatus, member: Member): Pe
   // A follower hears its leader; what it last heard of the others tells nothing about them.
   const hears = leads || member.storeId === status.leader;
   const isLearner = status.configuration.learners.some((learner) => learner.storeId === member.storeId);
+  const { api, raft } = isSelf ? self : facts.addresses.current(member);
   return {
     id: member.peerId,
     storeId: member.storeId,
-    api: member.api,
-    raft: member.raft,
+    api,
+    raft,
     role: isLearner ? 'learner' : roleOf(status, member.storeId, isSelf, link !== undefined),
     voter: !isLearner,
     match: leads ? (isSelf ? status.durable : (status.progress.get(member.storeId)?.match ?? 0)) : null,
@@ -105,8 +108,8 @@ function founderViews(facts: ClusterFacts): PeerView[] {
     return {
       id: founder.peerId,
       storeId,
-      api: founder.api,
-      raft: founder.raft,
+      api: link?.api ?? founder.api,
+      raft: link?.raft ?? founder.raft,
       role: 'unknown',
       voter: false,
       match: null,

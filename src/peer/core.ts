@@ -209,6 +209,11 @@ export class Core implements WriteParts {
     this.#raise('disk-full', full);
   }
 
+  /** Which learners may become voters; undefined: any. */
+  setPromotable(learners: readonly StoreId[] | undefined): void {
+    this.#driver.tell({ kind: 'promotable', learners });
+  }
+
   /** Stops sending, writing and applying. Pending requests end with an unknown outcome. */
   halt(): void {
     this.#driver.stop();

@@ -49,7 +49,16 @@ import type { LogStore } from './ports.ts';
 /** What a peer tells its own core of itself. */
 type OwnInput = Extract<
   Input,
-  { kind: 'peerLost' | 'compacted' | 'snapshotSent' | 'snapshotReceived' | 'diskFull' | 'distrusted' }
+  {
+    kind:
+      | 'peerLost'
+      | 'compacted'
+      | 'snapshotSent'
+      | 'snapshotReceived'
+      | 'diskFull'
+      | 'distrusted'
+      | 'promotable';
+  }
 >;
 
 /** What the driver tells the rest of the peer, always from inside the loop. */

@@ -9,10 +9,12 @@
 //     joins that epoch.
 // E4. A peer whose disk was rolled back (disk-rollback.ts) closes all links for good, also after a restart.
 
+import { membersOf } from '../../raft/membership.ts';
 import { Raft } from '../../raft/raft.ts';
 import { asIndex, type Genesis, type Member, type PeerId, type StoreId } from '../../raft/types.ts';
 import { present, unreachable } from '../lib/assert.ts';
 import type { State } from '../state/state.ts';
+import { AddressBook } from './address-book.ts';
 import { committedRemovals, factsOf, isWelcome, refusalOf, supersededReason } from './admission.ts';
 import { Alarms } from './alarms.ts';
 import { Core, type CoreOptions } from './core.ts';
@@ -25,25 +27,29 @@ import { Links } from './links.ts';
 import type { PeerOptions } from './peer-options.ts';
 import { catchUp, type Phase, type Running } from './phase.ts';
 import type { PeerIdentity, PeerMessage, PeerRun, RestoredLog } from './ports.ts';
+import { Readdressing } from './readdressing.ts';
 import { Roster } from './roster.ts';
 
 /** Events for the peer around this lifecycle. */
 type LifecycleEvents = Pick<CoreOptions, 'onChanges' | 'onReset' | 'onCall'>;
 
 export class Lifecycle {
-  readonly self: Member;
   readonly links = new Links();
   readonly leadership: LeadershipTracker;
+  readonly addresses: AddressBook;
   readonly roster: Roster;
   readonly alarms: Alarms;
   readonly #options: PeerOptions;
   readonly #state: State;
+  #self: Member;
   readonly #founding: Founding;
+  readonly #readdressing: Readdressing;
   readonly #events: LifecycleEvents;
   #phase: Phase = { kind: 'founding', reason: 'it has heard nobody yet' };
   /** While genesis is being written: what is heard meanwhile is judged again after it. */
   #writing: Promise<void> | undefined;
   #isDiskFull = false;
+  #promotable: readonly StoreId[] | undefined;
   /** Of a leader that sends to this store though it has no log yet. */
   #followed: Genesis | undefined;
 
@@ -54,7 +60,7 @@ export class Lifecycle {
     const { peerId, joins, log, clock, founders, clusterName, hash, transport } = options.peer;
     const { epoch } = log.identity;
     const listed = founders.find((founder) => founder.peerId === peerId);
-    this.self = { ...present(listed, 'the file lists this peer'), storeId: log.identity.storeId };
+    this.#self = { ...present(listed, 'the file lists this peer'), storeId: log.identity.storeId };
     this.alarms = new Alarms({
       clock,
       linked: () => this.links.storeIds(),
@@ -62,7 +68,23 @@ export class Lifecycle {
       report: options.peer.report,
     });
     this.leadership = new LeadershipTracker(clock);
-    this.roster = new Roster({ self: this.self, listed: founders, founds: !joins, epoch, transport });
+    this.addresses = new AddressBook(options.peer.savedPlaces);
+    this.roster = new Roster({
+      self: this.self,
+      listed: founders,
+      founds: !joins,
+      epoch,
+      addresses: this.addresses,
+      transport,
+    });
+    this.#readdressing = new Readdressing({
+      self: () => this.self,
+      core: () => this.core,
+      links: this.links,
+      leadership: this.leadership,
+      clock,
+      report: options.peer.report,
+    });
     this.#founding = new Founding({
       name: clusterName,
       founders: joins ? [] : founders.map((founder) => founder.peerId),
@@ -71,6 +93,24 @@ export class Lifecycle {
       links: this.links,
       hash,
     });
+  }
+
+  get self(): Member {
+    return this.#self;
+  }
+
+  /** This peer is reached elsewhere from now on: every other one is told. */
+  moveTo({ api, raft }: Pick<Member, 'api' | 'raft'>): void {
+    this.#self = { ...this.#self, api, raft };
+    this.roster.onMoved(this.#self);
+    this.#readdressing.check();
+    this.#options.transport.reconnect();
+  }
+
+  /** Which learners may become voters; undefined: any. */
+  setPromotable(learners: readonly StoreId[] | undefined): void {
+    this.#promotable = learners;
+    this.core?.setPromotable(learners);
   }
 
   get phase(): Phase {
@@ -180,6 +220,7 @@ export class Lifecycle {
     this.roster.onConfiguration(core.status.configuration, genesis);
     core.start();
     if (this.#isDiskFull) core.onSpace(true);
+    core.setPromotable(this.#promotable);
     void catchUp(phase, this.leadership, () => this.#phase === phase);
   }
 
@@ -275,11 +316,21 @@ export class Lifecycle {
 
   #onUp(identity: PeerIdentity): void {
     this.links.up(identity, this.#options.clock.monotonicMs());
+    this.#noteAddresses(identity);
     void noteRun(this.#options, identity).catch((error: unknown) => this.#fail(error));
     this.leadership.wake();
     this.alarms.onLinkUp(identity.storeId);
     this.core?.onLinkUp(identity.storeId);
     void this.#maybeFound();
+  }
+
+  #noteAddresses(identity: PeerIdentity): void {
+    const members = this.core === undefined ? [] : membersOf(this.core.status.configuration);
+    const member = members.find(({ storeId }) => storeId === identity.storeId);
+    if (member === undefined) return;
+    this.addresses.hear(member, identity);
+    this.roster.onAddresses();
+    this.#readdressing.check();
   }
 
   #onLost(peer: PeerRun): void {

@@ -146,6 +146,8 @@ export function unchanged(configuration: Configuration): MembersAnswer {
 /** How many vote once everything has come true that was asked, the promotion of a learner included. */
 function votersAfter({ voters, learners }: Configuration, change: MemberChange): number {
   switch (change.kind) {
+    case 'readdress':
+      return voters.length;
     case 'add':
       return voters.length + (change.wants === 'voter' ? 1 : 0);
     case 'replace':
@@ -225,7 +227,7 @@ const refusals: Readonly<Record<Reason, { readonly code: ErrorCode; readonly say
     LAGGING: {
       code: 'LAGGING',
       say: (id) =>
-        `${id} does not hold yet what was committed a moment ago, has no room, or is not heard: wait until it has caught up`,
+        `${id} does not hold yet what was committed a moment ago, has no room, lacks files of services, or is not heard: wait until it has caught up`,
     },
     LAST_VOTER: {
       code: 'LAST_VOTER',

@@ -6,6 +6,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { CompactionBounds } from './compactor.ts';
 import type { MismatchFlag } from './mismatch-flag.ts';
 import type { CommandCodec, LogStore, StateStore, Transport } from './ports.ts';
+import type { SavedPlaces } from './saved-places.ts';
 import type { SeenRuns } from './seen-runs.ts';
 
 export interface PeerOptions {
@@ -23,6 +24,7 @@ export interface PeerOptions {
   readonly compaction: CompactionBounds;
   readonly log: LogStore;
   readonly seenRuns: SeenRuns;
+  readonly savedPlaces: SavedPlaces;
   readonly stateStore: StateStore;
   /** Of the state in that store. */
   readonly mismatchFlag: MismatchFlag;

@@ -5,6 +5,7 @@
 // E4. A write that is refused with NO_LEADER, NO_QUORUM or BUSY was certainly not applied.
 
 import { membersOf } from '../../raft/membership.ts';
+import { asStoreId, type Member } from '../../raft/types.ts';
 import { assert, unreachable } from '../lib/assert.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
@@ -16,6 +17,7 @@ import { State } from '../state/state.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { openBackup } from './backup.ts';
+import { certificateAlarms } from './certificate-alarms.ts';
 import { clusterView, leaderOf } from './cluster-view.ts';
 import type { Applied, BackupSource, ClusterView, ControlPlane, DryRun, Freshness } from './control-plane.ts';
 import type { Core } from './core.ts';
@@ -115,6 +117,21 @@ export class Peer implements ControlPlane {
 
   stop(): Promise<void> {
     return this.#life.stop();
+  }
+
+  /** This peer is reached elsewhere from now on. */
+  moveTo(place: Pick<Member, 'api' | 'raft'>): void {
+    this.#life.moveTo(place);
+  }
+
+  /** Which learners may become voters once they have caught up, by their store ids; undefined: any. */
+  setPromotable(learners: readonly string[] | undefined): void {
+    this.#life.setPromotable(learners?.map(asStoreId));
+  }
+
+  /** This peer lacks files of services, in words for people; or has all of them. */
+  setLack(message: string | undefined): void {
+    this.#life.alarms.set('archives', this.#life.self.peerId, message);
   }
 
   get view(): View {
@@ -236,8 +253,15 @@ export class Peer implements ControlPlane {
       status: this.#life.core?.status,
       appliedIndex: this.#state.appliedIndex,
       links: this.#life.links,
+      addresses: this.#life.addresses,
       log: this.#options.log,
-      alarms: this.#life.alarms.list(),
+      alarms: [
+        ...this.#life.alarms.list(),
+        ...certificateAlarms(
+          { security: this.#state.security, certificates: this.#state.table('certificate').values() },
+          clock.wallMs(),
+        ),
+      ],
       nowMs: clock.monotonicMs(),
       presentMs: raftConfig.electionMaxMs,
     });
@@ -252,12 +276,16 @@ export class Peer implements ControlPlane {
   leaderApi(): string | undefined {
     const status = this.#life.core?.status;
     if (status === undefined || status.role === 'leader') return undefined;
-    return leaderOf(status)?.api;
+    const leader = leaderOf(status);
+    return leader === undefined ? undefined : this.#life.addresses.current(leader).api;
   }
 
   peerApis(): readonly string[] {
     const { configuration } = this.#life.core?.status ?? {};
-    const members = configuration === undefined ? this.#options.founders : membersOf(configuration);
+    const members =
+      configuration === undefined
+        ? this.#options.founders
+        : membersOf(configuration).map((member) => this.#life.addresses.current(member));
     const others = members.filter((member) => member.peerId !== this.#life.self.peerId);
     return [this.#life.self.api, ...new Set(others.map((member) => member.api))];
   }

@@ -222,8 +222,9 @@ export interface Alarm {
    * `corruption`: entries were lost from its disk; it neither votes nor counts until it is mended. `disk-full`: it takes no
    * new entries until there is room. `state-differs`: its state is not that of the others, and it does not serve.
    * `disk-stalled`: a write to its log takes too long. `outdated`: its build cannot read an entry of the log.
+   * `archives`: it lacks files of services.
    */
-  readonly kind: 'corruption' | 'disk-full' | 'state-differs' | 'disk-stalled' | 'outdated';
+  readonly kind: 'corruption' | 'disk-full' | 'state-differs' | 'disk-stalled' | 'outdated' | 'archives';
   /** What happened, and what to do. */
   readonly message: string;
   /** Wall clock of the peer that raised it, in milliseconds since 1970. */

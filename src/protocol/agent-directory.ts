@@ -4,7 +4,9 @@
 //     process is started (`launching`), so that no process is ever without a record.
 
 import { z } from 'zod';
-import { assignedSchema, setVersionSchema } from './agent.ts';
+import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
+import { hookEndSchema } from './hooks.ts';
+import { networkRowsSchema } from './network.ts';
 
 /** A process, told from any later one with the same pid. */
 const processIdentitySchema = z.strictObject({
@@ -87,6 +89,39 @@ export const healthRecordSchema = z.strictObject({
   hasLived: z.boolean(),
 });
 
+/** Runs of hooks that the leader asked for. One without an end runs, or ran when the agent ended. */
+export const hookMemorySchema = z.strictObject({
+  format: z.literal(1),
+  runs: z.array(z.strictObject({ id: z.string(), end: hookEndSchema.optional() })),
+});
+
+/** What the agent knows for the proxy of its machine. */
+export const knownRowsSchema = z.strictObject({
+  format: z.literal(1),
+  version: setVersionSchema,
+  rows: networkRowsSchema,
+});
+
+/** Secrets of that proxy, sealed to this public key of the agent. */
+export const knownSecretsSchema = z.strictObject({
+  format: z.literal(1),
+  box: z.string(),
+  secrets: z.record(z.string(), deliveredSecretSchema),
+});
+
+/** Files of a service that are complete on this node (agent/sources/versions.ts). */
+export const sourceRecordSchema = z.strictObject({
+  format: z.literal(1),
+  digest: z.string(),
+  build: z.string().optional(),
+  /** On the disk. */
+  bytes: z.int().min(0),
+  /** Of the kernel under which they were written. */
+  boot: z.string(),
+  /** They would outlast a loss of power. */
+  isSynced: z.boolean(),
+});
+
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 export type AgentIdentity = z.infer<typeof agentIdentitySchema>;
 export type Desired = z.infer<typeof desiredSchema>;
@@ -95,3 +130,4 @@ export type ReplicaPhase = z.infer<typeof replicaPhaseSchema>;
 export type Replica = z.infer<typeof replicaSchema>;
 export type HealthRecord = z.infer<typeof healthRecordSchema>;
 export type ReplicaRecord = z.infer<typeof replicaRecordSchema>;
+export type SourceRecord = z.infer<typeof sourceRecordSchema>;

@@ -7,7 +7,12 @@
 
 import { z } from 'zod';
 import { healthSchema } from './health.ts';
+import { hookEndSchema, hookRunSchema, hooksSchema } from './hooks.ts';
+import { logSelectionSchema } from './log-selection.ts';
+import { newMachineSchema, nonceSchema } from './machines.ts';
+import { gpuUsageSchema, machineFactsSchema } from './machine-facts.ts';
 import { nameSchema } from './name-schema.ts';
+import { networkRowsSchema, nodeProxySchema } from './network.ts';
 import {
   labelsSchema,
   replicaReportShape,
@@ -15,6 +20,9 @@ import {
   runtimeSchema,
   workloadSchema,
 } from './objects.ts';
+import { trafficSchema } from './traffic.ts';
+import { tunnelRequestSchema } from './tunnel.ts';
+import { diskSchema, measuredReplicaSchema, nodeHistorySchema, replicaHistorySchema } from './usage.ts';
 
 /** Rises when a message changes its meaning; both ends name theirs and the gateway refuses one it does not speak. */
 export const agentProtocolVersion = 1;
@@ -42,6 +50,10 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     runtimes: z.array(runtimeSchema),
     running: z.array(z.strictObject({ assignmentId: z.string(), pid: z.int(), startedAt: z.string() })),
     lastVersion: setVersionSchema.optional(),
+    /** Only to peers with `network`: digest of the rows that the agent has (network-digest.ts). */
+    network: z.string().max(64).optional(),
+    /** Only to peers with `hardware`. */
+    facts: machineFactsSchema.optional(),
   }),
   z.strictObject({
     type: z.literal('heartbeat'),
@@ -68,15 +80,54 @@ export const agentUpSchema = z.discriminatedUnion('type', [
         skipped: z.int().min(1).optional(),
       }),
     ),
+    /** Once, of a stream with `select` that goes on: what there was has been sent. */
+    current: z.literal(true).optional(),
     /** The stream is over: everything asked for was sent, or `error` says why not. */
     end: z.boolean(),
     error: z.string().optional(),
   }),
+  /** Only to peers with `usage`, as the next one: what runs here uses now. */
+  z.strictObject({
+    type: z.literal('usage'),
+    disk: diskSchema.optional(),
+    /** Only to peers with `hardware`. */
+    gpus: z.array(gpuUsageSchema).max(64).optional(),
+    replicas: z.array(measuredReplicaSchema),
+  }),
+  /** Answers `usage.read` with the last minutes: of the replicas of a service, or of the node. */
+  z.strictObject({
+    type: z.literal('usage.history'),
+    requestId: z.int(),
+    replicas: z.array(replicaHistorySchema).optional(),
+    node: nodeHistorySchema.optional(),
+  }),
+  /** Only to peers with `hooks`: how a hook ended, in the environment of this assignment. */
+  z.strictObject({
+    type: z.literal('hook.end'),
+    service: z.string(),
+    assignmentId: z.string(),
+    /** Which run the leader asked for; absent: `beforeStart`, which is told once. */
+    run: z.string().optional(),
+    end: hookEndSchema,
+  }),
+  /** Only to peers with `network`: the proxy of its machine. Said on each connection, and after a change. */
+  z.strictObject({ type: z.literal('proxy'), proxy: nodeProxySchema }),
+  /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one tells it. */
+  z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
+  /** Answers `credentials.ask`: its public keys, and the proof that it has them. */
+  z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */
   z.strictObject({ type: z.literal('goodbye') }),
   /** Only to peers with `shutdown`: the machine shuts down, and the agent stops its replicas. */
   z.strictObject({ type: z.literal('shutdown') }),
 ]);
+
+/** A secret as an agent keeps it: only a process that has the agent's key can open it (security/secrets.ts). */
+export const deliveredSecretSchema = z.strictObject({
+  version: z.string(),
+  data: z.string(),
+  key: z.string(),
+});
 
 export const assignedSchema = z.strictObject({
   assignmentId: z.string(),
@@ -90,6 +141,14 @@ export const assignedSchema = z.strictObject({
   /** Only to agents with `isolation`. */
   onIsolation: z.literal('stop').optional(),
   fence: z.int().optional(),
+  /** Only to agents with `hooks`. */
+  hooks: hooksSchema.optional(),
+  /** Only to agents with `secrets`: those that the workload uses, by name. */
+  secrets: z.record(z.string(), deliveredSecretSchema).optional(),
+  /** Only to agents with `hardware`: ids of the graphics processors that the replica has for itself. */
+  gpus: z.array(z.string()).optional(),
+  /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
+  urls: z.record(z.string(), z.string()).optional(),
 });
 
 export const agentDownSchema = z.discriminatedUnion('type', [
@@ -125,6 +184,26 @@ export const agentDownSchema = z.discriminatedUnion('type', [
       )
       .optional(),
   }),
+  /** Only to agents with `network`: what the proxy of the node needs to know. */
+  z.strictObject({
+    type: z.literal('network'),
+    version: setVersionSchema,
+    /** True: `rows` are all. False: they alter those that the agent has. */
+    complete: z.boolean(),
+    rows: networkRowsSchema,
+  }),
+  /** Also to these: all secrets that the proxy may open, by name. */
+  z.strictObject({
+    type: z.literal('network.secrets'),
+    secrets: z.record(z.string(), deliveredSecretSchema),
+  }),
+  /** Only to agents with `hooks`. Said again on each connection, until the end of the run is known. */
+  z.strictObject({
+    type: z.literal('hook.run'),
+    service: z.string(),
+    assignmentId: z.string(),
+    run: hookRunSchema.omit({ node: true, assignment: true }),
+  }),
   z.strictObject({
     type: z.literal('logs.open'),
     streamId: z.int(),
@@ -134,6 +213,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     follow: z.boolean(),
     /** Lines that may be sent before the next credit. */
     credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
   }),
   /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; answered as `logs.open`. */
   z.strictObject({
@@ -145,9 +225,38 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     /** Lines from the end of each log. */
     tail: z.int().min(0),
     credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
+  }),
+  /** To agents with `network`: the access log of a service on this node; answered as `logs.open`. */
+  z.strictObject({
+    type: z.literal('logs.access'),
+    streamId: z.int(),
+    service: nameSchema,
+    tail: z.int().min(0),
+    follow: z.boolean(),
+    credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
   }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
   z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
+  /** To agents with `usage`. `service`: of its replicas; absent: of the node. */
+  z.strictObject({ type: z.literal('usage.read'), requestId: z.int(), service: z.string().optional() }),
+  /** To agents with `tunnels`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
+  z.strictObject({
+    type: z.literal('tunnel'),
+    id: z.string().max(64),
+    assignmentId: z.string(),
+    request: tunnelRequestSchema,
+  }),
+  /** To agents with `credentials`, while an open cluster is being locked: the agent makes keys. */
+  z.strictObject({ type: z.literal('credentials.ask'), nonce: nonceSchema }),
+  /** The certificate for these keys, and what else the agent needs to speak TLS from now on. */
+  z.strictObject({
+    type: z.literal('credentials'),
+    certificate: z.string(),
+    authorities: z.array(z.string()),
+    crosses: z.array(z.string()),
+  }),
   /** Answers the agent's `shutdown`: the cluster knows it, and replaces the replicas of the node. */
   z.strictObject({ type: z.literal('shutdown') }),
 ]);
@@ -156,3 +265,4 @@ export type SetVersion = z.infer<typeof setVersionSchema>;
 export type AgentUp = z.infer<typeof agentUpSchema>;
 export type AgentDown = z.infer<typeof agentDownSchema>;
 export type Assigned = z.infer<typeof assignedSchema>;
+export type DeliveredSecret = z.infer<typeof deliveredSecretSchema>;

@@ -38,7 +38,7 @@ export const listSchema = <T extends z.ZodType>(item: T) =>
 const changesSchema = z
   .array(
     z.strictObject({
-      kind: z.literal('Service'),
+      kind: z.enum(['Service', 'Route']),
       name: z.string(),
       action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
     }),
@@ -225,8 +225,16 @@ const peerViewSchema = z.strictObject({
 export type PeerView = z.infer<typeof peerViewSchema>;
 
 const alarmViewSchema = z.strictObject({
-  peer: z.string().describe('id of the peer that it is about'),
-  kind: z.enum(['corruption', 'disk-full', 'state-differs', 'disk-stalled', 'outdated']),
+  peer: z.string().describe('id of the peer, or name of the node, that it is about'),
+  kind: z.enum([
+    'corruption',
+    'disk-full',
+    'state-differs',
+    'disk-stalled',
+    'outdated',
+    'archives',
+    'certificate',
+  ]),
   message: z.string().describe('what happened, and what to do'),
   sinceMs: z.number().min(0).describe('since when, in milliseconds since 1970'),
 });

@@ -5,13 +5,15 @@
 // U2. Written and read as a stream: neither side holds more than one chunk.
 //
 // Form: `ORIONBAK`, then frames, each a u32 length (little endian) and so many bytes. The first is the header, as JSON. Each
-// of the others is a chunk of rows: u32 number (from 0), u32 CRC-32 of what follows, rows. A length of 0 ends it; behind
-// it stands the SHA-256 of everything before.
+// of the others is a chunk of rows: u32 number (from 0), u32 CRC-32 of what follows, rows. A length of 0 ends them. Then come the archives
+// that the header lists, if any, in frames of their own; and last the SHA-256 of everything before.
 
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { Sha256 } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
+import type { ArchiveName } from './archives.ts';
 import { formatAt, supportedLevel } from './level.ts';
+import { archiveDigestSchema } from './source-schema.ts';
 
 const magic = 'ORIONBAK';
 /**
@@ -38,6 +40,10 @@ export interface BackupHeader {
   readonly time: number;
   /** State hash over all rows. */
   readonly hash: string;
+  /** Files of services that it holds, in their order. Absent: none. */
+  readonly archives?: readonly ArchiveName[];
+  /** Those that the state names, and that no peer had. Absent: none. */
+  readonly lost?: readonly ArchiveName[];
 }
 
 export interface BackupChunk {
@@ -49,13 +55,16 @@ export interface BackupChunk {
 export type BackupPart =
   | { readonly kind: 'header'; readonly header: BackupHeader }
   | { readonly kind: 'chunk'; readonly chunk: BackupChunk }
+  /** A piece of one of the archives, which come behind all chunks. */
+  | { readonly kind: 'archive'; readonly archive: ArchiveName; readonly bytes: Uint8Array }
   /** It was whole; this is its size. */
   | { readonly kind: 'end'; readonly bytes: number };
 
-/** The bytes of a backup, a frame at a time. */
+/** The bytes of a backup, a frame at a time. `read`: the content of an archive that the header lists. */
 export async function* writeBackup(
   header: BackupHeader,
   chunks: AsyncIterable<BackupChunk>,
+  read?: (archive: ArchiveName) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Buffer, void, undefined> {
   const hash = new Sha256();
   const hashed = (bytes: Buffer): Buffer => (hash.update(bytes), bytes);
@@ -67,6 +76,9 @@ export async function* writeBackup(
     yield hashed(frame(head, bytes));
   }
   yield hashed(Buffer.alloc(4));
+  for (const archive of header.archives ?? []) {
+    for await (const piece of read?.(archive) ?? []) if (piece.length > 0) yield hashed(frame(piece));
+  }
   yield hash.digest();
 }
 
@@ -86,7 +98,8 @@ export async function* readBackup(
   const input = new Input(source);
   if ((await input.take(magic.length)).toString('latin1') !== magic)
     throw damaged(0, 'this is no backup of orion');
-  yield { kind: 'header', header: headerOf(await input.frame()) };
+  const header = headerOf(await input.frame());
+  yield { kind: 'header', header };
   for (let number = 0; ; number += 1) {
     const at = input.at;
     const bytes = await input.frame();
@@ -94,6 +107,16 @@ export async function* readBackup(
     if (bytes.length < 8 || bytes.readUInt32LE(0) !== number)
       throw damaged(at, `chunk ${number} was expected`);
     yield { kind: 'chunk', chunk: { number, checksum: bytes.readUInt32LE(4), bytes: bytes.subarray(8) } };
+  }
+  for (const archive of header.archives ?? []) {
+    for (let left = archive.bytes; left > 0;) {
+      const at = input.at;
+      const bytes = await input.frame();
+      if (bytes.length === 0 || bytes.length > left)
+        throw damaged(at, `files ${archive.digest} were expected`);
+      left -= bytes.length;
+      yield { kind: 'archive', archive, bytes };
+    }
   }
   const expected = input.hash();
   const at = input.at;
@@ -121,10 +144,18 @@ function headerOf(bytes: Buffer): BackupHeader {
     Number.isSafeInteger(format) &&
     Number(format) >= 1 &&
     counts.every((count) => Number.isSafeInteger(count) && Number(count) >= 0) &&
-    texts.every((text) => typeof text === 'string');
+    texts.every((text) => typeof text === 'string') &&
+    [header?.archives ?? [], header?.lost ?? []].every(isArchives);
   if (!isHeader) throw damaged(magic.length, 'its header is not one');
   return header as BackupHeader;
 }
+
+const isArchives = (value: unknown): boolean =>
+  Array.isArray(value) &&
+  (value as readonly Partial<ArchiveName>[]).every(
+    ({ digest, bytes }) =>
+      archiveDigestSchema.safeParse(digest).success && Number.isSafeInteger(bytes) && Number(bytes) >= 0,
+  );
 
 const damaged = (at: number, why: string): OrionError =>
   new OrionError('MALFORMED', `The backup cannot be used: at byte ${at}, ${why}. Take another one.`);

@@ -11,6 +11,10 @@ export const capabilitiesHeader = 'orion-capabilities';
 export const relayHeader = 'orion-relay';
 /** Of a peer that does so: the address of the agent. */
 export const relayedForHeader = 'orion-relayed-for';
+/** Of a peer that does so, in a locked cluster: the node of whose certificate the agent has proved to have the key. */
+export const relayedNodeHeader = 'orion-relayed-node';
+/** Of an agent that opens a tunnel: which one the leader asked for (tunnel.ts). */
+export const tunnelHeader = 'orion-tunnel';
 /** Of an agent: which build it is, and the highest feature level that it supports (level.ts). For people. */
 export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
 
@@ -18,9 +22,31 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * Of this build, agents and peers alike. `tolerant`: ignores unknown fields and messages. `previousLogs`: the agent keeps logs of
  * replicas that were replaced, and takes `logs.previous`. `health`: the agent checks replicas, and peers take `ready` in its reports.
  * `shutdown`: the agent tells that its machine shuts down, and the leader answers it. `isolation`: the agent stops replicas with
- * `onIsolation: stop` when it is cut off, and sets ORION_FENCE.
+ * `onIsolation: stop` when it is cut off, and sets ORION_FENCE. `usage`: the agent tells what replicas use, takes `usage.read`,
+ * and keeps replicas within `resources.limits`. `hooks`: the agent runs hooks, and peers take their ends.
+ * `credentials`: the agent takes credentials over its session, while an open cluster is being locked.
+ * `secrets`: the agent opens secrets for replicas; others are not told of services that use them. `network`: the agent runs a proxy for its
+ * machine, and takes what that needs to know. `sources`: the agent fetches, unpacks and builds files of services. `runtimes`: it knows
+ * containers, static sites, WebAssembly and versions of runtimes. `hardware`: it tells of its machine, and assigns graphics processors.
+ * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
  */
-const capabilities = ['tolerant', 'previousLogs', 'health', 'shutdown', 'isolation'] as const;
+const capabilities = [
+  'tolerant',
+  'previousLogs',
+  'health',
+  'shutdown',
+  'isolation',
+  'usage',
+  'hooks',
+  'credentials',
+  'secrets',
+  'network',
+  'sources',
+  'runtimes',
+  'hardware',
+  'tunnels',
+  'logQueries',
+] as const;
 
 export type Capability = (typeof capabilities)[number];
 

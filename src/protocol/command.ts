@@ -7,7 +7,12 @@
 // C3. `schema` names the form. A peer that does not know it stops; it never skips a committed command.
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
+import type { Capability } from './capabilities.ts';
+import type { HookEnd } from './hooks.ts';
+import type { MachineFacts } from './machine-facts.ts';
+import type { NodeProxy } from './network.ts';
 import type {
+  Certificate,
   Condition,
   Event,
   NodeState,
@@ -17,6 +22,18 @@ import type {
   Runtime,
   ServiceSpec,
 } from './objects.ts';
+import type {
+  AuthorityRecord,
+  IssuedCertificate,
+  JoinedMachine,
+  MachineRole,
+  NewInvite,
+  SealedSecret,
+  SecretRecord,
+  SecurityRow,
+} from './security.ts';
+import type { Role } from './roles.ts';
+import type { RouteSpec } from './route-schema.ts';
 
 export const commandSchemaVersion = 1;
 
@@ -53,11 +70,18 @@ export interface ManifestService {
   readonly spec: ServiceSpec;
 }
 
+export interface ManifestRoute {
+  readonly name: string;
+  readonly spec: RouteSpec;
+}
+
 /** What one `kind: Config` document asks for, normalised: defaults filled in, commands split, sizes in bytes. */
 export interface Manifest {
   /** `metadata.name`. */
   readonly owner: string;
   readonly services: readonly ManifestService[];
+  /** From level 2 on. Absent: none. */
+  readonly routes?: readonly ManifestRoute[];
 }
 
 /** An agent's report about the replica of one assignment. */
@@ -65,6 +89,16 @@ export type AssignmentReport = ReplicaReport & { readonly assignmentId: string }
 
 /** Something that happened `count` times since the last command that told of it. */
 export type SeenEvent = Event['spec'] & Event['status'];
+
+/** What a certificate from files says. */
+export interface CertificateFacts {
+  readonly hosts: readonly string[];
+  /** PEM, its own certificate first. */
+  readonly chain: string;
+  /** RFC 3339. */
+  readonly notBefore: string;
+  readonly notAfter: string;
+}
 
 export type CommandBody =
   // Users. ------------------------------------------------------------------------------------------------
@@ -86,6 +120,9 @@ export type CommandBody =
     } & Preconditions)
   /** A new revision with the same spec: every replica is replaced. */
   | ({ readonly kind: 'service.restart'; readonly name: string } & Preconditions)
+  /** Its replicas end, and their number stays as it is; or they run again. Nothing changes if it is so already. */
+  | ({ readonly kind: 'service.stop'; readonly name: string } & Preconditions)
+  | ({ readonly kind: 'service.start'; readonly name: string } & Preconditions)
   /** Starts a replacement of replica `index` on `node`; the replica stops once that is healthy. */
   | ({
       readonly kind: 'service.move';
@@ -101,8 +138,33 @@ export type CommandBody =
     } & Preconditions)
   /** Its replicas are asked to stop in the same entry; each is deleted once its end is reported. */
   | ({ readonly kind: 'service.delete'; readonly name: string } & Preconditions)
+  | ({ readonly kind: 'route.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'setting.put'; readonly name: string; readonly data: string } & Preconditions)
   | ({ readonly kind: 'setting.delete'; readonly name: string } & Preconditions)
+  /** Sealed by the client, or by the peer that it asked (security/secrets.ts). */
+  | ({ readonly kind: 'secret.put'; readonly sealed: SealedSecret; readonly bytes: number } & Preconditions)
+  | ({ readonly kind: 'secret.delete'; readonly name: string } & Preconditions)
+  /** Their keys, sealed anew with the current secret of the cluster. A secret that was set meanwhile is left out. */
+  | {
+      readonly kind: 'secret.reseal';
+      readonly keys: readonly Pick<SealedSecret, 'name' | 'version' | 'key' | 'generation'>[];
+    }
+  /** From files. Its private key is sealed as a secret is. */
+  | ({
+      readonly kind: 'certificate.put';
+      readonly name: string;
+      readonly sealed: SealedSecret;
+    } & CertificateFacts &
+      Preconditions)
+  | ({ readonly kind: 'certificate.delete'; readonly name: string } & Preconditions)
+  /** Refused when there is one of that name. `ttlSeconds`: until it expires; absent: it does not. */
+  | {
+      readonly kind: 'token.create';
+      readonly name: string;
+      readonly role: Role;
+      readonly ttlSeconds?: number | undefined;
+    }
+  | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Only a node that is down; its lost assignments go with it. */
   | ({ readonly kind: 'node.delete'; readonly name: string } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
@@ -119,6 +181,68 @@ export type CommandBody =
       readonly name: string;
       readonly labels: Readonly<Record<string, string | null>>;
     } & Preconditions)
+  // Security of the cluster (security.ts). -------------------------------------------------------------------
+  /** Its first authority and secret, of which private parts are sealed. Refused when it has one. */
+  | {
+      readonly kind: 'security.found';
+      readonly mode: SecurityRow['mode'];
+      readonly domain: string;
+      readonly authority: AuthorityRecord;
+      readonly authorityKey: string;
+      /** The secret, sealed for the recovery key and each peer in `machines`. */
+      readonly secret: SecretRecord['sealed'];
+      readonly recoveryKey: string;
+      readonly machines: readonly JoinedMachine[];
+      readonly invite?: NewInvite | undefined;
+    }
+  /** Ends the conversion of an open cluster. */
+  | { readonly kind: 'security.lock' }
+  /** Another authority and secret, beside those before. Refused unless that is sealed for every peer, and follows the last one. */
+  | {
+      readonly kind: 'security.rotate';
+      readonly generation: number;
+      readonly authority: AuthorityRecord;
+      readonly authorityKey: string;
+      /** The new authority, signed by the one before. */
+      readonly cross: string;
+      readonly sealed: SecretRecord['sealed'];
+    }
+  /** Authorities and secrets before the current ones are worth nothing from now on. */
+  | { readonly kind: 'security.forget' }
+  | { readonly kind: 'invite.create'; readonly invite: NewInvite }
+  /** Takes an invitation, and adds the machines that came with it. */
+  | {
+      readonly kind: 'machine.join';
+      /** Its id. */
+      readonly invite: string;
+      readonly machines: readonly JoinedMachine[];
+      /** With a peer: each secret by its generation, sealed for that peer. */
+      readonly sealed: Readonly<Record<number, string>>;
+      readonly next?: NewInvite | undefined;
+    }
+  /** While an open cluster is being locked: one of its peers or nodes gets credentials, unless it uses some already. */
+  | {
+      readonly kind: 'machine.admit';
+      readonly machine: JoinedMachine;
+      /** For a peer: each secret by its generation, sealed for it. */
+      readonly sealed: Readonly<Record<number, string>>;
+    }
+  /** The first peer of a cluster that begins anew from a backup has another key. */
+  | {
+      readonly kind: 'machine.restore';
+      readonly machine: JoinedMachine;
+      /** Each secret by its generation, sealed for that peer. */
+      readonly sealed: Readonly<Record<number, string>>;
+    }
+  /** A machine got another certificate for the same key. */
+  | ({
+      readonly kind: 'machine.renew';
+      readonly role: MachineRole;
+      readonly name: string;
+      readonly key: string;
+    } & IssuedCertificate)
+  /** Its credentials are worth nothing from now on. */
+  | { readonly kind: 'machine.remove'; readonly role: MachineRole; readonly name: string }
   // Controllers. --------------------------------------------------------------------------------------------
   /**
    * Places replica `index` of a service's `revision` on a node. Refused when the service's generation has moved, when
@@ -169,6 +293,15 @@ export type CommandBody =
       /** Replaced by type; `lastTransitionTime` is kept where the status is the same. */
       readonly conditions: readonly Omit<Condition, 'lastTransitionTime'>[];
     })
+  /** Its load needs another number of replicas, as `message` says. Refused when its generation has moved. */
+  | (Fenced & {
+      readonly kind: 'service.autoscale';
+      readonly service: string;
+      readonly serviceUid: string;
+      readonly generation: number;
+      readonly replicas: number;
+      readonly message: string;
+    })
   /** Its canary was ready for long enough: the other replicas follow. Refused when its generation or revision has moved. */
   | (Fenced & Rollout & { readonly kind: 'rollout.promote' })
   /**
@@ -177,6 +310,21 @@ export type CommandBody =
    */
   | (Fenced &
       Rollout & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
+  /** Gives a run of a hook to the agent of this replica. Refused when it has a node already. */
+  | (Fenced & {
+      readonly kind: 'hook.give';
+      readonly service: string;
+      /** Its id. */
+      readonly run: string;
+      readonly assignmentId: string;
+    })
+  /** The node that has a run of a hook is down: nobody can tell how it ended, unless the node comes back. */
+  | (Fenced & {
+      readonly kind: 'hook.lose';
+      readonly service: string;
+      readonly run: string;
+      readonly node: string;
+    })
   /** A change of a node's state; `down` makes its assignments lost. Refused when its resourceVersion has moved. */
   | (Fenced & {
       readonly kind: 'node.state';
@@ -184,6 +332,12 @@ export type CommandBody =
       readonly resourceVersion: string;
       readonly state: NodeState;
       readonly reason: string;
+    })
+  /** How far a peer is that joined. */
+  | (Fenced & {
+      readonly kind: 'machine.progress';
+      readonly name: string;
+      readonly state: 'learner' | 'voter';
     })
   /**
    * Asks every replica of a node to stop: after the deadline of its drain, or since its machine shuts down. Those that run at most
@@ -203,6 +357,26 @@ export type CommandBody =
     })
   /** Every member supports `level`: it is the active one from here on. Refused when it is not above the active one. */
   | (Fenced & { readonly kind: 'level.raise'; readonly level: number })
+  /** A certificate that the cluster gets itself, and has not yet. Refused when there is one of that name. */
+  | (Fenced & {
+      readonly kind: 'certificate.want';
+      readonly name: string;
+      readonly host: string;
+      readonly issuer: 'acme' | 'local';
+    })
+  /** How it stands with such a certificate; `sealed`: its private key, if that is new. Refused for another uid. */
+  | (Fenced & {
+      readonly kind: 'certificate.report';
+      readonly name: string;
+      readonly uid: string;
+      readonly status: Omit<Certificate['status'], 'conditions'>;
+      readonly conditions: readonly Omit<Condition, 'lastTransitionTime'>[];
+      readonly sealed?: SealedSecret | undefined;
+    })
+  /** No route has needed it for long. Refused for another uid. */
+  | (Fenced & { readonly kind: 'certificate.forget'; readonly name: string; readonly uid: string })
+  /** A key of the cluster itself, which takes the place of the one of that name (protocol/own-secrets.ts). */
+  | (Fenced & { readonly kind: 'secret.keep'; readonly sealed: SealedSecret })
   /** What happened to objects, for people: counted by what it says. At most `limits.eventsMax` are kept. */
   | (Fenced & { readonly kind: 'event.record'; readonly events: readonly SeenEvent[] })
   // The agents' gateway. --------------------------------------------------------------------------------------
@@ -217,6 +391,10 @@ export type CommandBody =
       readonly labels: Readonly<Record<string, string>>;
       readonly capacity: Resources;
       readonly runtimes: readonly Runtime[];
+      /** From level 2 on. */
+      readonly capabilities?: readonly Capability[];
+      /** Of agents with `hardware`, from level 2 on. */
+      readonly facts?: MachineFacts;
       readonly running: readonly string[];
     })
   /**
@@ -227,11 +405,21 @@ export type CommandBody =
       readonly kind: 'assignment.report';
       readonly node: string;
       readonly reports: readonly AssignmentReport[];
+    })
+  /** Where the proxy of a node listens, and what it cannot serve. */
+  | (Fenced & { readonly kind: 'node.proxy'; readonly node: string; readonly proxy: NodeProxy })
+  /** How a run of a hook ended on `node`. Ignored if the run is not there, or not on this node. */
+  | (Fenced & {
+      readonly kind: 'hook.end';
+      readonly service: string;
+      readonly run: string;
+      readonly node: string;
+      readonly end: HookEnd;
     });
 
 /** Whose write a command is, and which: what the state remembers of it (records.ts, OperationRow). */
 export interface Origin {
-  /** `anonymous` until there are tokens. */
+  /** The name of a token; `anonymous` in an open cluster. */
   readonly actor: string;
   readonly method: string;
   /** Without the query; at most `limits.operationPathCharsMax` characters. */
@@ -264,9 +452,23 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'service.undo': 1,
   'service.restart': 1,
   'service.rollout': 2,
+  'service.stop': 2,
+  'service.start': 2,
   'service.delete': 1,
+  'route.delete': 2,
   'setting.put': 1,
   'setting.delete': 1,
+  'secret.put': 2,
+  'secret.delete': 2,
+  'secret.reseal': 2,
+  'secret.keep': 2,
+  'certificate.put': 2,
+  'certificate.delete': 2,
+  'certificate.want': 2,
+  'certificate.report': 2,
+  'certificate.forget': 2,
+  'token.create': 2,
+  'token.delete': 2,
   'node.delete': 1,
   'node.schedule': 2,
   'node.drain': 2,
@@ -274,10 +476,12 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'node.label': 2,
   'node.evict': 2,
   'node.drained': 2,
+  'node.proxy': 2,
   'assignment.create': 1,
   'assignment.stop': 1,
   'assignment.preempt': 2,
   'service.conditions': 1,
+  'service.autoscale': 2,
   'rollout.promote': 2,
   'rollout.revert': 2,
   'node.state': 1,
@@ -285,10 +489,24 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'level.raise': 1,
   'node.register': 1,
   'assignment.report': 1,
+  'security.found': 2,
+  'security.lock': 2,
+  'security.rotate': 2,
+  'security.forget': 2,
+  'invite.create': 2,
+  'machine.join': 2,
+  'machine.admit': 2,
+  'machine.restore': 2,
+  'machine.renew': 2,
+  'machine.progress': 2,
+  'machine.remove': 2,
+  'hook.give': 2,
+  'hook.lose': 2,
+  'hook.end': 2,
 };
 
 export interface ObjectChange {
-  readonly kind: 'Service';
+  readonly kind: 'Service' | 'Route';
   readonly name: string;
   readonly action: 'created' | 'updated' | 'deleted' | 'unchanged';
 }

@@ -19,10 +19,20 @@ const broken: Omit<ErrorMeaning, 'title'> = { status: 500, help: 'Look into the 
 export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   MALFORMED: { status: 400, title: 'Malformed request', help: 'Mend the syntax of what was sent.' },
   USAGE: { status: 400, title: 'Wrong usage', help: 'GET /api/docs describes every request.' },
+  UNAUTHENTICATED: {
+    status: 401,
+    title: 'Not authenticated',
+    help: 'Send a valid token: `orion login` keeps one for the command line.',
+  },
   FORBIDDEN: {
     status: 403,
     title: 'Forbidden',
-    help: 'Call the peer by a loopback name or by a host of its configured api address.',
+    help: 'Use a token whose role is sufficient, and a host name that the peer is configured with.',
+  },
+  LOCKED: {
+    status: 403,
+    title: 'Locked cluster',
+    help: 'People call it by https://, after `orion login https://HOST:PORT`; machines join it with `orion cluster join`.',
   },
   NOT_FOUND: { status: 404, title: 'Not found', help: 'List what is there first.' },
   METHOD_NOT_ALLOWED: {
@@ -37,6 +47,16 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
     status: 409,
     title: 'Some peers are too old',
     help: 'Upgrade orion on the peers that are named, then send it again.',
+  },
+  MISSING_ARCHIVE: {
+    status: 409,
+    title: 'Files are missing',
+    help: 'Upload the archive first, as `orion apply` does.',
+  },
+  STORE_FULL: {
+    status: 507,
+    title: 'No room for files',
+    help: 'Delete services or make room on the disks of the peers, then send it again.',
   },
   CHANGE_IN_PROGRESS: {
     status: 409,

@@ -1,4 +1,5 @@
 // The replicas that a service asks for: `replicas` of them anywhere, or with `everyNode` one on each node that its placement permits.
+// None while it is stopped.
 //
 // N1. A node keeps its index until it is deleted or its labels no longer match, also while it is down.
 // N2. A node that is down, or shuts down, asks for no replica, so that a machine that is off does not hold up a rollout.
@@ -13,6 +14,7 @@ type ServiceNode = NonNullable<Service['status']['nodes']>[number];
 
 /** Indexes of the replicas that `service` asks for now, in order. */
 export function indexesOf({ spec, status }: Asking): readonly number[] {
+  if (spec.stopped === true) return [];
   if (spec.everyNode !== true) return Array.from({ length: spec.replicas }, (_, index) => index);
   return (status.nodes ?? [])
     .filter(({ isDown }) => isDown !== true)
@@ -25,8 +27,8 @@ export function askedOf(service: Asking): {
   readonly size: number;
   readonly has: (index: number) => boolean;
 } {
-  const { everyNode, replicas } = service.spec;
-  if (everyNode === true) return new Set(indexesOf(service));
+  const { everyNode, replicas, stopped } = service.spec;
+  if (everyNode === true || stopped === true) return new Set(indexesOf(service));
   return { size: replicas, has: (index) => index < replicas };
 }
 
@@ -35,6 +37,7 @@ export function isAskedFor(
   { spec, status }: Asking,
   { index, node }: { index: number; node: string },
 ): boolean {
+  if (spec.stopped === true) return false;
   if (spec.everyNode !== true) return index < spec.replicas;
   return status.nodes?.some((one) => one.name === node && one.index === index) ?? false;
 }

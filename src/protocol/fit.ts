@@ -2,11 +2,14 @@
 // Cpu is counted in thousandths of a core, so that sums are whole numbers and the same on every peer.
 
 import { limits } from '../lib/limits.ts';
+import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { isSchedulable } from './node.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from './objects.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
+import { mebibytes } from './quantity.ts';
 import { specBytesOf } from './references.ts';
 import { isReserving } from './replica.ts';
+import { hasVersion, installText, runtimeText } from './runtime-versions.ts';
 
 /** What is left of a node. May be negative: a node that returns can hold more than it has. */
 export interface Room {
@@ -17,6 +20,8 @@ export interface Room {
   readonly ports: ReadonlySet<number>;
   /** Bytes that its agent can still be told of. */
   readonly setBytes: number;
+  /** Ids of graphics processors that no replica has, in the order in which they are given out. */
+  readonly gpus: readonly string[];
   /** Replicas that run or may run on it, by service. Those placed in a pass count only for services that ask for `apart`. */
   readonly replicas: ReadonlyMap<string, number>;
 }
@@ -34,6 +39,8 @@ export interface FitFilter {
   explain(count: number, service: Asking): string;
   /** What it compared, whether it passed or not: `needs 2, has 0.5`. */
   detail(service: Asking, node: Node, room: Room): string;
+  /** What a person can do where it fails. */
+  remedy?(service: Asking): string;
 }
 
 const isReady: FitFilter = {
@@ -54,9 +61,30 @@ const takesReplicas: FitFilter = {
 };
 const hasRuntime: FitFilter = {
   name: 'runtime',
-  check: ({ spec }, node) => node.status.runtimes.includes(spec.runtime),
-  explain: (count, { spec }) => `${count} node(s) lack the runtime ${spec.runtime}`,
-  detail: ({ spec }, node) => `needs ${spec.runtime}, has ${node.status.runtimes.join(' ') || 'none'}`,
+  check: ({ spec }, { status }) =>
+    status.runtimes.includes(spec.runtime) && hasVersion(status.runtimeVersions ?? [], spec),
+  explain: (count, { spec }) => `${count} node(s) lack the runtime ${runtimeText(spec)}`,
+  detail: ({ spec }, { status }) => {
+    const { runtimes, runtimeVersions = [] } = status;
+    const versions = runtimeVersions
+      .filter(({ name }) => name === spec.runtime)
+      .map(({ version }) => version);
+    const known = spec.runtimeVersion === undefined || versions.length === 0 ? runtimes : versions;
+    return `needs ${runtimeText(spec)}, has ${known.join(' ') || 'none'}`;
+  },
+  remedy: ({ spec }) => `to install ${runtimeText(spec)} on a node, ${installText(spec)}`,
+};
+const hasCapableAgent: FitFilter = {
+  name: 'agent',
+  concerns: ({ spec }) => demandingFields(spec).length > 0,
+  check: ({ spec }, { status }) => unsupportedFields(spec, status.capabilities).length === 0,
+  explain: (count, { spec }) =>
+    `${count} node(s) have an agent too old for ${demandingFields(spec).join(', ')}`,
+  detail: ({ spec }, { metadata, status }) => {
+    const unsupported = unsupportedFields(spec, status.capabilities);
+    if (unsupported.length === 0) return `supports ${demandingFields(spec).join(', ')}`;
+    return `upgrade the agent of ${metadata.name}: it does not support ${unsupported.join(', ')}`;
+  },
 };
 const hasLabels: FitFilter = {
   name: 'labels',
@@ -91,6 +119,15 @@ const hasPorts: FitFilter = {
   },
 };
 
+const hasGpus: FitFilter = {
+  name: 'gpus',
+  concerns: ({ spec }) => spec.placement.gpus !== undefined,
+  check: ({ spec }, _node, room) => (spec.placement.gpus ?? 0) <= room.gpus.length,
+  explain: (count) => `${count} node(s) lack free graphics processors`,
+  detail: ({ spec }, { status }, room) =>
+    `needs ${spec.placement.gpus ?? 0}, has ${room.gpus.length} free of ${status.capacity.gpus?.length ?? 0}`,
+};
+
 const matchesWhere: FitFilter = {
   name: 'where',
   concerns: ({ spec }) => spec.placement.where !== undefined,
@@ -120,13 +157,13 @@ export function takenPorts(spec: ServiceSpec, room: Room): number[] {
   return fixedPorts(spec).filter((port) => room.ports.has(port));
 }
 
-const mebibytes = (bytes: number): string => `${Number((bytes / 1024 ** 2).toFixed(1))}Mi`;
-
 export interface FitVerdict {
   readonly filter: string;
   readonly passed: boolean;
   /** What was compared. */
   readonly detail: string;
+  /** If it failed: what a person can do, if that does not follow. */
+  readonly remedy?: string;
 }
 /** As much as any replica may take: how much this one takes is known once its settings are filled in. */
 const canBeTold: FitFilter = {
@@ -141,6 +178,7 @@ const canBeTold: FitFilter = {
 const fitFilters: readonly FitFilter[] = [
   isReady,
   takesReplicas,
+  hasCapableAgent,
   hasRuntime,
   hasLabels,
   matchesWhere,
@@ -148,34 +186,48 @@ const fitFilters: readonly FitFilter[] = [
   hasCpu,
   hasMemory,
   hasPorts,
+  hasGpus,
   canBeTold,
 ];
 
 /** Whether a node lacks something that other replicas on it may give back. */
 export const isWantOfRoom = (filter: object): boolean => wantsOfRoom.has(filter);
 
-const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, canBeTold]);
+const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
 
 export const milli = (cores: number): number => Math.round(cores * 1_000);
 
 /** Why `node` cannot take one more replica of `service`; undefined when it can. */
-export function misfit(service: Asking, node: Node, room: Room): FitFilter | undefined {
-  for (const filter of fitFilters) if (!filter.check(service, node, room)) return filter;
+export function misfit(service: Asking, node: Node, room: Room, filters = fitFilters): FitFilter | undefined {
+  for (const filter of filters) if (!filter.check(service, node, room)) return filter;
   return undefined;
 }
 
-/** Services with the same key get the same verdicts, except for `apart`: it holds every field that a filter reads. */
+/** Filters whose verdict depends on replicas of the service itself: only nodes with such replicas can fail. */
+export const ownFilters: readonly FitFilter[] = [isApart];
+export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
+
+/** Services with the same key get the same verdicts of the common filters: it holds every field that these read. */
 export const fitKey = ({ spec }: Asking): string =>
-  JSON.stringify([spec.runtime, spec.ports, spec.resources, spec.placement, spec.everyNode]);
+  JSON.stringify([
+    spec.runtime,
+    spec.runtimeVersion,
+    spec.ports,
+    spec.resources,
+    spec.placement,
+    spec.everyNode,
+    demandingFields(spec),
+  ]);
 
 /** Every filter's verdict on one more replica of `service` on `node`. */
 export function judgeFit(service: Asking, node: Node, room: Room): readonly FitVerdict[] {
   const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
-  return asked.map((filter) => ({
-    filter: filter.name,
-    passed: filter.check(service, node, room),
-    detail: filter.detail(service, node, room),
-  }));
+  return asked.map((filter) => {
+    const passed = filter.check(service, node, room);
+    const remedy = passed ? undefined : filter.remedy?.(service);
+    const verdict = { filter: filter.name, passed, detail: filter.detail(service, node, room) };
+    return remedy === undefined ? verdict : Object.assign(verdict, { remedy });
+  });
 }
 
 /** What the assignments of a node reserve. */
@@ -202,10 +254,19 @@ export function roomOf({ status }: Node, assignments: readonly Assignment[]): Ro
     if (!isReserving(assignment)) continue;
     milliCpu -= milli(workload.resources.cpu);
     memory -= workload.resources.memory;
-    for (const port of portsOf(assignment)) ports.add(port);
+    for (const { port } of workload.ports) if (port !== undefined) ports.add(port);
+    for (const port of Object.values(assignment.status.ports)) ports.add(port);
     replicas.set(service, (replicas.get(service) ?? 0) + 1);
   }
-  return { milliCpu, memory, ports, setBytes, replicas };
+  return { milliCpu, memory, ports, gpus: freeGpus(status, assignments), setBytes, replicas };
+}
+
+const noGpus: readonly string[] = [];
+
+function freeGpus({ capacity }: Node['status'], assignments: readonly Assignment[]): readonly string[] {
+  if (capacity.gpus === undefined) return noGpus;
+  const taken = new Set(assignments.filter(isReserving).flatMap(({ spec }) => spec.gpus ?? noGpus));
+  return capacity.gpus.map(({ id }) => id).filter((id) => !taken.has(id));
 }
 
 /** `room` after one replica of `service` was placed in it. */
@@ -216,6 +277,7 @@ export function roomWith(room: Room, { metadata, spec }: Asking): Room {
     milliCpu: room.milliCpu - milli(spec.resources.cpu),
     memory: room.memory - spec.resources.memory,
     ports: fixed.length === 0 ? room.ports : new Set([...room.ports, ...fixed]),
+    gpus: spec.placement.gpus === undefined ? room.gpus : room.gpus.slice(spec.placement.gpus),
     setBytes: room.setBytes - toldBytesOf(spec),
     replicas: spec.placement.apart === true ? withCount(replicas, metadata.name, 1) : replicas,
   };
@@ -231,6 +293,7 @@ export function roomWithout(room: Room, assignment: Assignment): Room {
     milliCpu: room.milliCpu + milli(resources.cpu),
     memory: room.memory + resources.memory,
     ports: new Set([...room.ports].filter((port) => !freed.includes(port))),
+    gpus: assignment.spec.gpus === undefined ? room.gpus : [...room.gpus, ...assignment.spec.gpus],
     setBytes,
     replicas: withCount(room.replicas, assignment.spec.service, -1),
   };
@@ -245,7 +308,11 @@ const withCount = (
 /** Beside a workload: the names and numbers of its assignment. */
 const aboutBytes = 512;
 
-const toldBytesOf = (workload: ServiceSpec | Workload): number => specBytesOf(workload) + aboutBytes;
+const toldBytesOf = (workload: ServiceSpec | Workload): number =>
+  specBytesOf(workload) +
+  aboutBytes +
+  // Unknown before the replica is placed.
+  ('usedSecrets' in workload ? (workload.usedSecrets?.bytes ?? 0) : 0);
 
 export function portsOf({ spec, status }: Assignment): number[] {
   return [...fixedPorts(spec.workload), ...Object.values(status.ports)];

@@ -35,8 +35,14 @@ export function foreignProgram(text: string): string | undefined {
   return isModule && /\bapps\b\s*:/.test(text) ? 'an ecosystem file of PM2' : undefined;
 }
 
+/** Of which `orion import` makes manifests. */
+const importable = new Set(['a Compose file', 'an ecosystem file of PM2', 'a Procfile']);
+
 /** What to do with a file that is `kind`: the form that orion reads, with the name of the first service if `value` tells it. */
 export function formFor(kind: string, value?: unknown): string {
+  if (importable.has(kind)) {
+    return `This is ${kind}. Make a manifest of it: orion import FILE > orion.yaml`;
+  }
   return `This is ${kind}. orion reads manifests of its own; orion init writes one, and each service looks like this:
   apiVersion: orion/v1
   kind: Config
@@ -52,14 +58,7 @@ export function formFor(kind: string, value?: unknown): string {
 
 function firstName(value: unknown): string {
   if (!isRaw(value)) return 'web';
-  const { metadata, services, apps } = value;
-  const [app] = Array.isArray(apps) ? apps : [];
-  const names: readonly unknown[] = [
-    isRaw(metadata) ? metadata['name'] : undefined,
-    isRaw(services) ? Object.keys(services)[0] : undefined,
-    isRaw(app) ? app['name'] : undefined,
-  ];
-  return names.find(isName) ?? 'web';
+  const { metadata } = value;
+  const name = isRaw(metadata) ? metadata['name'] : undefined;
+  return typeof name === 'string' && namePattern.test(name) ? name : 'web';
 }
-
-const isName = (name: unknown): name is string => typeof name === 'string' && namePattern.test(name);

@@ -19,11 +19,18 @@ export interface RequestOrigin {
   readonly origin: string | undefined;
 }
 
-/** A judge over requests. `allowedHosts` are host names, or the URLs of the peers' APIs that hold them. */
-export function hostGuard(allowedHosts: readonly string[]): (request: RequestOrigin) => boolean {
+/**
+ * A judge over requests. `allowedHosts` are host names, or the URLs of the peers' APIs that hold them. `ownApi`: the URL of this
+ * peer's API, if its address may change.
+ */
+export function hostGuard(
+  allowedHosts: readonly string[],
+  ownApi: () => string = () => '',
+): (request: RequestOrigin) => boolean {
   const allowed = new Set(allowedHosts.map((host) => hostOf(authorityOf(host) ?? host)));
   const permits = (host: string | undefined): boolean =>
-    host !== undefined && (isLoopback(host) || allowed.has(host));
+    host !== undefined &&
+    (isLoopback(host) || allowed.has(host) || host === hostOf(authorityOf(ownApi()) ?? ''));
   let last: string | undefined; // permitted: most requests call a peer by one name
   return ({ host, origin }) => {
     if (host === undefined || (host !== last && !permits(hostOf(host)))) return false;

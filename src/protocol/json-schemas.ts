@@ -18,13 +18,31 @@ import {
   revisionListSchema,
   transferAnswerSchema,
 } from './api.ts';
+import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
+import { certificateBodySchema } from './certificate-body.ts';
 import { rolloutActions } from './command.ts';
+import {
+  inviteAnswerSchema,
+  inviteBodySchema,
+  joinAnswerSchema,
+  joinBodySchema,
+  renewAnswerSchema,
+  renewBodySchema,
+  rotateBodySchema,
+  lockBodySchema,
+  newMachineSchema,
+  offerBodySchema,
+  securityAnswerSchema,
+} from './machines.ts';
 import { manifestSchema } from './manifest-schema.ts';
 import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
 import { addSchema } from './members.ts';
 import { auditAnswerSchema, operationSchema } from './operations.ts';
 import { objectSchemas } from './objects.ts';
+import { nodeHistorySchema, serviceUsageSchema, usageSchema } from './usage.ts';
+import { secretBodySchema } from './secrets.ts';
+import { newTokenSchema, tokenBodySchema, whoAmISchema } from './tokens.ts';
 
 type ListName = `${keyof typeof objectSchemas}List`;
 
@@ -46,11 +64,23 @@ const given = {
   ReadyAnswer: readyAnswerSchema,
   ClusterView: clusterViewSchema,
   LeaderStats: leaderStatsSchema,
+  Usage: usageSchema,
+  ServiceUsage: serviceUsageSchema,
+  NodeHistory: nodeHistorySchema,
   MembersAnswer: membersAnswerSchema,
   TransferAnswer: transferAnswerSchema,
+  SecurityAnswer: securityAnswerSchema,
+  InviteAnswer: inviteAnswerSchema,
+  JoinAnswer: joinAnswerSchema,
+  RenewAnswer: renewAnswerSchema,
+  ArchiveStatus: archiveStatusSchema,
+  ArchiveList: archiveListSchema,
+  ArchiveCopies: archiveCopiesSchema,
   Operation: operationSchema,
   AuditAnswer: auditAnswerSchema,
   Problem: problemSchema,
+  NewToken: newTokenSchema,
+  WhoAmI: whoAmISchema,
 };
 
 /** What a peer takes, as it is sent: before defaults are filled in. */
@@ -67,6 +97,8 @@ const taken = {
     revision: z.int().min(1).optional().describe('one that is kept; absent: the one before what runs'),
   }),
   RestartBody: z.strictObject({}),
+  StopBody: z.strictObject({}),
+  StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),
   DrainBody: drainBodySchema,
   MoveBody: moveBodySchema,
@@ -79,6 +111,16 @@ const taken = {
       ),
   }),
   PromoteBody: z.strictObject({}),
+  SecretBody: secretBodySchema,
+  CertificateBody: certificateBodySchema,
+  TokenBody: tokenBodySchema,
+  InviteBody: inviteBodySchema,
+  JoinBody: joinBodySchema,
+  RenewBody: renewBodySchema,
+  RotateBody: rotateBodySchema,
+  LockBody: lockBodySchema,
+  OfferBody: offerBodySchema,
+  NewMachine: newMachineSchema,
   AddPeerBody: addSchema,
   TransferBody: z.strictObject({
     to: z.string().min(1).optional().describe('id of a voter; absent: the one that holds most'),

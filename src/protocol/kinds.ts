@@ -19,6 +19,10 @@ export const kinds = {
   Assignment: { table: 'assignment', plural: 'assignments', short: ['asg'] },
   Setting: { table: 'setting', plural: 'settings', short: ['set', 'cfg'] },
   Event: { table: 'event', plural: 'events', short: ['ev'] },
+  Token: { table: 'token', plural: 'tokens', short: ['tok'] },
+  Secret: { table: 'secret', plural: 'secrets', short: ['sec'] },
+  Route: { table: 'route', plural: 'routes', short: ['rt'] },
+  Certificate: { table: 'certificate', plural: 'certificates', short: ['cert'] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;
@@ -35,6 +39,9 @@ export type RowOf = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]['tabl
 export type Collections = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]['plural']]: ObjectOf[Kind] };
 
 export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
+
+/** What a watch without `kind` tells of: clients of the first release fail on any other kind, and its peers know no other. */
+export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);
 

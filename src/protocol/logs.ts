@@ -2,6 +2,7 @@
 // and the gateway, which holds the agents.
 
 import type { OrionError } from '../lib/errors.ts';
+import type { LogSelection } from './log-selection.ts';
 
 export interface LogLine {
   /** Index of the replica that wrote it. */
@@ -33,6 +34,10 @@ export interface LogRequest {
   readonly follow: boolean;
   /** Earlier runs and replaced replicas in place of what runs now, as far as their nodes keep them. Default false. */
   readonly previous?: boolean | undefined;
+  /** What proxies answered for the service, in place of what its replicas write; `index` tells the nodes apart. Default false. */
+  readonly access?: boolean | undefined;
+  /** Only these lines. */
+  readonly select?: LogSelection | undefined;
 }
 
 export interface LogSink {

@@ -7,10 +7,16 @@
 import type { Issue } from '../lib/errors.ts';
 import type { SourceDocument } from './document.ts';
 import { checkSchema, healthSchema } from './health.ts';
-import { issueAt, servicesOf } from './manifest-rules.ts';
+import { hookActionSchema, hooksSchema } from './hooks.ts';
+import { type FormTools, hookForms } from './manifest-hooks.ts';
+import { routeForms } from './manifest-routes.ts';
+import { issueAt } from './manifest-rules.ts';
 import { isRaw, type Raw } from './raw.ts';
 import { rolloutPolicySchema } from './rollout-policy.ts';
+import { routeSpecSchema } from './route-schema.ts';
+import { scaleSchema } from './scaling.ts';
 import { splitShellWords } from './shell-words.ts';
+import { completed } from './workload-rules.ts';
 import type { ValuePath } from './yaml-value.ts';
 
 /** The keys that a manifest may have, by what they are keys of: one that is left empty counts as absent. */
@@ -69,17 +75,28 @@ class Forms {
       const [name = 'web'] = Object.keys(spec['services']);
       this.#refuse(path, `it is a list: write each service as - name: ${name}`);
     }
-    if (!Array.isArray(spec['services'])) return long;
-    const services = servicesOf(value).map((service, index) => this.#service(service, [...path, index]));
-    return { ...long, spec: { ...spec, services } };
+    const { services, routes } = spec;
+    return {
+      ...long,
+      spec: {
+        ...this.#filled(spec, new Set(['routes'])),
+        ...(Array.isArray(services) && {
+          services: services.map((service: unknown, index) => this.#service(service, [...path, index])),
+        }),
+        ...(Array.isArray(routes) && { routes: this.#each(routes, ['spec', 'routes'], this.#routes) }),
+      },
+    };
   }
 
   #service(given: unknown, path: ValuePath): unknown {
     if (!isRaw(given)) return given;
     this.#refuseHome(given, path);
-    return this.#fields(this.#filled(given, this.#known.service), path, {
+    return this.#fields(completed(this.#filled(given, this.#known.service)), path, {
       name: this.#text,
       path: this.#text,
+      source: (source, at) => (typeof source === 'object' ? source : this.#text(source, at)),
+      runtimeVersion: this.#text,
+      image: this.#text,
       entry: this.#text,
       command: this.#words,
       args: this.#arguments,
@@ -87,9 +104,15 @@ class Forms {
       priority: whole,
       ports: this.#ports,
       env: this.#pairs,
+      envFile: (file, at) => (Array.isArray(file) ? file : this.#text(file, at)),
       labels: this.#pairs,
-      files: (files, at) => this.#each(files, at, { setting: this.#text, path: this.#text }),
-      resources: (resources, at) => this.#object(resources, at, { cpu: cores }),
+      files: (files, at) =>
+        this.#each(files, at, { setting: this.#text, secret: this.#text, path: this.#text }),
+      resources: (resources, at) =>
+        this.#object(resources, at, {
+          cpu: cores,
+          limits: (most, place) => this.#object(most, place, { cpu: cores }),
+        }),
       placement: (placement, at) => this.#object(placement, at, { labels: this.#pairs }),
       stop: (stop, at) => this.#object(stop, at, { signal: signalName, graceSeconds: whole }),
       dependsOn: (names, at) =>
@@ -104,6 +127,7 @@ class Forms {
           deadlineSeconds: whole,
           canary: (canary, place) => this.#object(canary, place, { replicas: whole, seconds: whole }),
         }),
+      hooks: (hooks, at) => this.#object(hooks, at, this.#hooks),
     });
   }
 
@@ -183,8 +207,13 @@ class Forms {
     if (value === undefined) return value;
     return (Array.isArray(value) ? value : [value]).map((port: unknown, at) => {
       const place = Array.isArray(value) ? [...path, at] : path;
-      const given = this.#object(port, place, { name: this.#text, port: whole });
-      const number = whole(isRaw(given) ? given['port'] : given);
+      const given = this.#object(port, place, {
+        name: this.#text,
+        port: whole,
+        publish: whole,
+        target: whole,
+      });
+      const number = whole(isRaw(given) ? (given['port'] ?? given['publish']) : given);
       if (typeof number === 'number') {
         const name = at === 0 ? 'http' : `port-${number}`;
         return isRaw(given) ? Object.assign({ name }, given) : { name, port: number };
@@ -253,6 +282,19 @@ class Forms {
     }
   }
 
+  /** After the forms that they use. */
+  readonly #tools: FormTools = {
+    text: this.#text,
+    words: this.#words,
+    pairs: this.#pairs,
+    whole,
+    object: (given, path, fields) => this.#object(given, path, fields),
+    refuse: (path, message) => this.#refuse(path, message),
+  };
+
+  readonly #hooks = hookForms(this.#tools);
+  readonly #routes = routeForms(this.#tools);
+
   #refuse(path: ValuePath, message: string): void {
     this.issues.push(issueAt(this.#document, path, message));
   }
@@ -264,10 +306,15 @@ type Form = (value: unknown, path: ValuePath) => unknown;
 const nestedKeys: ReadonlySet<string> = new Set([
   'name',
   'port',
+  'publish',
+  'protocol',
+  'target',
   'setting',
+  'secret',
   'path',
   'cpu',
   'memory',
+  'limits',
   'labels',
   'strategy',
   'signal',
@@ -275,6 +322,10 @@ const nestedKeys: ReadonlySet<string> = new Set([
   ...Object.keys(healthSchema.shape),
   ...Object.keys(checkSchema.shape),
   ...Object.keys(rolloutPolicySchema.shape),
+  ...Object.keys(hooksSchema.shape),
+  ...Object.keys(scaleSchema.shape),
+  ...Object.keys(hookActionSchema.shape),
+  ...Object.keys(routeSpecSchema.shape),
 ]);
 
 /** A number in quotes is that number. */
@@ -296,9 +347,14 @@ function signalName(value: unknown): unknown {
   return name === undefined ? value : `SIG${name.toUpperCase()}`;
 }
 
+/** `8080:80` is how Compose publishes port 80 of a program. */
 function portRemedy(written: string): string {
-  const [, inner] = /^(?:[^:]*:)*(\d+)(?:\/\w+)?$/.exec(written) ?? [];
-  if (inner === undefined)
+  const [inner = '', outer = ''] = written
+    .replace(/\/\w+$/, '')
+    .split(':')
+    .toReversed();
+  if (!/^\d+$/.test(inner))
     return 'write the number of a port, or { name: http } for one that the agent chooses';
-  return `ports are not mapped: write the one on which the service listens, ${inner}`;
+  if (!/^\d+$/.test(outer)) return `write ${inner}`;
+  return `write ${outer === inner ? '' : `{ port: ${inner}, publish: ${outer} }, or `}{ publish: ${outer} } if the program reads PORT`;
 }

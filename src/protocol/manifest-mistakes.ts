@@ -54,6 +54,12 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
   const inArguments = mistakes.find(({ at }) => at >= command.length);
   if (inCommand !== undefined) add(['command', inCommand.at], inCommand.message);
   if (inArguments !== undefined) add(['args', inArguments.at - command.length], inArguments.message);
+  for (const [hook, actions = []] of Object.entries(spec.hooks ?? {})) {
+    for (const [at, { command: words = [] }] of actions.entries()) {
+      const [mistake] = commandMistakes(words, words.length, known);
+      add(['hooks', hook, at, 'command', mistake?.at ?? 0], mistake?.message);
+    }
+  }
   for (const [name, value] of Object.entries(env)) add(['env', name], envMistake(value, known));
   for (const [at, file] of files.entries()) {
     add(['files', at, 'path'], unresolved(file.path) ?? oddText(file.path));
@@ -72,11 +78,11 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
 
 // ── Settings ─────────────────────────────────────────────────────────────────────────────────────────────
 
-const reference = /\$\{settings\.([^}]{0,64})\}/;
+const reference = /\$\{(?:settings|secrets)\.([^}]{0,64})\}/;
 /** `${setting.x}`, `$settings.x`, `{{ settings.x }}` and the like: a word near `settings`, and a name behind it. */
 const nearReference = /[$%]?[{(]{0,2} ?([A-Za-z]{5,10}) ?[.:/_-] ?([a-z0-9][a-z0-9-]{0,62}) ?[)}%]{0,2}/g;
 
-/** Settings stand in env and files alone. */
+/** Settings and secrets stand in env and files alone. */
 function unresolved(text: string): string | undefined {
   const [whole, name = ''] = reference.exec(text) ?? [];
   if (whole === undefined) return settingTypo(text);

@@ -5,9 +5,17 @@
 import type { Issue } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { pathText, type SourceDocument } from './document.ts';
+import { hookIssues } from './manifest-hooks.ts';
+import { notWritable } from './manifest-values.ts';
 import { isRaw } from './raw.ts';
+import { routeIssues } from './route-rules.ts';
+import { limitIssues } from './resource-limits.ts';
+import { scaleIssues } from './scaling.ts';
+import { urlVariableOf } from './service-address.ts';
 import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
+import { partsOf } from './reference-parts.ts';
 import { malformedReference } from './references.ts';
+import { workloadIssues } from './workload-rules.ts';
 
 /** By these variables an agent finds the processes that it started, also after a restart of its own. */
 const supervisionEnv: ReadonlySet<string> = new Set(['ORION_AGENT_ID', 'ORION_ASSIGNMENT_ID']);
@@ -21,15 +29,17 @@ const toldEnv = [
   'ORION_NODE_ID',
 ];
 
-/** What neither a process nor the log can hold: NUL, or half of a surrogate pair. */
-export const notWritable = /[\0\p{Surrogate}]/u;
-
 /** Every broken rule, with its path and line. */
 export function ruleIssues(document: SourceDocument): readonly Issue[] {
   const services = servicesOf(document.value);
   return [
     ...duplicateIssues(services, ['spec', 'services'], document),
     ...services.flatMap((service, index) => serviceIssues(service, index, document)),
+    ...routesOf(document.value).flatMap((route, index) =>
+      (isRaw(route) ? routeIssues(route) : []).map(({ path, message }) =>
+        issueAt(document, ['spec', 'routes', index, ...path], message),
+      ),
+    ),
   ];
 }
 
@@ -45,6 +55,12 @@ export function servicesOf(value: unknown): readonly unknown[] {
   return Array.isArray(services) ? services : [];
 }
 
+/** The routes of what may be a manifest, each as it stands there. */
+export function routesOf(value: unknown): readonly unknown[] {
+  const routes = isRaw(value) && isRaw(value['spec']) ? value['spec']['routes'] : undefined;
+  return Array.isArray(routes) ? routes : [];
+}
+
 function serviceIssues(service: unknown, index: number, document: SourceDocument): readonly Issue[] {
   if (!isRaw(service)) return [];
   const path = ['spec', 'services', index];
@@ -52,11 +68,7 @@ function serviceIssues(service: unknown, index: number, document: SourceDocument
   const add = (field: readonly PropertyKey[], message: string): void => {
     issues.push(issueAt(document, [...path, ...field], message));
   };
-  const { entry, command, runtime, env, files, ports } = service;
-  if ((entry === undefined) === (command === undefined))
-    add([], 'exactly one of entry and command is needed');
-  else if (runtime === 'command' && command === undefined)
-    add(['runtime'], 'runtime command needs a command');
+  const { env, files, ports } = service;
   const portList: readonly unknown[] = Array.isArray(ports) ? ports : [];
   issues.push(...duplicateIssues(portList, [...path, 'ports'], document));
   const fixed = new Set<unknown>();
@@ -67,26 +79,32 @@ function serviceIssues(service: unknown, index: number, document: SourceDocument
   }
   const taken = new Set<string>();
   for (const [at, file] of (Array.isArray(files) ? files : []).entries()) {
+    if (isRaw(file) && (file['setting'] === undefined) === (file['secret'] === undefined))
+      add(['files', at], 'exactly one of setting and secret is needed');
     const place = isRaw(file) ? placeOf(service['path'], file['path']) : undefined;
     if (place === undefined) continue;
     if (taken.has(place)) add(['files', at, 'path'], 'another file of this service has this path');
     taken.add(place);
   }
   if (isRaw(env)) {
-    const told = new Set([...toldEnv, ...portVariables(portList)]);
+    const told = new Set([...toldEnv, ...portVariables(portList), ...urlVariables(service['dependsOn'])]);
     for (const [name, value] of Object.entries(env)) {
       const problem = supervisionEnv.has(name)
         ? 'agents set this variable, and find the processes of a replica by it'
         : told.has(name)
           ? 'orion sets this variable for each replica: a value from here would never reach it'
-          : envProblem(name, value);
+          : (envProblem(name, value) ?? secretProblem(name, value));
       if (problem !== undefined) add(['env', name], problem);
     }
   }
   for (const { path: field, message } of [
+    ...workloadIssues(service),
     ...healthIssues(service),
     ...rolloutIssues(service),
     ...everyNodeIssues(service),
+    ...limitIssues(service),
+    ...scaleIssues(service),
+    ...hookIssues(service),
   ])
     add(field, message);
   return issues;
@@ -104,6 +122,9 @@ function portVariables(ports: readonly unknown[]): readonly string[] {
   return ['PORT', ...names.map((name) => `PORT_${name.toUpperCase().replaceAll('-', '_')}`)];
 }
 
+const urlVariables = (dependsOn: unknown): readonly string[] =>
+  Array.isArray(dependsOn) ? dependsOn.map((service) => urlVariableOf(String(service))) : [];
+
 function envProblem(name: string, value: unknown): string | undefined {
   if (typeof value !== 'string') return undefined;
   if (notWritable.test(value)) return 'it holds NUL or half of a surrogate pair';
@@ -113,6 +134,17 @@ function envProblem(name: string, value: unknown): string | undefined {
   if (bytes > limits.environmentBytesMax) return `NAME=value is above ${limits.environmentBytesMax} bytes`;
   return undefined;
 }
+
+/** Names that some shells do not let a script set. A shell puts secrets into variables (agent/secrets/opening.ts). */
+export const shellNames =
+  /^(BASH.*|DIRSTACK|E?UID|FUNCNAME|GROUPS|IFS|LINENO|OPTARG|OPTIND|PPID|RANDOM|SECONDS|SHELLOPTS|_)$/;
+
+const secretProblem = (name: string, value: unknown): string | undefined =>
+  typeof value === 'string' &&
+  shellNames.test(name) &&
+  partsOf(value, true).some(({ kind }) => kind === 'secret')
+    ? 'shells use this variable, so it cannot hold a secret: choose another name'
+    : undefined;
 
 function duplicateIssues(
   items: readonly unknown[],

@@ -3,27 +3,25 @@
 
 import { z } from 'zod';
 import { limits } from '../lib/limits.ts';
-import { notWritable } from './manifest-rules.ts';
+import { mountSchema } from './container-schema.ts';
 import { checkSchema, healthSchema } from './health.ts';
+import { hookActionSchema, hooksSchema } from './hooks.ts';
+import { manifestRouteSchema } from './manifest-route-schema.ts';
+import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './manifest-values.ts';
 import { nameSchema } from './name-schema.ts';
 import { labelsSchema, serviceSpecSchema } from './objects.ts';
 import { manifestPlacementShape } from './placement-schema.ts';
-import { bytesOf, nearestSize } from './quantity.ts';
+import { publishedPortSchema } from './published-port-schema.ts';
+import { resourceLimitsSchema } from './resource-limits.ts';
+import { sourceSchema } from './source-schema.ts';
 import { splitShellWords } from './shell-words.ts';
-
-const text = z.string().refine((value) => !notWritable.test(value), {
-  message: 'it holds NUL or half of a surrogate pair',
-});
-
-/** zod leaves `__proto__` out of a record in silence: told here, as M1 asks. */
-const withoutProto = z.unknown().refine((value) => !Object.hasOwn(Object(value), '__proto__'), {
-  message: 'unknown key __proto__',
-});
 
 const commandForm = 'a text, or a list of texts: [node, server.js]';
 
 const commandSchema = z
-  .union([z.string(), z.array(text).min(1, 'a command names at least a program')], { error: commandForm })
+  .union([z.string(), z.array(textSchema).min(1, 'a command names at least a program')], {
+    error: commandForm,
+  })
   .transform((command, context) => {
     if (typeof command !== 'string') return command;
     const split = splitShellWords(command);
@@ -56,21 +54,6 @@ const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
 
 const envSchema = withoutProto.pipe(z.record(envNameSchema, envValueSchema));
 
-const memoryForm = 'a size is whole bytes, or a number with Ki, Mi, Gi or Ti';
-
-const memorySchema = z
-  .union([z.string(), z.number()], { error: memoryForm })
-  .transform((quantity, context) => {
-    const bytes = bytesOf(quantity);
-    if (bytes !== undefined) return bytes;
-    const meant = nearestSize(quantity);
-    context.addIssue({
-      code: 'custom',
-      message: meant === undefined ? memoryForm : `${memoryForm}: write ${meant}`,
-    });
-    return z.NEVER;
-  });
-
 const cpuSchema = z
   .number('a number of cores, as 0.5, or thousandths of one, as 500m')
   .min(0)
@@ -85,40 +68,90 @@ const labels = withoutProto.pipe(labelsSchema);
 /** Names between slashes, none of which is empty, `.` or `..`. */
 const filePathPattern = /^\/?(?:(?!\.\.?(?:\/|$))[^/]+(?:\/(?=[^/])|$))+$/;
 
-const filePathSchema = text.refine((path) => filePathPattern.test(path), {
+const filePathSchema = textSchema.refine((path) => filePathPattern.test(path), {
   message: 'the path of a file, absolute or below the path of the service, without . and .. in it',
 });
 
 /** The fields of a stored service. A manifest takes most of them in the same form, with defaults or more ways to write them. */
 const stored = serviceSpecSchema.shape;
 
-/** `schema` with the description of a stored field: for fields of the same meaning that a manifest checks more strictly. */
-const describedAs = <T extends z.ZodType>(field: z.ZodType, schema: T): T =>
-  schema.describe(field.description ?? '');
-
 const manifestCheckSchema = z.strictObject({
   ...checkSchema.shape,
   command: describedAs(checkSchema.shape.command, commandSchema.optional()),
 });
 
+const manifestActionsSchema = z
+  .array(
+    z.strictObject({
+      ...hookActionSchema.shape,
+      command: describedAs(hookActionSchema.shape.command, commandSchema.optional()),
+    }),
+  )
+  .max(limits.hookActionsMax)
+  .optional();
+
+export const manifestPortSchema = z.strictObject({
+  ...stored.ports.element.shape,
+  publish: describedAs(publishedPortSchema.shape.port, publishedPortSchema.shape.port),
+  protocol: z.enum(['tcp', 'udp']).optional().describe('What replicas speak on this port. Absent: tcp.'),
+});
+
+/** Podman takes mounts as texts with commas between their parts. */
+const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$/.test(path), {
+  message: 'an absolute path, without .. and without commas',
+});
+
+export const manifestMountSchema = z.strictObject({
+  ...mountSchema.shape,
+  source: describedAs(mountSchema.shape.source, mountPathSchema),
+  target: describedAs(
+    mountSchema.shape.target,
+    mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'a folder below /' }),
+  ),
+  readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
+});
+
 export const manifestServiceSchema = z.strictObject({
   name: nameSchema.describe('Name of the service in the cluster: no other manifest may use it.'),
-  path: text
+  path: textSchema
     .refine((path) => path.startsWith('/'), { message: 'the path is absolute, on the node' })
     .describe(
       'Working directory on the node, absolute. The command line resolves it against the file, whose folder is the default.',
     ),
+  source: describedAs(
+    stored.source,
+    z
+      .union([z.string(), sourceSchema], {
+        error: 'a folder, or the URL of a git repository with #REVISION',
+      })
+      .optional()
+      .transform((source, context) => {
+        if (typeof source !== 'string') return source;
+        // The command line has put an archive in its place.
+        const message =
+          'a folder is packed by `orion apply`; over the API, upload its archive and write { digest, bytes }';
+        context.addIssue({ code: 'custom', message });
+        return z.NEVER;
+      }),
+  ),
+  build: stored.build,
   runtime: stored.runtime,
-  entry: describedAs(stored.entry, text.min(1).optional()),
+  runtimeVersion: stored.runtimeVersion,
+  image: stored.image,
+  container: stored.container,
+  mounts: describedAs(stored.mounts, z.array(manifestMountSchema).optional()),
+  static: stored.static,
+  entry: describedAs(stored.entry, textSchema.min(1).optional()),
   command: commandSchema
     .optional()
     .describe(
       'Program and arguments, never through a shell; a text is split once by the quoting rules of the shell.',
     ),
-  args: describedAs(stored.args, z.array(text).default([])),
+  args: describedAs(stored.args, z.array(textSchema).default([])),
   replicas: stored.replicas.max(limits.replicasMax).default(1),
   everyNode: stored.everyNode,
-  ports: stored.ports
+  ports: z
+    .array(manifestPortSchema)
     .default([])
     .describe(
       'Ports that each replica listens on; the variable PORT holds the first. `8080` is short for a fixed port: the first is named http, others port-8080.',
@@ -126,18 +159,34 @@ export const manifestServiceSchema = z.strictObject({
   env: envSchema
     .default({})
     .describe(
-      'Variables of the environment, as a map or a list of KEY=value. Numbers and booleans are taken as written. `${settings.NAME}` anywhere in a value stands for that setting, `$${settings.` for the text itself.',
+      'Variables of the environment, as a map or a list of KEY=value. Numbers and booleans are taken as written. `${settings.NAME}` anywhere in a value stands for that setting, `${secrets.NAME}` for that secret, `$${settings.` and `$${secrets.` for the text itself.',
+    ),
+  envFile: z
+    .union([z.string(), z.array(z.string())], { error: 'the path of a file, or a list of such' })
+    .optional()
+    .transform((file, context) => {
+      if (file === undefined) return undefined;
+      // The command line has put its variables into `env`.
+      const message = 'only the command line reads files: write its variables under env';
+      context.addIssue({ code: 'custom', message });
+      return z.NEVER;
+    })
+    .describe(
+      'A file with further variables, as .env, relative to the manifest; of several, the last one counts. `env` takes precedence.',
     ),
   files: z
     .array(
       z.strictObject({
-        setting: nameSchema.describe('Name of the setting that the file holds.'),
+        setting: nameSchema.optional().describe('Name of the setting that the file holds.'),
+        secret: nameSchema
+          .optional()
+          .describe('Name of the secret that the file holds, instead of a setting.'),
         path: filePathSchema.describe('Absolute, or below `path`. Its directory exists.'),
       }),
     )
     .default([])
     .describe(
-      'Settings that are written to files, readable by their owner alone, before each start of a replica.',
+      'Settings and secrets that are written to files, readable by their owner alone, before each start of a replica.',
     ),
   resources: describedAs(
     stored.resources,
@@ -146,9 +195,18 @@ export const manifestServiceSchema = z.strictObject({
         cpu: cpuSchema
           .default(0)
           .describe('Cores, in steps of 0.001, or `500m` for thousandths; 0 reserves nothing.'),
-        memory: memorySchema
+        memory: sizeSchema
           .default(0)
           .describe('Bytes, or a number with Ki, Mi, Gi or Ti; 0 reserves nothing.'),
+        limits: describedAs(
+          stored.resources.shape.limits,
+          z
+            .strictObject({
+              cpu: describedAs(resourceLimitsSchema.shape.cpu, cpuSchema.optional()),
+              memory: describedAs(resourceLimitsSchema.shape.memory, sizeSchema.optional()),
+            })
+            .optional(),
+        ),
       })
       .prefault({}),
   ),
@@ -187,14 +245,25 @@ export const manifestServiceSchema = z.strictObject({
   dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
   onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),
   rollout: stored.rollout,
+  scale: stored.scale,
+  hooks: describedAs(
+    stored.hooks,
+    z
+      .strictObject({
+        beforeStart: describedAs(hooksSchema.shape.beforeStart, manifestActionsSchema),
+        afterDeploy: describedAs(hooksSchema.shape.afterDeploy, manifestActionsSchema),
+        onFailure: describedAs(hooksSchema.shape.onFailure, manifestActionsSchema),
+      })
+      .optional(),
+  ),
 });
 
 export const manifestSchema = z.strictObject({
   apiVersion: z.literal('orion/v1').describe('The form of this file.'),
-  kind: z.literal('Config').describe('A list of services.'),
+  kind: z.literal('Config').describe('A list of services, and of routes to them.'),
   metadata: z
     .strictObject({
-      name: nameSchema.describe('Owner of the services below: no other manifest touches them.'),
+      name: nameSchema.describe('Owner of the services and routes below: no other manifest touches them.'),
       description: z.string().optional().describe('For people.'),
     })
     .describe('Whose services these are.'),
@@ -204,6 +273,11 @@ export const manifestSchema = z.strictObject({
         .array(manifestServiceSchema)
         .max(limits.manifestServicesMax)
         .describe('What shall run. `[]` with --prune removes all that this owner applied before.'),
+      routes: z
+        .array(manifestRouteSchema)
+        .max(limits.routesMax)
+        .optional()
+        .describe('Which hosts and paths lead to which services, on ports 80 and 443 of every node.'),
     })
     .describe('What is asked for.'),
 });

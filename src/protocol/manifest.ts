@@ -12,22 +12,31 @@ import { oddCharacterIn, withoutOddCharacters } from '../lib/odd-characters.ts';
 import type { Manifest, ManifestService } from './command.ts';
 import type { ServiceSpec } from './objects.ts';
 import { compactYaml } from './compact-yaml.ts';
+import type { Mount } from './container-schema.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from './document.ts';
 import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
 import { longFormOf } from './manifest-forms.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from './health.ts';
+import { storedHooks } from './manifest-hooks.ts';
 import { issueAt, ruleIssues, servicesOf } from './manifest-rules.ts';
-import { manifestSchema, manifestServiceSchema } from './manifest-schema.ts';
+import { type LocalReader, resolveLocalFields } from './local-fields.ts';
+import { resolvePages, storedRoute, writtenRoute } from './manifest-routes.ts';
+import { type manifestMountSchema, manifestSchema, manifestServiceSchema } from './manifest-schema.ts';
 import { storedPlacement } from './placement.ts';
 import { isRaw } from './raw.ts';
+import { storedPorts, writtenPorts } from './published-ports.ts';
 import { rolloutDefaults } from './rollout-policy.ts';
+import { storedFields, writtenFields } from './secret-references.ts';
+import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
 /** Leaves room for the command around it. */
 const manifestBytesMax = (limits.commandBytesMax / 4) * 3;
 
-export interface ParseOptions {
+export interface ParseOptions extends LocalReader {
   /** What a service's `path` (undefined: it has none) stands for; absent, it must be there and absolute. */
   readonly resolvePath?: (path: string | undefined) => string;
+  /** The text of the file that a route names as its error page; absent, the text itself stands there. Throws an OrionError. */
+  readonly readPage?: (path: string) => string;
 }
 
 /**
@@ -54,7 +63,7 @@ export interface SourceManifest {
 export function readManifests(
   source: string,
   format: DocumentFormat,
-  { resolvePath }: ParseOptions,
+  { resolvePath, readPage, ...local }: ParseOptions,
 ): readonly SourceManifest[] {
   const documents = documentsOf(source, format);
   if (documents.length > limits.manifestDocumentsMax) {
@@ -65,7 +74,12 @@ export function readManifests(
   const issues: Issue[] = [];
   const read: SourceManifest[] = [];
   for (const written of documents) {
-    const { document, issues: ofForms } = longFormOf(written, knownKeys);
+    const { document, issues: ofShortForms } = longFormOf(written, knownKeys);
+    const ofForms = [
+      ...ofShortForms,
+      ...resolvePages(document, readPage),
+      ...resolveLocalFields(document, local),
+    ];
     if (resolvePath !== undefined) resolvePaths(document.value, resolvePath);
     const parsed = manifestSchema.safeParse(document.value, { error: inWords });
     const others = [...(parsed.success ? [] : schemaIssues(parsed.error, document)), ...ruleIssues(document)];
@@ -73,8 +87,13 @@ export function readManifests(
     issues.push(...ofForms, ...others.filter((issue) => !isTold(issue)));
     if (!parsed.success) continue;
     const { metadata, spec } = parsed.data;
+    const { routes = [] } = spec;
     read.push({
-      manifest: { owner: metadata.name, services: spec.services.map(normalised) },
+      manifest: {
+        owner: metadata.name,
+        services: spec.services.map(normalised),
+        ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
+      },
       document,
     });
   }
@@ -153,25 +172,37 @@ function documentsFor(manifests: readonly Manifest[]): object {
 }
 
 /** The document that says what `manifest` holds. */
-export function documentOf({ owner, services }: Manifest): object {
+export function documentOf({ owner, services, routes }: Manifest): object {
   return {
     apiVersion: 'orion/v1',
     kind: 'Config',
     metadata: { name: owner },
-    spec: { services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })) },
+    spec: {
+      services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })),
+      ...(routes !== undefined && { routes: routes.map(writtenRoute) }),
+    },
   };
 }
 
 /** The fields of `spec` as a manifest has them. */
-export function askedIn({ replicas, ...rest }: ServiceSpec): Partial<ServiceSpec> {
-  return rest.everyNode === true ? rest : { replicas, ...rest };
+export function askedIn(spec: ServiceSpec): object {
+  const { replicas, env, files, secrets, ports, publish, stopped: _stopped, ...rest } = spec;
+  const fields = {
+    ...rest,
+    ports: writtenPorts({ ports, publish }),
+    ...writtenFields({ env, files, secrets }),
+  };
+  return rest.everyNode === true ? fields : { replicas, ...fields };
 }
 
 function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {
   for (const service of servicesOf(value)) {
     if (!isRaw(service)) continue;
     const path = service['path'];
-    if (path === undefined || typeof path === 'string') Object.assign(service, { path: resolvePath(path) });
+    if (path !== undefined && typeof path !== 'string') continue;
+    Object.assign(service, {
+      path: hasOwnFiles(service) ? pathWithin(path) : resolvePath(path),
+    });
   }
 }
 
@@ -185,6 +216,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     command,
     ports,
     placement,
+    resources: { limits: most, ...reserved },
     health,
     onIsolation,
     dependsOn = [],
@@ -192,6 +224,9 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     priority,
     everyNode,
     replicas,
+    hooks,
+    mounts = [],
+    envFile: _,
     ...rest
   } = service;
   return {
@@ -201,10 +236,13 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...rest,
       ...(entry === undefined ? {} : { entry }),
       ...(command === undefined ? {} : { command }),
-      ports: ports.map(({ name, port }) => (port === undefined ? { name } : { name, port })),
-      env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, String(value)])),
-      ...(files.length === 0 ? {} : { files }),
+      ...storedPorts(ports),
+      ...storedFields({
+        env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, String(value)])),
+        files,
+      }),
       placement: storedPlacement(placement),
+      resources: { ...reserved, ...ownPart('limits', most && withoutDefaults(most, {})) },
       ...ownPart(
         'health',
         health && withoutDefaults(healthWithout(health), { startSeconds: startSecondsDefault }),
@@ -215,9 +253,17 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       replicas: everyNode === true ? 0 : replicas,
       ...ownPart('everyNode', everyNode === true ? everyNode : undefined),
       ...ownPart('priority', priority === 0 ? undefined : priority),
+      ...ownPart('hooks', storedHooks(hooks)),
+      ...(mounts.length > 0 && { mounts: mounts.map(storedMount) }),
     },
   };
 }
+
+const storedMount = ({ source, target, readOnly }: z.infer<typeof manifestMountSchema>): Mount => ({
+  source,
+  target,
+  ...(readOnly === true && { readOnly }),
+});
 
 /** `fields` without those that are absent, or say what applies anyway; undefined when nothing is left. */
 function withoutDefaults<T extends object>(fields: T, defaults: Partial<T>): T | undefined {
@@ -256,7 +302,7 @@ const typeWords: Readonly<Record<string, string>> = {
   record: 'a map of keys and values',
 };
 
-function inWords(issue: z.core.$ZodRawIssue): string | undefined {
+export function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   const { code, input } = issue;
   if (input === undefined) {
     if (code === 'invalid_type') return 'it is required';
@@ -270,7 +316,7 @@ function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   return `${expected} is expected here, not ${typeWords[Array.isArray(input) ? 'array' : typeof input] ?? 'this'}`;
 }
 
-function schemaIssues(error: z.ZodError, document: SourceDocument): readonly Issue[] {
+export function schemaIssues(error: z.ZodError, document: SourceDocument): readonly Issue[] {
   return error.issues.slice(0, limits.issuesMax).flatMap((issue) => {
     if (issue.code === 'unrecognized_keys') {
       const keys = issue.keys.slice(0, limits.issuesMax);

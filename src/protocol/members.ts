@@ -11,7 +11,10 @@ export const addSchema = z.strictObject({
   id: nameSchema,
   api: z
     .string()
-    .refine((url) => apiAddress(url) !== undefined, 'a URL of the form http://HOST:PORT is needed'),
+    .refine(
+      (url) => apiAddress(url) !== undefined,
+      'a URL of the form http://HOST:PORT or https://HOST:PORT is needed',
+    ),
   raft: z
     .string()
     .refine((text) => isDialable(parseAddress(text)), 'HOST:PORT is needed, with a port from 1 to 65535'),

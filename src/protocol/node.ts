@@ -5,6 +5,18 @@ import type { Node, NodeState, Service } from './objects.ts';
 /** The condition of a node that tells how far its drain is. */
 export const drainedType = 'Drained';
 
+const partSeparator = '; ';
+
+/** What that condition says: `parts` are what is left, then what blocks it. */
+export const drainMessageOf = (parts: readonly string[]): string =>
+  parts.map((part) => part.replaceAll(partSeparator, ', ')).join(partSeparator);
+
+/** The parts of {@link drainMessageOf}. */
+export const partsOfDrain = (message: string): readonly string[] => message.split(partSeparator);
+
+/** The condition of a node whose proxy cannot serve something. Otherwise there is none. */
+export const proxyType = 'Proxy';
+
 /**
  * Whether new replicas of `service` may be placed on it, as far as people and its agent say. A service with `everyNode` also runs on
  * nodes that take no others.

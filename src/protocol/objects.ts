@@ -3,10 +3,23 @@
 
 import { z } from 'zod';
 import { healthSchema } from './health.ts';
+import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
+import { containerSchema, mountSchema } from './container-schema.ts';
+import { hookRunSchema, hooksSchema } from './hooks.ts';
 import { labelKeyPattern } from './label-selector.ts';
+import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './machine-facts.ts';
 import { nameSchema } from './name-schema.ts';
+import { nodeProxySchema } from './network.ts';
 import { placementSchema } from './placement-schema.ts';
+import { publishedPortSchema } from './published-port-schema.ts';
+import { roles } from './roles.ts';
+import { routeSpecSchema } from './route-schema.ts';
+import { runtimeNames } from './runtime-names.ts';
+import { scaleSchema } from './scaling.ts';
+import { resourceLimitsSchema } from './resource-limits.ts';
 import { rolloutPolicySchema } from './rollout-policy.ts';
+import { sourceSchema } from './source-schema.ts';
+import { staticSchema } from './static-schema.ts';
 
 /** Decimal log index of an object's last change; opaque to clients. */
 const resourceVersionSchema = z.string().regex(/^[0-9]{1,16}$/, 'a resourceVersion is a decimal number');
@@ -42,13 +55,17 @@ const conditionSchema = z.strictObject({
   lastTransitionTime: timestampSchema.describe('When the status changed last.'),
 });
 
-export const runtimeSchema = z.enum(['node', 'bun', 'deno', 'command']);
+export const runtimeSchema = z.enum(runtimeNames);
 
 /** Signals with which a workload may be asked to stop. */
 const signalSchema = z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']);
 
 const workloadShape = {
-  path: z.string().describe('Absolute working directory on the node.'),
+  path: z
+    .string()
+    .describe(
+      'Absolute working directory: on the node; with `source` within that; in a container within its image.',
+    ),
   runtime: runtimeSchema.describe('What runs `entry`, or `command` for a program of its own.'),
   entry: z
     .string()
@@ -66,6 +83,12 @@ const workloadShape = {
           .max(65_535)
           .optional()
           .describe('Fixed port of the node; absent, the agent chooses a free one for each replica.'),
+        target: z
+          .int()
+          .min(1)
+          .max(65_535)
+          .optional()
+          .describe('Port on which the program in a container listens. Absent: the one in PORT.'),
       }),
     )
     .describe('Ports that each replica listens on; the variable PORT holds the first.'),
@@ -76,8 +99,11 @@ const workloadShape = {
     .strictObject({
       cpu: z.number().min(0).describe('Cores, in steps of 0.001; 0 reserves nothing.'),
       memory: z.int().min(0).describe('Bytes; 0 reserves nothing.'),
+      limits: resourceLimitsSchema
+        .optional()
+        .describe('What a replica may use at most. Absent: as much as its node has.'),
     })
-    .describe('What a replica reserves on its node.'),
+    .describe('What a replica reserves on its node, and what it may use.'),
   restart: z
     .enum(['always', 'on-failure', 'never'])
     .describe('When a replica that has ended is started again.'),
@@ -87,6 +113,28 @@ const workloadShape = {
       graceSeconds: z.int().min(0).max(3_600).describe('After which it is killed.'),
     })
     .describe('How a replica is stopped.'),
+  // These need feature level 2 (spec-level.ts).
+  source: sourceSchema
+    .optional()
+    .describe('Files that the cluster distributes. Absent: they are on each node.'),
+  build: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Command of a shell that prepares these files, once for each version on each node.'),
+  runtimeVersion: z
+    .string()
+    .regex(/^\d{1,4}(\.\d{1,6}){0,2}$/, 'a version, as 22 or 22.11')
+    .optional()
+    .describe('Of the runtime, as 22. Absent: the one that the node takes by itself.'),
+  image: z.string().min(1).optional().describe('Image of the container.'),
+  container: containerSchema.optional().describe('Further options of the container.'),
+  mounts: z
+    .array(mountSchema)
+    .min(1)
+    .optional()
+    .describe('Folders of the node that a container or a WebAssembly program gets.'),
+  static: staticSchema.optional().describe('How the files of a static site are served.'),
 };
 
 const fileShape = {
@@ -94,9 +142,28 @@ const fileShape = {
   path: z.string().describe('The file that it is written to.'),
 };
 
+const secretFileShape = {
+  secret: z.string().describe('Name of the secret.'),
+  path: z.string().describe('The file that it is written to.'),
+};
+
 /** What a replica runs: everything an agent needs to start it, the settings that it uses filled in. */
 export const workloadSchema = z.strictObject({
   ...workloadShape,
+  usedSecrets: z
+    .strictObject({
+      env: z
+        .record(
+          z.string(),
+          z.array(z.union([z.string(), z.strictObject({ secret: secretFileShape.secret })])),
+        )
+        .describe('Variables, each as texts and names of secrets that stand one after the other.'),
+      files: z.array(z.strictObject(secretFileShape)).describe('Files, each with one secret.'),
+      versions: z.record(z.string(), z.string()).describe('Version of each secret, by its name.'),
+      bytes: z.int().describe('What they add to what its agent is told.'),
+    })
+    .optional()
+    .describe('Which secrets it uses, and where. Nobody is told what they say. Absent: none.'),
   files: z
     .array(z.strictObject({ ...fileShape, data: z.string().describe('What the setting held.') }))
     .optional()
@@ -115,6 +182,26 @@ export const serviceSpecSchema = z.strictObject({
   replicas: z.int().min(0).describe('How many copies run. 0 with `everyNode`.'),
   placement: placementSchema.describe('Which nodes take its replicas.'),
   // These need feature level 2 (spec-level.ts). Absent, the defaults apply.
+  secrets: z
+    .strictObject({
+      env: z
+        .record(z.string(), z.string())
+        .optional()
+        .describe('Further variables: `${secrets.NAME}` stands for that secret.'),
+      files: z
+        .array(z.strictObject(secretFileShape))
+        .min(1)
+        .optional()
+        .describe(
+          "Further files, each with one secret; a path that is not absolute starts at the service's.",
+        ),
+    })
+    .optional()
+    .describe('Variables and files with secrets. In a manifest they stand in `env` and `files`.'),
+  publish: z
+    .record(z.string(), publishedPortSchema)
+    .optional()
+    .describe('Ports on which every node serves it, by name. In a manifest they stand in `ports`.'),
   health: healthSchema.optional().describe('How agents check its replicas.'),
   everyNode: z
     .boolean()
@@ -140,7 +227,13 @@ export const serviceSpecSchema = z.strictObject({
     .describe(
       'stop: its replicas end on a node that lost contact, before others replace them. Absent: they run on.',
     ),
+  stopped: z
+    .literal(true)
+    .optional()
+    .describe('No replica runs until it is started again; `replicas` stays as it is.'),
   rollout: rolloutPolicySchema.optional().describe('How a new revision replaces the one before.'),
+  hooks: hooksSchema.optional().describe('What runs before a replica starts and after a rollout.'),
+  scale: scaleSchema.optional().describe('The load decides how many replicas there are.'),
 });
 
 const serviceSchema = z.strictObject({
@@ -180,6 +273,10 @@ const serviceSchema = z.strictObject({
         })
         .optional()
         .describe('What was asked of the rollout under way. Absent: nothing.'),
+      hooks: z
+        .array(hookRunSchema)
+        .optional()
+        .describe('Runs of `afterDeploy` and `onFailure` that have not ended. Absent: none.'),
       conditions: z
         .array(conditionSchema)
         .describe(
@@ -228,20 +325,41 @@ const nodeSchema = z.strictObject({
         'ready: its agent is connected; unknown: not heard of for a while; down: for so long that its replicas run elsewhere.',
       ),
       address: z.string().describe('Where its services are reached.'),
-      capacity: resourcesSchema.describe('What it has, as its agent found it.'),
+      capacity: resourcesSchema
+        .extend({
+          gpus: z.array(gpuSchema).min(1).optional().describe('Processors for graphics. Absent: none.'),
+        })
+        .describe('What it has, as its agent found it.'),
       allocated: resourcesSchema.describe('What the replicas placed on it reserve.'),
       runtimes: z.array(runtimeSchema).describe('What it can run.'),
+      runtimeVersions: z
+        .array(runtimeVersionSchema)
+        .optional()
+        .describe('Which versions of these it has. Absent at feature level 1.'),
+      arch: z.string().optional().describe('Of its processor, as x64 or arm64. Absent at feature level 1.'),
+      disks: z.array(diskFactsSchema).min(1).optional().describe('Absent: its agent knows none.'),
+      capabilities: z
+        .array(z.string())
+        .optional()
+        .describe('What its agent supports. Absent at feature level 1.'),
       labels: z
         .record(z.string(), z.string())
         .optional()
-        .describe('Labels that its agent was started with. Absent at feature level 1.'),
+        .describe(
+          'Labels from its agent: its architecture, and those with which it was started. Absent at feature level 1.',
+        ),
       leaving: z
         .literal(true)
         .optional()
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
+      proxy: nodeProxySchema
+        .optional()
+        .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),
       conditions: z
         .array(conditionSchema)
-        .describe('Ready: whether its agent is connected; Drained: how far a drain is, and what blocks it.'),
+        .describe(
+          'Ready: whether its agent is connected; Drained: how far a drain is, and what blocks it; Proxy: what its proxy cannot serve.',
+        ),
     })
     .describe('What is observed.'),
 });
@@ -278,7 +396,7 @@ export const replicaReportShape = {
     .string()
     .optional()
     .describe(
-      'One word in capitals, as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, STOPPED, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
+      'One word in capitals, as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
     ),
   message: z
     .string()
@@ -312,6 +430,12 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its node gives it up: its agent stops it, and it does not run a second time.'),
       onIsolation: z.literal('stop').optional().describe('As in its service.'),
+      hooks: hooksSchema.optional().describe('What its agent runs before it starts.'),
+      gpus: z
+        .array(z.string())
+        .min(1)
+        .optional()
+        .describe('Ids of the graphics processors of its node that it alone uses. Absent: none.'),
       fence: z
         .int()
         .min(1)
@@ -372,6 +496,51 @@ const eventSchema = z.strictObject({
     .describe('How often it was seen, and when.'),
 });
 
+const tokenSchema = z.strictObject({
+  kind: z.literal('Token').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({
+      role: z.enum(roles).describe('What its bearer may do.'),
+      expiresAt: timestampSchema.optional().describe('When it ends. Absent: when it is revoked.'),
+    })
+    .describe('What is asked for. The token itself is not stored.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const secretSchema = z.strictObject({
+  kind: z.literal('Secret').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({
+      version: z.string().describe('Another one each time that it is set.'),
+      bytes: z.int().min(0).describe('Its length.'),
+    })
+    .describe('What is known of it. Nobody can read the secret itself.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const routeSchema = z.strictObject({
+  kind: z.literal('Route').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: routeSpecSchema.describe('What is asked for.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const certificateSchema = z.strictObject({
+  kind: z.literal('Certificate').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: certificateSpecSchema.describe('What is asked for.'),
+  status: z
+    .strictObject({
+      ...certificateStatusShape,
+      conditions: z
+        .array(conditionSchema)
+        .describe('Ready: whether there is a valid certificate, or why not.'),
+    })
+    .describe('What is observed.'),
+});
+
 export type Metadata = z.infer<typeof metadataSchema>;
 export type Condition = z.infer<typeof conditionSchema>;
 export type Runtime = z.infer<typeof runtimeSchema>;
@@ -386,6 +555,10 @@ export type Assignment = z.infer<typeof assignmentSchema>;
 export type ReplicaReport = Readonly<z.infer<z.ZodObject<typeof replicaReportShape>>>;
 export type Setting = z.infer<typeof settingSchema>;
 export type Event = z.infer<typeof eventSchema>;
+export type Token = z.infer<typeof tokenSchema>;
+export type Secret = z.infer<typeof secretSchema>;
+export type Route = z.infer<typeof routeSchema>;
+export type Certificate = z.infer<typeof certificateSchema>;
 
 /** By kind (kinds.ts). */
 export const objectSchemas = {
@@ -394,6 +567,10 @@ export const objectSchemas = {
   Assignment: assignmentSchema,
   Setting: settingSchema,
   Event: eventSchema,
+  Token: tokenSchema,
+  Secret: secretSchema,
+  Route: routeSchema,
+  Certificate: certificateSchema,
 };
 
 export type ObjectOf = {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { ErrorCode } from '../lib/errors.ts';
 
 const changeSchema = z.strictObject({
-  kind: z.literal('Service'),
+  kind: z.enum(['Service', 'Route']),
   name: z.string(),
   action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
 });

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { isOrionError } from '../lib/errors.ts';
 import { labelKeyPattern, parseLabelSelector } from './label-selector.ts';
+import { describedAs } from './manifest-values.ts';
 
 export const placementSchema = z.strictObject({
   labels: z
@@ -27,6 +28,12 @@ export const placementSchema = z.strictObject({
       'A label of nodes, as `zone`: replicas are spread over its values first, then over nodes by `strategy`.',
     ),
   apart: z.boolean().optional().describe('Never two replicas of the service on one node.'),
+  gpus: z
+    .int()
+    .min(1)
+    .max(64)
+    .optional()
+    .describe('Graphics processors that each replica has for itself. Absent: none.'),
 });
 
 export type Placement = z.infer<typeof placementSchema>;
@@ -42,6 +49,7 @@ export const manifestPlacementShape = {
     { message: 'the key of one label, as zone' },
   ),
   apart: placementSchema.shape.apart,
+  gpus: describedAs(placementSchema.shape.gpus, z.int().min(0).max(64).optional()),
 };
 
 function problemOf(text: string): string | undefined {

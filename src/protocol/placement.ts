@@ -4,12 +4,13 @@ import { type LabelTerm, parseLabelSelector } from './label-selector.ts';
 import type { Placement } from './placement-schema.ts';
 
 /** As it is stored: without what applies anyway. */
-export function storedPlacement({ where, spreadBy, apart, ...rest }: Placement): Placement {
+export function storedPlacement({ where, spreadBy, apart, gpus = 0, ...rest }: Placement): Placement {
   return {
     ...rest,
     ...(where !== undefined && { where }),
     ...(spreadBy !== undefined && { spreadBy }),
     ...(apart === true && { apart }),
+    ...(gpus > 0 && { gpus }),
   };
 }
 
@@ -40,11 +41,12 @@ export function unmetTerms(placement: Placement, labels: Labels): readonly strin
 }
 
 /** Its fields beside `labels`, for people: `spread by zone, apart, where disk=ssd`. */
-export function placementText({ strategy, where, spreadBy, apart }: Placement): string {
+export function placementText({ strategy, where, spreadBy, apart, gpus }: Placement): string {
   return [
     spreadBy === undefined ? strategy : `${strategy} by ${spreadBy}`,
     apart === true ? 'apart' : '',
     where === undefined ? '' : `where ${where}`,
+    gpus === undefined ? '' : `${gpus} GPU(s) each`,
   ]
     .filter(Boolean)
     .join(', ');

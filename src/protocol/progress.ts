@@ -19,6 +19,15 @@ export function rolledOut(revision: number): Statement {
   return { type: progressingType, status: 'True', reason: 'Complete', message };
 }
 
+/** Of both Progressing and Available, while a service is stopped. */
+export const stoppedReason = 'Stopped';
+
+/** The rollout under way, if there is one, goes on when the service is started. */
+export function stoppedAs(name: string): Statement {
+  const message = `it is stopped: \`orion start ${name}\` runs it again`;
+  return { type: progressingType, status: 'True', reason: stoppedReason, message };
+}
+
 /** Of a revision that goes back to what ran before the one that failed: it says so until somebody asks for something else. */
 export function revertOf(
   { reverts = 0, repeats = 0 }: RevisionRow,

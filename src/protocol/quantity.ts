@@ -16,6 +16,9 @@ export function bytesOf(quantity: string | number): number | undefined {
   return wholeBytes(Number(match[1]) * (unit === undefined ? 1 : (unitBytes[unit] ?? Number.NaN)));
 }
 
+/** In mebibytes, with at most one decimal: `80.2Mi`. */
+export const mebibytes = (bytes: number): string => `${Number((bytes / 1024 ** 2).toFixed(1))}Mi`;
+
 /**
  * What `512M`, `512mb` or `0,5 GB` may mean: in other programs these are powers of 1000 or of 1024, or even thousandths, and
  * nobody should have to guess which.

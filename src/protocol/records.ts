@@ -67,6 +67,8 @@ export interface RevisionRow {
   readonly message?: string;
   /** The revision whose rollout failed, where this one goes back to what ran before. From level 2 on. */
   readonly reverts?: number;
+  /** Its hook `onFailure` was asked for. From level 2 on. */
+  readonly isFailureTold?: true;
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -9,6 +9,8 @@ export interface RestoreOptions {
   readonly id: string;
   /** Absent or empty. */
   readonly dataDir: string;
+  /** File with the recovery key: of a cluster that was locked. */
+  readonly keyFile?: string | undefined;
 }
 
 export interface Restored {

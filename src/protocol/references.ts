@@ -1,8 +1,9 @@
-// Settings in services: `${settings.NAME}` anywhere in a value of `env`, and files whose content is a setting.
+// Settings in services: `${settings.NAME}` anywhere in a value of `env`, and files whose content is a setting. `${secrets.NAME}` is read
+// here, too; secret-references.ts describes what becomes of it.
 // The manifest parser checks their syntax. Apply checks that they resolve, and fills in the values when it creates an assignment, whose
 // workload holds them from then on.
 //
-// F1. `$${settings.` stands for the text `${settings.`; nothing else is special.
+// F1. What is special in a value: reference-parts.ts.
 // F2. From level 2 on, a setting of one line stands in a variable without the end of that line, which editors and `echo` add. Files
 //     hold it as it is stored.
 // F3. Whether a service's settings fit is found out without putting them together: a small manifest that names a large
@@ -14,48 +15,31 @@ import { limits } from '../lib/limits.ts';
 import { firstLevel } from './level.ts';
 import { namePattern, nameRule } from './names.ts';
 import type { ServiceSpec, Workload } from './objects.ts';
+import { opening, partsOf } from './reference-parts.ts';
 import { workloadOf } from './replica.ts';
+import { type SecretFacts, secretsOf, usedSecrets } from './secret-references.ts';
 
-type Using = Pick<ServiceSpec, 'env' | 'files'>;
+type Using = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
 
-type Part =
-  | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'setting'; readonly name: string; readonly isClosed: boolean };
-
-const opening = '${settings.';
-/** F1; the escape first, so that it wins where both begin. */
-const special = /\$\$\{settings\.|\$\{settings\.([^}]*)(\}?)/g;
-
-function partsOf(value: string): readonly Part[] {
-  if (!value.includes(opening)) return [{ kind: 'text', text: value }];
-  const parts: Part[] = [];
-  let end = 0;
-  for (const match of value.matchAll(special)) {
-    const [whole, name, close] = match;
-    if (match.index > end) parts.push({ kind: 'text', text: value.slice(end, match.index) });
-    if (name === undefined) parts.push({ kind: 'text', text: opening });
-    else parts.push({ kind: 'setting', name, isClosed: close === '}' });
-    end = match.index + whole.length;
-  }
-  if (end < value.length) parts.push({ kind: 'text', text: value.slice(end) });
-  return parts;
-}
-
-/** What is wrong with how a value of `env` names settings; undefined when nothing is. */
+/** What is wrong with how a value of `env` in a manifest names settings and secrets; undefined when nothing is. */
 export function malformedReference(value: string): string | undefined {
-  for (const part of partsOf(value)) {
+  for (const part of partsOf(value, true)) {
     if (part.kind === 'text') continue;
-    if (!part.isClosed) return `${opening} is never closed; write $${opening} for the text itself`;
-    if (!namePattern.test(part.name)) return `"${part.name}" is no name of a setting: ${nameRule}`;
+    const start = `\${${part.kind}s.`;
+    if (!part.isClosed) return `${start} is never closed; write $${start} for the text itself`;
+    if (!namePattern.test(part.name)) return `"${part.name}" is no name of a ${part.kind}: ${nameRule}`;
   }
   return undefined;
 }
 
 /** Names of the settings that a service uses. */
-export function settingsOf({ env, files }: Using): ReadonlySet<string> {
+export function settingsOf({ env, files, secrets }: Using): ReadonlySet<string> {
   const names = new Set(files?.map(({ setting }) => setting));
   for (const value of Object.values(env)) {
     for (const part of partsOf(value)) if (part.kind === 'setting') names.add(part.name);
+  }
+  for (const value of Object.values(secrets?.env ?? {})) {
+    for (const part of partsOf(value, true)) if (part.kind === 'setting') names.add(part.name);
   }
   return names;
 }
@@ -87,11 +71,13 @@ export function settingIssues(
     total += known?.jsonBytes ?? 0;
     return known;
   };
-  for (const [name, value] of Object.entries(spec.env)) {
+  const secretEnv = spec.secrets?.env ?? {};
+  for (const [name, value] of [...Object.entries(spec.env), ...Object.entries(secretEnv)]) {
     if (!value.includes(opening)) continue;
     const path = `env.${name}`;
     let bytes = Buffer.byteLength(name) + 1;
-    for (const part of partsOf(value)) {
+    for (const part of partsOf(value, Object.hasOwn(secretEnv, name))) {
+      if (part.kind === 'secret') continue;
       if (part.kind === 'text') {
         bytes += Buffer.byteLength(part.text);
         continue;
@@ -122,27 +108,42 @@ function lineOf(data: string, level: number): string {
 }
 
 /**
+ * What replicas run whose specs name no settings, files or secrets: one value for all of a revision. Tens of thousands of equal ones
+ * would fill the memory, and stop the event loop for 10 to 20 ms whenever the table of their sizes grows.
+ */
+const fixed = new WeakMap<ServiceSpec, Workload>();
+
+/**
  * What a replica of `spec` runs now, in a cluster at `level`. `dataOf` knows every setting that it uses, and they fit
- * ({@link settingIssues}).
+ * ({@link settingIssues}). `secretOf` knows every secret.
  */
 export function workloadWith(
   spec: ServiceSpec,
   dataOf: (setting: string) => string | undefined,
   level: number = firstLevel,
+  secretOf: SecretFacts = () => undefined,
 ): Workload {
+  const known = fixed.get(spec);
+  if (known !== undefined) return known;
   const data = (setting: string): string => present(dataOf(setting), 'a setting that is used is not deleted');
-  const { files, ...workload } = workloadOf(spec);
+  const { files, secrets: _secrets, ...workload } = workloadOf(spec);
+  const usesSecrets = secretsOf(spec).size > 0;
   const filled = (value: string): string =>
     partsOf(value)
       .map((part) => (part.kind === 'text' ? part.text : lineOf(data(part.name), level)))
       .join('');
-  return {
+  const filledIn: Workload = {
     ...workload,
     env: Object.fromEntries(Object.entries(spec.env).map(([name, value]) => [name, filled(value)])),
     ...(files !== undefined && {
       files: files.map(({ setting, path }) => ({ setting, path, data: data(setting) })),
     }),
+    ...(usesSecrets && {
+      usedSecrets: usedSecrets(spec, (setting) => lineOf(data(setting), level), secretOf),
+    }),
   };
+  if (files === undefined && !usesSecrets && settingsOf(spec).size === 0) fixed.set(spec, filledIn);
+  return filledIn;
 }
 
 /** Values are replaced, never changed, so that each is measured once. */

@@ -81,6 +81,10 @@ export function workloadOf(spec: ServiceSpec): Omit<ServiceSpec, AroundWorkload>
     dependsOn: _dependsOn,
     rollout: _rollout,
     priority: _priority,
+    hooks: _hooks,
+    publish: _publish,
+    scale: _scale,
+    stopped: _stopped,
     ...workload
   } = spec;
   return workload;
@@ -94,7 +98,11 @@ type AroundWorkload =
   | 'onIsolation'
   | 'dependsOn'
   | 'rollout'
-  | 'priority';
+  | 'priority'
+  | 'hooks'
+  | 'publish'
+  | 'scale'
+  | 'stopped';
 
 /**
  * Why a replica ended or did not start: `status.reason` of an assignment. `cause` says where the remedy lies. A fault of
@@ -109,6 +117,8 @@ const replicaReasons = {
   CRASHED: { cause: 'program' },
   /** Its program ended several times in quick succession. */
   CRASH_LOOP: { cause: 'program' },
+  /** It needed more memory than it may use, or than its machine had; the message has the figures. */
+  OOM: { cause: 'program' },
   /** Its program ended, and nothing recorded how: the machine lost power, for example. */
   EXIT_UNKNOWN: { cause: 'program' },
   /** It failed its live check, and is started again; the message names the check and its last answer. */
@@ -121,6 +131,12 @@ const replicaReasons = {
   FILE_FAILED: { cause: 'node' },
   /** Its working directory, its program, its script or their interpreter is missing on the node, or cannot be executed there. */
   SPAWN_FAILED: { cause: 'node' },
+  /** Its files could not be fetched, unpacked or built; the message has the last lines of the build. */
+  SOURCE_FAILED: { cause: 'node' },
+  /** The image of its container could not be fetched; the message says why. */
+  IMAGE_FAILED: { cause: 'node' },
+  /** What runs before its start (`hooks.beforeStart`) has failed; the message has its last lines. */
+  HOOK_FAILED: { cause: 'program' },
   /** The agent cannot save its set of assignments, and so starts nothing new: its disk is full, for example. */
   SET_NOT_SAVED: { cause: 'node' },
   /** The leader gave the node up; no agent reported this. */

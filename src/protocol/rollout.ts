@@ -43,7 +43,7 @@ export interface Rollout {
 
 /** `assignments`: all that bear the service's name, and others too. */
 export function rolloutOf(service: Service, assignments: Iterable<Assignment>): Rollout {
-  const { metadata, status } = service;
+  const { metadata, spec, status } = service;
   const own = [...assignments].filter((one) => one.spec.serviceUid === metadata.uid);
   const current = own.filter((one) => holdsSlot(one) && one.spec.revision === status.revision);
   const wanted = current.filter((one) => isAskedFor(service, one.spec));
@@ -51,13 +51,20 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
   return {
     service: metadata.name,
     revision: status.revision,
-    ...stateOf(service),
+    ...(spec.stopped === true ? stoppedState(own) : stateOf(service)),
     desired: indexesOf(service).length,
     updated: wanted.length,
     ready: status.ready,
     old: own.length - wanted.length,
     failed,
   };
+}
+
+/** Complete once nothing runs any more, as far as nodes that are not down tell. */
+function stoppedState(own: readonly Assignment[]): Pick<Rollout, 'state' | 'message'> {
+  return own.every(({ status }) => status.state === 'lost')
+    ? { state: 'complete', message: 'it is stopped' }
+    : { state: 'progressing', message: 'its replicas are being stopped' };
 }
 
 function stateOf(service: Service): Pick<Rollout, 'state' | 'message' | 'reverted'> {

@@ -1,10 +1,10 @@
 // The feature level that the fields of a service need (level.ts).
 
-import type { CommandBody } from './command.ts';
-import { commandLevels } from './command.ts';
+import { type CommandBody, commandLevels } from './command.ts';
 import { firstLevel } from './level.ts';
 import type { ServiceSpec } from './objects.ts';
 import type { Placement } from './placement-schema.ts';
+import { isFirstRuntime } from './runtime-names.ts';
 
 /** Fields that the first release does not know. */
 const fieldLevels = {
@@ -14,10 +14,32 @@ const fieldLevels = {
   rollout: 2,
   priority: 2,
   everyNode: 2,
+  hooks: 2,
+  scale: 2,
+  secrets: 2,
+  publish: 2,
+  source: 2,
+  build: 2,
+  runtimeVersion: 2,
+  image: 2,
+  container: 2,
+  mounts: 2,
+  static: 2,
+  stopped: 2,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
-const placementLevels = { where: 2, spreadBy: 2, apart: 2 } as const satisfies Partial<
+/** Of runtimes that the first release does not know. */
+const runtimesLevel = 2;
+
+/** Of `spec.routes`. */
+const routesLevel = 2;
+
+const placementLevels = { where: 2, spreadBy: 2, apart: 2, gpus: 2 } as const satisfies Partial<
   Record<keyof Placement, number>
+>;
+
+const resourcesLevels = { limits: 2 } as const satisfies Partial<
+  Record<keyof ServiceSpec['resources'], number>
 >;
 
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
@@ -27,12 +49,18 @@ const levelIn = (part: object, levels: Readonly<Record<string, number>>): number
   );
 
 const specLevel = (spec: ServiceSpec): number =>
-  Math.max(levelIn(spec, fieldLevels), levelIn(spec.placement, placementLevels));
+  Math.max(
+    levelIn(spec, fieldLevels),
+    levelIn(spec.placement, placementLevels),
+    levelIn(spec.resources, resourcesLevels),
+    isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
+  );
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
   const ofKind = commandLevels[body.kind];
   if (body.kind !== 'manifest.apply') return ofKind;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
-  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofKind);
+  const ofRoutes = body.manifests.some(({ routes }) => routes !== undefined) ? routesLevel : ofKind;
+  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofRoutes);
 }

@@ -8,7 +8,11 @@ import { avoidedNodes, failuresOfNodes } from './avoidance.ts';
 import { indexesOf } from './every-node.ts';
 import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from './fit.ts';
 import type { Assignment, Condition, Event, Node, Service } from './objects.ts';
+import { proxyType } from './node.ts';
 import { holdsSlot, isReady, messageOfReplica, shownState, type ShownState } from './replica.ts';
+
+/** Of the event of a peer that lacks files of services. */
+export const filesMissingReason = 'FilesMissing';
 
 /** What one node says to one more replica. */
 export interface NodeVerdict {
@@ -74,12 +78,25 @@ function whyService(service: Service, objects: WhyObjects): Why {
   return {
     kind: 'Service',
     name,
-    conditions: service.status.conditions,
+    conditions: [...service.status.conditions, ...unserved(name, objects.nodes)],
     missing: missingReplicas(service, assignments),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
     nodes: judgePlaces(service, objects),
-    events: eventsOn([service, ...own], events),
+    events: eventsOn([service, ...own], events, service.spec.source !== undefined),
   };
+}
+
+/** Ports of a service that proxies cannot listen on: one condition, if there are any. */
+function unserved(service: string, nodes: readonly Node[]): readonly Condition[] {
+  const found = nodes.flatMap(({ metadata: { name }, status }) => {
+    const message = status.proxy?.problems?.find((problem) => problem.startsWith(`service ${service} `));
+    const condition = status.conditions.find(({ type }) => type === proxyType);
+    return message === undefined || condition === undefined ? [] : [{ name, message, condition }];
+  });
+  const [first] = found;
+  if (first === undefined) return [];
+  const message = `on ${found.map(({ name }) => name).join(', ')}: ${first.message}`;
+  return [{ ...first.condition, type: 'Published', message }];
 }
 
 function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {
@@ -115,10 +132,15 @@ function stateOf(assignment: Assignment): ReplicaState {
   };
 }
 
-function eventsOn(objects: readonly (Service | Assignment | Node)[], events: readonly Event[]): Event[] {
+/** `hasFiles`: also those of peers that lack files of services. */
+function eventsOn(
+  objects: readonly (Service | Assignment | Node)[],
+  events: readonly Event[],
+  hasFiles = false,
+): Event[] {
   const uids = new Set(objects.map(({ metadata }) => metadata.uid));
   return events
-    .filter(({ spec }) => uids.has(spec.regarding.uid))
+    .filter(({ spec }) => uids.has(spec.regarding.uid) || (hasFiles && spec.reason === filesMissingReason))
     .toSorted((a, b) => (a.status.lastSeen < b.status.lastSeen ? 1 : -1));
 }
 
@@ -132,14 +154,17 @@ export function judgeNodes(
   assignments: readonly Assignment[],
   freed?: Assignment,
 ): NodeVerdict[] {
+  const ofNode = new Map<string, Assignment[]>();
+  for (const one of assignments) {
+    const others = ofNode.get(one.spec.node);
+    if (others === undefined) ofNode.set(one.spec.node, [one]);
+    else others.push(one);
+  }
   return [...nodes]
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
     .map((node) => {
       const { name } = node.metadata;
-      const all = roomOf(
-        node,
-        assignments.filter((one) => one.spec.node === name),
-      );
+      const all = roomOf(node, ofNode.get(name) ?? []);
       const room = freed?.spec.node === name ? roomWithout(all, freed) : all;
       const filters = judgeFit(service, node, room);
       return { node: name, fits: filters.every(({ passed }) => passed), filters };

@@ -7,10 +7,12 @@ import { present } from '../lib/assert.ts';
 import { tableNames } from '../protocol/kinds.ts';
 import { firstLevel } from '../protocol/level.ts';
 import type { LevelRow, RevisionRow } from '../protocol/records.ts';
+import type { SecurityRecord } from '../protocol/security.ts';
 import { Operations } from './operations.ts';
 import { Revisions } from './revisions.ts';
 import { type BundleRow, type HeadRow, keyOf, type Row, type RowKey, specKey, type SpecRow } from './row.ts';
 import { joined, rowsOfObject } from './stored.ts';
+import { SecurityRecords } from './security-records.ts';
 import { makeTables, putRow, type Tables } from './table.ts';
 import { ChangeWindow } from './window.ts';
 
@@ -22,10 +24,13 @@ export interface Contents {
   readonly revisions: Revisions;
   /** Absent at level 1. */
   level: LevelRow | undefined;
+  /** Replaced as a whole. */
+  security: SecurityRecords;
 }
 
 /** All of them, as a disk holds them. */
-export function* rowsOf({ tables, window, operations, revisions, level }: Contents): Generator<Row> {
+export function* rowsOf(contents: Contents): Generator<Row> {
+  const { tables, window, operations, revisions, level, security } = contents;
   for (const table of tableNames) {
     for (const object of tables[table].values()) yield* rowsOfObject(object, level?.level ?? firstLevel);
   }
@@ -33,6 +38,7 @@ export function* rowsOf({ tables, window, operations, revisions, level }: Conten
   yield* operations.bundles.rows();
   yield* revisions.values();
   if (level !== undefined) yield level;
+  yield* security.values();
 }
 
 /** Rows of objects in one step. */
@@ -46,6 +52,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
   const operations: BundleRow[] = [];
   const revisions: RevisionRow[] = [];
   let level: LevelRow | undefined;
+  const security: SecurityRecord[] = [];
   const heads: HeadRow[] = [];
   const specs = new Map<RowKey, SpecRow>();
   for (const row of rows) {
@@ -68,6 +75,12 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
       case 'Level':
         level = row;
         break;
+      case 'Security':
+      case 'Credential':
+      case 'Invite':
+      case 'SealedSecret':
+        security.push(row);
+        break;
       default:
         putRow(tables, row);
     }
@@ -85,7 +98,14 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
   yield* window.load(changes.sort(oldestFirst));
   const kept = new Operations();
   yield* kept.load(operations.sort(oldestFirst));
-  return { tables, window, operations: kept, revisions: new Revisions(revisions), level };
+  return {
+    tables,
+    window,
+    operations: kept,
+    revisions: new Revisions(revisions),
+    level,
+    security: new SecurityRecords(security),
+  };
 }
 
 /** As {@link contentsInSteps}, all at once. */

@@ -8,14 +8,16 @@
 // O4. Derived status agrees with the rows it is derived from, in every entry (status.ts).
 
 import { assert } from '../lib/assert.ts';
-import type { Assignment, Event, Metadata, Node, Service } from '../protocol/objects.ts';
+import type { Assignment, Event, Metadata, Node, Route, Service } from '../protocol/objects.ts';
 import type { RevisionRow } from '../protocol/records.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
 import { ownerOf } from '../protocol/owner.ts';
 import { settingsOf } from '../protocol/references.ts';
+import { secretsOf } from '../protocol/secret-references.ts';
 import type { Contents } from './contents.ts';
 import { byCodeUnits, type ObjectRow } from './row.ts';
 import { same } from './same.ts';
+import { SecurityRecords } from './security-records.ts';
 import { withNodeStatus, withServiceStatus } from './status.ts';
 import type { Tables } from './table.ts';
 import { timestamp } from './timestamp.ts';
@@ -41,6 +43,8 @@ export interface Sealed {
   readonly level: number | undefined;
   /** Revisions to put, and to delete. */
   readonly revisions: readonly { readonly row: RevisionRow; readonly isGone: boolean }[];
+  /** Takes the place of what there is; undefined: it stays. */
+  readonly security: SecurityRecords | undefined;
 }
 
 /** By table and name; undefined for a row that is deleted. Most entries write to one table: there are maps only of those. */
@@ -59,16 +63,22 @@ export class Overlay {
   #raisedLevel: number | undefined;
   readonly #clusterId: string;
   readonly #tables: Tables;
-  readonly #base: Pick<Contents, 'revisions'>;
+  readonly #base: Pick<Contents, 'revisions' | 'security'>;
   readonly #writes: Writes = {};
   /** Of each service whose revisions this entry writes, all that it leaves; oldest first. */
   readonly #revisions = new Map<string, readonly RevisionRow[]>();
   /** Names whose status is derived anew when sealing (O4). */
   readonly #touchedServices = new Set<string>();
   readonly #touchedNodes = new Set<string>();
+  /** A copy, made when it is asked for. */
+  #security: SecurityRecords | undefined;
   #created = 0;
 
-  constructor(base: Pick<Contents, 'tables' | 'revisions' | 'level'>, entry: RunningEntry, origin: Origin) {
+  constructor(
+    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security'>,
+    entry: RunningEntry,
+    origin: Origin,
+  ) {
     this.#base = base;
     this.#tables = base.tables;
     this.#clusterId = origin.clusterId;
@@ -85,6 +95,11 @@ export class Overlay {
     return this.#tables[table].get(name) as RowOf[Name] | undefined;
   }
 
+  /** How many rows the table has without what this entry writes. */
+  sizeBefore(table: TableName): number {
+    return this.#tables[table].size;
+  }
+
   services(): readonly Service[] {
     return merged(this.#tables.service.values(), this.#writes.service, () => true);
   }
@@ -93,10 +108,18 @@ export class Overlay {
     return merged(this.#tables.node.values(), this.#writes.node, () => true);
   }
 
+  routes(): readonly Route[] {
+    return merged(this.#tables.route.values(), this.#writes.route, () => true);
+  }
+
   /** Services whose spec names the setting. */
   servicesUsing(setting: string): readonly Service[] {
     const base = this.#tables.service.using(setting);
     return merged(base, this.#writes.service, ({ spec }) => settingsOf(spec).has(setting));
+  }
+
+  servicesWithSecret(secret: string): readonly Service[] {
+    return this.services().filter(({ spec }) => secretsOf(spec).has(secret));
   }
 
   events(): readonly Event[] {
@@ -160,6 +183,12 @@ export class Overlay {
     return this.revisionsOf(service).filter((other) => other.revision !== revision);
   }
 
+  /** To be read and written. */
+  get security(): SecurityRecords {
+    this.#security ??= new SecurityRecords(this.#base.security.values());
+    return this.#security;
+  }
+
   raiseLevel(level: number): void {
     this.#raisedLevel = level;
   }
@@ -177,7 +206,12 @@ export class Overlay {
         if (!same(before, after)) changes.push({ before, after: after && this.#stamped(after, before) });
       }
     }
-    return { changes, level: this.#raisedLevel, revisions: this.#changedRevisions() };
+    return {
+      changes,
+      level: this.#raisedLevel,
+      revisions: this.#changedRevisions(),
+      security: this.#security,
+    };
   }
 
   /** O2. */

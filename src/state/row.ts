@@ -6,6 +6,7 @@ import type { Brand } from '../lib/brand.ts';
 import { type TableName, tableOf } from '../protocol/kinds.ts';
 import type { Assignment, OrionObject, Service } from '../protocol/objects.ts';
 import type { LevelRow, RevisionRow } from '../protocol/records.ts';
+import type { SecurityRecord } from '../protocol/security.ts';
 
 /** `table/name`. */
 export type RowKey = Brand<string, 'RowKey'>;
@@ -39,7 +40,7 @@ export interface SpecRow {
 }
 
 /** Anything beside the objects. */
-type RecordRow = BundleRow | RevisionRow | LevelRow;
+type RecordRow = BundleRow | RevisionRow | LevelRow | SecurityRecord;
 
 export type Row = ObjectRow | HeadRow | SpecRow | RecordRow;
 
@@ -50,10 +51,18 @@ export interface RowWrite {
   readonly after: Row | undefined;
 }
 
-export const rowKey = (
-  table: TableName | 'spec' | 'changes' | 'operations' | 'revision' | 'level',
-  name: string,
-): RowKey => `${table}/${name}` as RowKey;
+type RecordTable =
+  | 'spec'
+  | 'changes'
+  | 'operations'
+  | 'revision'
+  | 'level'
+  | 'security'
+  | 'credential'
+  | 'invite'
+  | 'sealed';
+
+export const rowKey = (table: TableName | RecordTable, name: string): RowKey => `${table}/${name}` as RowKey;
 
 /** Of the row that holds the spec of a large object. */
 export const specKey = (kind: SpecRow['of'], name: string): RowKey =>
@@ -61,6 +70,9 @@ export const specKey = (kind: SpecRow['of'], name: string): RowKey =>
 
 /** Of the one row that holds the active level; there is none at level 1. */
 export const levelKey = rowKey('level', 'active');
+
+/** Of the one row that says how the cluster is protected; an open cluster has none. */
+export const securityKey = rowKey('security', 'cluster');
 
 /** Under which a row is stored, and digested. */
 export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'first'>): RowKey {
@@ -77,6 +89,14 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return rowKey('revision', `${row.service}.${String(row.revision).padStart(6, '0')}`);
     case 'Level':
       return levelKey;
+    case 'Security':
+      return securityKey;
+    case 'Credential':
+      return rowKey('credential', `${row.role}/${row.name}`);
+    case 'Invite':
+      return rowKey('invite', row.id);
+    case 'SealedSecret':
+      return rowKey('sealed', row.name);
     default:
       return rowKey(tableOf(row), row.metadata.name);
   }

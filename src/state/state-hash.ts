@@ -32,10 +32,12 @@ export function hashOf(sum: bigint): string {
 /** Of a state without rows. */
 export const emptyStateHash = hashOf(0n);
 
-/** Rows whose digests are made in one go: a millisecond or two, */
+/** Rows that may wait for their digests, */
 const changedMax = 256;
-/** also where rows are large: as much text of them, and up to a row more. */
+/** and about as much text of them, where it is large. */
 const changedCharsMax = 256 * 1024;
+/** Once more wait, so many are digested in one go: about a millisecond. */
+const digestedAtOnce = 64;
 
 /**
  * The hash of rows in memory. A row that changes many times in a short while is digested once, as it is; as it was it was
@@ -43,8 +45,11 @@ const changedCharsMax = 256 * 1024;
  */
 export class IncrementalHash {
   #sum: bigint;
-  #changed = new Map<RowKey, { readonly before: Row | undefined; readonly after: Row | undefined }>();
-  /** Of what may be large in them. */
+  readonly #changed = new Map<
+    RowKey,
+    { readonly before: Row | undefined; readonly after: Row | undefined }
+  >();
+  /** Of what may be large in them, as they are. */
   #changedChars = 0;
   /** Of rows, as the sum has them; not of those that nobody has changed since they were loaded. */
   readonly #digests = new Map<RowKey, bigint>();
@@ -59,8 +64,10 @@ export class IncrementalHash {
   ): void {
     const known = this.#changed.get(key);
     this.#changed.set(key, { before: known === undefined ? before : known.before, after });
-    this.#changedChars += largeCharsOf(after);
-    if (this.#changed.size >= changedMax || this.#changedChars >= changedCharsMax) this.#digest();
+    this.#changedChars += largeCharsOf(after) - largeCharsOf(known?.after);
+    if (this.#changed.size >= changedMax || this.#changedChars >= changedCharsMax) {
+      this.#digest(digestedAtOnce);
+    }
   }
 
   /** Rows changed whose digests are kept elsewhere: what they add to the sum. */
@@ -69,13 +76,19 @@ export class IncrementalHash {
   }
 
   value(): string {
-    this.#digest();
+    this.#digest(this.#changed.size);
     return hashOf(this.#sum);
   }
 
-  #digest(): void {
+  /** At most `count` rows, those that have waited longest. */
+  #digest(count: number): void {
     let delta = 0n;
+    let left = count;
     for (const [key, { before, after }] of this.#changed) {
+      if (left === 0) break;
+      left -= 1;
+      this.#changed.delete(key);
+      this.#changedChars -= largeCharsOf(after);
       delta -= this.#digests.get(key) ?? (before === undefined ? 0n : rowDigest(key, encodeRow(before)));
       if (after === undefined) {
         this.#digests.delete(key);
@@ -85,8 +98,6 @@ export class IncrementalHash {
       delta += digest;
       this.#digests.set(key, digest);
     }
-    this.#changed = new Map();
-    this.#changedChars = 0;
     this.add(delta);
   }
 }

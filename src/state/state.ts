@@ -32,7 +32,7 @@ import { emptyStateHash, IncrementalHash } from './state-hash.ts';
 import { writesOf, writesOfRaise } from './stored.ts';
 import { putRow, type Tables } from './table.ts';
 import { timestamp } from './timestamp.ts';
-import type { Change, RowChange, TableView, View } from './view.ts';
+import type { Change, RowChange, SecurityView, TableView, View } from './view.ts';
 
 /** A committed entry, decoded. */
 export interface Applicable {
@@ -115,6 +115,10 @@ export class State implements View {
 
   get level(): number {
     return this.#contents.level?.level ?? firstLevel;
+  }
+
+  get security(): SecurityView {
+    return this.#contents.security;
   }
 
   table<Name extends TableName>(name: Name): TableView<RowOf[Name]> {
@@ -268,12 +272,16 @@ export class State implements View {
     return { ...result, object };
   }
 
-  #keep({ index, time }: Applicable, { changes, level, revisions }: Sealed): void {
+  #keep({ index, time }: Applicable, { changes, level, revisions, security }: Sealed): void {
     if (level !== undefined) this.#raiseLevel(level);
     for (const change of changes) this.#write(change);
     for (const { row, isGone } of revisions) {
       const kept = this.#contents.revisions;
       this.#note(isGone ? kept.delete(row) : kept.put(row));
+    }
+    if (security !== undefined) {
+      for (const write of security.writesSince(this.#contents.security)) this.#note(write);
+      this.#contents.security = security;
     }
     if (changes.length === 0) return;
     this.#contents.window.push({ index, time: timestamp(time), changes }, this.level);
@@ -312,4 +320,4 @@ export class State implements View {
   }
 }
 
-const nothing: Sealed = { changes: [], level: undefined, revisions: [] };
+const nothing: Sealed = { changes: [], level: undefined, revisions: [], security: undefined };

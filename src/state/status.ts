@@ -5,6 +5,7 @@ import { askedOf, nodesFor } from '../protocol/every-node.ts';
 import { allocated } from '../protocol/fit.ts';
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isCompleted, isLive, isReady } from '../protocol/replica.ts';
+import { stoppedReason } from '../protocol/progress.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
 
 /**
@@ -55,12 +56,23 @@ export function withServiceStatus(
       ready: new Set(current.map((assignment) => assignment.spec.index)).size,
       conditions: withConditions(
         status.conditions,
-        [available({ running: served.size, completed: done, unready: waiting, desired: asked.size })],
+        [
+          spec.stopped === true
+            ? stoppedNow
+            : available({ running: served.size, completed: done, unready: waiting, desired: asked.size }),
+        ],
         options.time,
       ),
     },
   };
 }
+
+const stoppedNow: ConditionUpdate = {
+  type: 'Available',
+  status: 'False',
+  reason: stoppedReason,
+  message: 'it is stopped',
+};
 
 /** A replica counts whatever its revision: a rollout that goes well is available throughout. */
 function available({

@@ -4,6 +4,13 @@
 import type { Assignment, Event, Node, Service, Setting } from '../protocol/objects.ts';
 import type { OperationRow, RevisionRow } from '../protocol/records.ts';
 import type { RowOf, TableName } from '../protocol/kinds.ts';
+import type {
+  CredentialRow,
+  InviteRow,
+  MachineRole,
+  SealedSecretRow,
+  SecurityRow,
+} from '../protocol/security.ts';
 import type { ObjectRow } from './row.ts';
 
 /** One table, readable. Iteration is in the order of names by code units. */
@@ -13,6 +20,20 @@ export interface TableView<T extends ObjectRow> {
   values(): Iterable<T>;
 }
 
+/** How the cluster is protected. */
+export interface SecurityView {
+  /** Undefined in an open cluster. */
+  readonly cluster: SecurityRow | undefined;
+  /** Of a machine that belongs to the cluster. */
+  credential(role: MachineRole, name: string): CredentialRow | undefined;
+  credentials(): readonly CredentialRow[];
+  /** `id`: SHA-256 of its secret, in hex. */
+  invite(id: string): InviteRow | undefined;
+  /** What a secret of a service says. */
+  secret(name: string): SealedSecretRow | undefined;
+  secrets(): readonly SealedSecretRow[];
+}
+
 export interface View {
   /** Log index up to which everything is applied. */
   readonly appliedIndex: number;
@@ -20,6 +41,8 @@ export interface View {
   readonly clusterId: string;
   /** The active level of the cluster (protocol/level.ts). */
   readonly level: number;
+  /** Another object after each change of it. */
+  readonly security: SecurityView;
   readonly services: TableView<Service>;
   readonly nodes: TableView<Node>;
   readonly assignments: TableView<Assignment>;

@@ -7,6 +7,8 @@
 //     may show it (ATC'20, "Can Applications Recover from fsync Failures?").
 // D3. Any rejection may be an error of the disk; only `open` for reading tells an absent file, as undefined.
 
+import { join } from 'node:path';
+
 export interface DiskFile {
   /** In bytes. */
   size(): Promise<number>;
@@ -52,4 +54,25 @@ export async function readWhole(disk: Disk, path: string): Promise<Buffer | unde
   } finally {
     await file.close();
   }
+}
+
+/** Replaces a small file, durably: a crash leaves either the old or the new one. */
+export async function replaceWhole(
+  disk: Disk,
+  file: { readonly directory: string; readonly name: string; readonly bytes: Buffer },
+): Promise<void> {
+  const { directory, name, bytes } = file;
+  const besideName = `${name}.new`;
+  const beside = join(directory, besideName);
+  const names = await disk.list(directory);
+  if (names.includes(besideName)) await disk.unlink(beside); // of a write that was interrupted
+  const written = await disk.openToWrite(beside);
+  try {
+    await written.write(bytes, 0);
+    await written.datasync();
+  } finally {
+    await written.close();
+  }
+  await disk.rename(beside, join(directory, name));
+  await disk.syncDirectory(directory);
 }

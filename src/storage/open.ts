@@ -5,6 +5,7 @@ import type { PeerId } from '../../raft/types.ts';
 import { type Clock, systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
+import type { SavedPlaces } from '../peer/saved-places.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
 import type { SeenRuns } from '../peer/seen-runs.ts';
 import { createCommandCodec } from './codec.ts';
@@ -12,6 +13,7 @@ import { diskFull, isNoRoom, onDisk } from './faults.ts';
 import { lockDirectory } from './lock.ts';
 import { openMismatchFlag, type OpenMismatchFlag } from './mismatch-flag.ts';
 import { nodeDisk } from './node-disk.ts';
+import { openSavedPlaces } from './saved-places.ts';
 import { openSeenRuns } from './seen-runs.ts';
 import { openSegmentLog } from './segment-log.ts';
 import { causeOf } from './state-faults.ts';
@@ -20,6 +22,7 @@ import { openStateStore } from './state-store.ts';
 export interface Storage {
   readonly log: LogStore;
   readonly seenRuns: SeenRuns;
+  readonly savedPlaces: SavedPlaces;
   readonly mismatchFlag: OpenMismatchFlag;
   readonly state: StateStore;
   readonly codec: CommandCodec;
@@ -112,9 +115,11 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     opened.push(log);
     const seenRuns = await openSeenRuns({ directory, disk: nodeDisk, ...reporting });
     opened.push(seenRuns);
+    const savedPlaces = await openSavedPlaces({ directory, disk: nodeDisk, ...reporting });
+    opened.push(savedPlaces);
     const mismatchFlag = await openMismatchFlag({ directory: join(directory, 'state'), disk: nodeDisk });
     opened.push(mismatchFlag);
-    return { log, seenRuns, mismatchFlag, state, codec: createCommandCodec(), close };
+    return { log, seenRuns, savedPlaces, mismatchFlag, state, codec: createCommandCodec(), close };
   } catch (error) {
     await close();
     throw error;

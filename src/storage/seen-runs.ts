@@ -8,14 +8,13 @@ import { join } from 'node:path';
 import { asStoreId, type StoreId } from '../../raft/types.ts';
 import { limits } from '../lib/limits.ts';
 import type { SeenRun, SeenRuns } from '../peer/seen-runs.ts';
-import { type Disk, readWhole } from './disk.ts';
+import { type Disk, readWhole, replaceWhole } from './disk.ts';
 import { diskFailed, diskFull, formatTooNew, isNoRoom, onDisk } from './faults.ts';
 import { frame, unframe } from './frame.ts';
 
 const format = 2;
 const magic = 'ORION-IN';
 const fileName = 'incarnations';
-const besideName = 'incarnations.new';
 
 /** Store, incarnation, epoch, id; longest noted first. */
 type Runs = readonly (readonly [StoreId, number, number?, string?])[];
@@ -95,27 +94,12 @@ class SeenRunsFile implements OpenSeenRuns {
     this.#isDirty = false;
     const path = join(this.#directory, fileName);
     try {
-      await this.#replace(path);
+      const bytes = frame(magic, { format, runs: this.#asRuns() });
+      await replaceWhole(this.#disk, { directory: this.#directory, name: fileName, bytes }); // N1
     } catch (error) {
       this.#isDirty = true;
       throw isNoRoom(error) ? diskFull(`writing ${path}`, error) : diskFailed(`writing ${path}`, error);
     }
-  }
-
-  /** N1. */
-  async #replace(path: string): Promise<void> {
-    const beside = join(this.#directory, besideName);
-    const names = await this.#disk.list(this.#directory);
-    if (names.includes(besideName)) await this.#disk.unlink(beside); // of a write that was interrupted
-    const file = await this.#disk.openToWrite(beside);
-    try {
-      await file.write(frame(magic, { format, runs: this.#asRuns() }), 0);
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
-    await this.#disk.rename(beside, path);
-    await this.#disk.syncDirectory(this.#directory);
   }
 
   #asRuns(): Runs {

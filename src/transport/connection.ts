@@ -8,6 +8,7 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../lib/clock.ts';
 import { limits } from '../lib/limits.ts';
+import { isEncrypted } from './encryption.ts';
 import { FrameDecoder } from './frames.ts';
 
 /** Who ended a connection: this side, or the other one with everything between. */
@@ -39,6 +40,10 @@ export class Connection {
     socket.on('end', () => this.#close('ended by the other side', 'them'));
     socket.on('error', (error) => this.#close(error.message, 'them'));
     socket.on('close', () => this.#close('closed', 'them'));
+  }
+
+  get isEncrypted(): boolean {
+    return isEncrypted(this.#socket);
   }
 
   /** False, and nothing is sent, when `queueBytesMax` would be exceeded or the connection has ended. */

@@ -40,6 +40,18 @@ export class Dialer {
     this.#try();
   }
 
+  /** Leaves the other side time to come first. */
+  dialAfter(pauseMs: number): void {
+    this.stop('the other side may come first');
+    this.#failures = 0;
+    this.#state = { kind: 'waiting', cancel: this.#options.clock.after(pauseMs, () => this.#try()) };
+  }
+
+  /** Ends the pause before the next try. */
+  hurry(): void {
+    if (this.#state.kind === 'waiting') this.#try();
+  }
+
   /** Tries after a pause. `stable`: what ended had stood for long, so that the pause is short again. */
   dialLater(stable: boolean): void {
     this.#failures = stable ? 0 : this.#failures + 1;

@@ -5,11 +5,11 @@
 
 import { limits } from '../lib/limits.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
-import { asFields, isCount, isText, parseIdentity } from './shapes.ts';
+import { asFields, isCount, isFlag, isText, parseIdentity } from './shapes.ts';
 
 /**
  * Protocol versions that this build speaks. Each side announces its own; a link speaks the highest that both know.
- * 4: the first release, which ends a link over a message that it does not know. 5: alarms of the kind `outdated`; unknown kinds of
+ * 4: the first release, which ends a link over a message that it does not know. 5: alarms of the kinds `outdated` and `archives`; unknown kinds of
  * messages and alarms are ignored.
  */
 export const protocol = { min: 4, max: 5 } as const;
@@ -37,6 +37,8 @@ export interface Hello {
   readonly purpose: Purpose;
   /** Rises with every try within one run of the dialer: pairs two connections, and tells new from old. */
   readonly attempt: number;
+  /** The sender has credentials (encryption.ts, N3). */
+  readonly canEncrypt: boolean;
   readonly identity: PeerIdentity;
 }
 
@@ -44,7 +46,7 @@ export type HandshakeFrame =
   | Hello
   | { readonly kind: 'accept' }
   /** `identity`: of the side that refuses, who said nothing of itself before when it was dialled. */
-  | { readonly kind: 'refused'; readonly reason: string; readonly identity: PeerIdentity | undefined };
+  | { readonly kind: 'refused'; readonly reason: string; readonly identity?: PeerIdentity | undefined };
 
 /** What arrived: also a hello of a protocol that this build does not speak. */
 export type ParsedHandshake = HandshakeFrame | { readonly kind: 'incompatible'; readonly reason: string };
@@ -72,9 +74,10 @@ function parseHello(it: Readonly<Record<string, unknown>>): ParsedHandshake | un
     const reason = `protocols ${min} to ${max} and ${protocol.min} to ${protocol.max} have none in common: upgrade the older peer`;
     return { kind: 'incompatible', reason };
   }
-  const { attempt } = it;
+  const { attempt, canEncrypt = false } = it; // absent of the first release
   const purpose = purposes.find((known) => known === it['purpose']);
   const identity = parseIdentity(it['identity']);
-  if (purpose === undefined || !isCount(attempt) || identity === undefined) return undefined;
-  return { kind: 'hello', protocol: { min, max }, purpose, attempt, identity };
+  if (purpose === undefined || !isCount(attempt) || !isFlag(canEncrypt) || identity === undefined)
+    return undefined;
+  return { kind: 'hello', protocol: { min, max }, purpose, attempt, canEncrypt, identity };
 }

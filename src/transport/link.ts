@@ -50,6 +50,10 @@ export class Link {
     this.#options = options;
   }
 
+  get isEncrypted(): boolean {
+    return this.#options.connections.control.isEncrypted;
+  }
+
   /** Begins to hand over messages, those first that came since the handshake. */
   start(): void {
     if (this.#ended) return;

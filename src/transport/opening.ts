@@ -43,6 +43,12 @@ export interface OpeningOptions {
   /** Undefined on the side that was dialled. */
   readonly dial: Dial | undefined;
   readonly self: () => PeerIdentity;
+  /** This side has credentials. */
+  readonly canEncrypt: boolean;
+  /** Why the other side is not who it says it is, or undefined: nothing else of its hello counts then. */
+  readonly mismatch: (hello: Hello) => string | undefined;
+  /** The other side says who it is, whatever becomes of the connection. */
+  readonly onHello: (identity: PeerIdentity) => void;
   /** A reason to refuse the peer, or undefined. */
   readonly admit: (identity: PeerIdentity) => string | undefined;
   readonly onJoined: (joined: Joined) => void;
@@ -92,7 +98,9 @@ export class Opening {
   #onHello(hello: Hello): void {
     const { dial, admit } = this.#options;
     if (this.#state.kind !== 'awaitingHello') return this.connection.close('said hello twice');
-    const reason = this.#mismatch(hello) ?? admit(hello.identity);
+    const mismatch = this.#options.mismatch(hello);
+    if (mismatch === undefined) this.#options.onHello(hello.identity);
+    const reason = mismatch ?? this.#mismatch(hello) ?? admit(hello.identity);
     if (reason !== undefined) return this.#refuse(dial?.peerId ?? hello.identity.peerId, reason);
     if (dial === undefined) {
       this.#state = { kind: 'awaitingAccept', hello };
@@ -145,7 +153,8 @@ export class Opening {
   }
 
   #sendHello({ purpose, attempt }: { readonly purpose: Purpose; readonly attempt: number }): void {
-    this.#send({ kind: 'hello', protocol, purpose, attempt, identity: this.#options.self() });
+    const { self, canEncrypt } = this.#options;
+    this.#send({ kind: 'hello', protocol, purpose, attempt, canEncrypt, identity: self() });
   }
 
   #send(frame: HandshakeFrame): void {

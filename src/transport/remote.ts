@@ -6,7 +6,9 @@
 // M3. A run that is older than one already linked is refused: it is a process that should be gone.
 // M4. A run whose link the other side ended is probed; it is lost when nobody listens there any more, or when a later run
 //     is linked, and only once.
-// M5. While it is to be dialled, its addresses are tried in turn until a link stands, and again when that has ended.
+// M5. While it is listed, its addresses are tried in turn until a link stands, and again when that has ended. The side that
+//     usually waits for the other one does so too, but later: the other may not know where this peer is now.
+// M6. A hint is one more address to try, between two others: wrong hints, however many, keep no right address from being tried.
 
 import type { PeerId, StoreId } from '../../raft/types.ts';
 import type { Address } from '../lib/address.ts';
@@ -47,8 +49,15 @@ export class Remote {
   readonly peerId: PeerId;
   readonly #options: RemoteOptions;
   readonly #dialer: Dialer;
-  /** Where it is reached; empty while the other side is the one that dials. */
+  /** Where it is reached; empty while it is not wanted. */
   #addresses: readonly Address[] = [];
+  /** The other side usually dials. */
+  #isPatient = false;
+  /** Where it may be; the newest first. */
+  #hints: readonly Address[] = [];
+  /** The newest was not tried yet. */
+  #isHintNew = false;
+  #hintedMs = Number.NEGATIVE_INFINITY;
   #tries = 0;
   /** Of one attempt, a purpose each; never all of them. */
   #parts: readonly Joined[] = [];
@@ -81,18 +90,31 @@ export class Remote {
     return `run ${incarnation} of ${this.peerId} is older than its run ${newest.incarnation}: end the older process`;
   }
 
-  /** Where to dial it from now on; nowhere: it dials, or is not wanted any more. A link that stands stays. */
-  reach(addresses: readonly Address[]): void {
+  /**
+   * Where to dial it from now on; nowhere: it is not wanted any more. `isPatient`: the other side usually dials. A link that
+   * stands stays.
+   */
+  reach(addresses: readonly Address[], isPatient = false): void {
     const isSame =
+      isPatient === this.#isPatient &&
       addresses.length === this.#addresses.length &&
-      addresses.every(({ host, port }, i) => {
-        const known = this.#addresses[i];
-        return known?.host === host && known.port === port;
-      });
+      addresses.every((address, i) => isEqual(address, this.#addresses[i]));
     if (isSame) return;
     this.#addresses = addresses;
+    this.#isPatient = isPatient;
     if (addresses.length === 0) this.#dialer.stop('not to be dialled any more');
-    else if (this.#link === undefined) this.#dialer.dial();
+    else if (this.#link === undefined) this.#dial();
+  }
+
+  /** M6. It may be there. */
+  hint(address: Address): void {
+    const isKnown = [...this.#addresses, ...this.#hints].some((known) => isEqual(known, address));
+    const nowMs = this.#options.clock.monotonicMs();
+    if (isKnown || this.#link !== undefined || nowMs - this.#hintedMs < limits.hintPauseMs) return;
+    this.#hints = [address, ...this.#hints].slice(0, limits.hintsMax);
+    this.#isHintNew = true;
+    this.#hintedMs = nowMs;
+    this.#dialer.hurry();
   }
 
   /** Takes a connection that both sides accepted; one of each purpose makes a link. */
@@ -129,7 +151,7 @@ export class Remote {
   /** Ends what stands; whoever dials begins anew at once. */
   reconnect(): void {
     this.stop('reconnecting');
-    if (this.#addresses.length > 0) this.#dialer.dial();
+    if (this.#addresses.length > 0) this.#dial();
   }
 
   stop(reason: string): void {
@@ -140,8 +162,20 @@ export class Remote {
   }
 
   /** M5. */
+  #dial(): void {
+    if (this.#isPatient) this.#dialer.dialAfter(limits.patientDialMs);
+    else this.#dialer.dial();
+  }
+
+  /** M5, M6. */
   #nextAddress(): Address {
-    const address = this.#addresses[this.#tries % this.#addresses.length];
+    const [newest] = this.#hints;
+    if (this.#isHintNew && newest !== undefined) {
+      this.#isHintNew = false;
+      return newest;
+    }
+    const all = [...this.#addresses, ...this.#hints];
+    const address = all[this.#tries % all.length];
     this.#tries += 1;
     return present(address, 'M5: it is dialled somewhere');
   }
@@ -173,6 +207,7 @@ export class Remote {
     this.#link = link;
     this.#newest = link.identity;
     this.#newestIsLost = false;
+    this.#hints = [];
     this.#dialer.onLinked([control, data, snapshot]);
     onUp(link);
     link.start();
@@ -189,12 +224,18 @@ export class Remote {
     assert(this.#link === link, 'the link that ends is the one that stood');
     this.#link = undefined;
     const stable = this.#options.clock.monotonicMs() - link.sinceMs >= limits.linkStableMs;
-    if (this.#addresses.length > 0) this.#dialer.dialLater(stable);
+    if (this.#addresses.length > 0) {
+      if (this.#isPatient) this.#dial();
+      else this.#dialer.dialLater(stable);
+    }
     this.#options.onDown(link, reason);
     if (by === 'them')
       this.#cancelProbe = this.#options.probe(link.identity, () => this.#lose(link.identity));
   }
 }
+
+const isEqual = (one: Address, other: Address | undefined): boolean =>
+  one.host === other?.host && one.port === other.port;
 
 function isNewer(a: Age, b: Age): boolean {
   if (a.identity.storeId !== b.identity.storeId) return true;

@@ -1,6 +1,7 @@
 // The transport between peers over TCP: listens, dials, and routes messages by store id.
 // Of two peers the one with the smaller id dials, so that there is one pair of connections and no race about it. A peer
 // that may not know the other yet is dialled whatever the ids, and takes such a connection only while it does not know it.
+// If the smaller one does not come, the other dials as well. It is refused, but has said where it is now, and is dialled there.
 // T1. `onDown` follows each `onUp` exactly once, also on `stop`; no event comes after `stop` has resolved.
 // T2. Whoever connects is nobody until the handshake says who it is, and at most `limits.linkConnectionsMax` may.
 // T3. One store id has at most one link, whatever peer id claims it.
@@ -9,15 +10,18 @@
 
 import { createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { asPeerId, type PeerId, type StoreId } from '../../raft/types.ts';
-import { parseAddress, type Address } from '../lib/address.ts';
+import { isDialable, parseAddress, type Address } from '../lib/address.ts';
 import { assert, present } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { RaftEndpoint } from '../lib/endpoint.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
-import { openSocket } from '../lib/sockets.ts';
+import { noSecurity, type PortSecurity } from '../security/entrance.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
-import { purposes } from './handshake.ts';
+import { Connection } from './connection.ts';
+import { Encryption, isEncrypted } from './encryption.ts';
+import { encodeFrame } from './frames.ts';
+import { type HandshakeFrame, purposes } from './handshake.ts';
 import type { Link } from './link.ts';
 import { probe } from './probe.ts';
 import { Opening, type Dial } from './opening.ts';
@@ -33,19 +37,33 @@ export interface TcpTransportOptions {
   readonly random: () => number;
   /** Finds the addresses of other peers, without a thread that files need. */
   readonly lookup: LookupFunction;
+  /** Default: it speaks plain text. */
+  readonly security?: PortSecurity;
   readonly log?: (fields: Readonly<Record<string, unknown>>, message: string) => void;
 }
 
-/** Counters since the start. */
+/** Counters since the start, unless it says otherwise. */
 interface TransportStats {
   /** Handshakes that this or the other side refused. */
   readonly refusals: number;
   /** Messages dropped for want of a link or of room. */
   readonly drops: number;
+  /** Of the links that stand now, those over TLS. */
+  readonly encrypted: number;
 }
 
 export interface TcpTransport extends Transport {
+  /** Listens at one more address, `host:port`. */
+  listenAt(address: string): Promise<void>;
+  /** A listed peer may be at that address, `host:port`: it is tried, and the handshake decides who is there. */
+  hint(peerId: PeerId, raft: string): void;
   stats(): TransportStats;
+  /** Ends the connections in plain text: the next ones are encrypted, if both sides can. */
+  endPlain(): void;
+  /** The peers that are linked, and whether over TLS. */
+  links(): ReadonlyMap<string, boolean>;
+  /** Ends the link to a peer; another one follows within moments. */
+  renewLink(peerId: string): void;
 }
 
 type StartOptions = Parameters<Transport['start']>[0];
@@ -61,8 +79,12 @@ export function createTcpTransport(options: TcpTransportOptions): TcpTransport {
 class TcpPeerTransport implements TcpTransport {
   readonly #options: TcpTransportOptions;
   readonly #peerId: PeerId;
-  readonly #server: Server;
+  readonly #servers: Server[] = [];
+  /** Accepted, whatever they speak. */
+  readonly #accepted = new Set<Socket>();
   readonly #sockets = new Set<Socket>();
+  readonly #encryption: Encryption;
+  readonly #forgetCredentials: () => void;
   readonly #inbound = new Set<Opening>();
   /** The peers that are listed, and strangers that were let in. */
   readonly #remotes = new Map<PeerId, Remote>();
@@ -78,14 +100,19 @@ class TcpPeerTransport implements TcpTransport {
   constructor(options: TcpTransportOptions) {
     this.#options = options;
     this.#peerId = asPeerId(options.peerId);
-    this.#server = createServer((socket) => this.#accept(socket));
-    this.#server.maxConnections = limits.linkConnectionsMax;
+    const { security = noSecurity } = options;
+    this.#encryption = new Encryption(security);
+    let isReady = this.#encryption.isReady;
+    this.#forgetCredentials = security.credentials.onChange(() => {
+      if (!isReady && !security.isConverting()) this.endPlain(); // otherwise one after the other: renewLink
+      isReady = true;
+    });
   }
 
   async start(options: StartOptions): Promise<void> {
     assert(this.#started === undefined, 'a transport is started once');
     this.#started = options;
-    await this.#listen();
+    await this.listenAt(this.#options.listen);
     this.setPeers(options.peers);
   }
 
@@ -94,10 +121,10 @@ class TcpPeerTransport implements TcpTransport {
     const others = peers.filter(({ peerId }) => peerId !== this.#peerId);
     this.#listed = new Set(others.map(({ peerId }) => peerId));
     for (const peerId of this.#listed) {
-      const addresses = others
-        .filter((peer) => peer.peerId === peerId && (peer.isNew === true || dials(this.#peerId, peerId)))
-        .map(({ raft }) => addressOf(raft));
-      this.#remote(peerId).reach(addresses);
+      const places = others.filter((peer) => peer.peerId === peerId);
+      const isPatient = !dials(this.#peerId, peerId) && places.every(({ isNew }) => isNew !== true);
+      const addresses = places.map(({ raft }) => addressOf(raft));
+      this.#remote(peerId).reach(addresses, isPatient);
     }
     for (const [peerId, remote] of this.#remotes) {
       if (this.#listed.has(peerId)) continue;
@@ -112,39 +139,62 @@ class TcpPeerTransport implements TcpTransport {
     return sent;
   }
 
+  hint(peerId: PeerId, raft: string): void {
+    const address = parseAddress(raft);
+    if (address === undefined || !isDialable(address)) return;
+    if (!this.#stopped && this.#listed.has(peerId)) this.#remotes.get(peerId)?.hint(address);
+  }
+
   reconnect(): void {
     for (const opening of this.#inbound) opening.connection.close('reconnecting');
     for (const remote of this.#remotes.values()) remote.reconnect();
   }
 
+  endPlain(): void {
+    for (const socket of this.#sockets) if (!isEncrypted(socket)) socket.destroy();
+  }
+
+  links(): ReadonlyMap<string, boolean> {
+    return new Map([...this.#links.values()].map((link) => [link.identity.peerId, link.isEncrypted]));
+  }
+
+  renewLink(peerId: string): void {
+    this.#remotes.get(asPeerId(peerId))?.reconnect();
+  }
+
   stats(): TransportStats {
-    return { refusals: this.#refusals.count, drops: this.#drops };
+    const encrypted = [...this.#links.values()].filter((link) => link.isEncrypted).length;
+    return { refusals: this.#refusals.count, drops: this.#drops, encrypted };
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    const closed = new Promise<void>((resolve) => {
-      this.#server.close(() => resolve()); // not listening is fine, too
-    });
+    this.#forgetCredentials();
+    this.#encryption.close();
+    const closed = this.#servers.map(
+      (server) => new Promise<void>((resolve) => void server.close(() => resolve())), // not listening is fine, too
+    );
     for (const opening of this.#inbound) opening.connection.close('stopping');
     for (const remote of this.#remotes.values()) remote.stop('stopping');
-    for (const socket of this.#sockets) socket.destroy();
-    await closed;
+    for (const socket of [...this.#sockets, ...this.#accepted]) socket.destroy();
+    await Promise.all(closed);
   }
 
-  async #listen(): Promise<void> {
-    const { listen } = this.#options;
+  async listenAt(listen: string): Promise<void> {
     const { host, port } = addressOf(listen);
+    const server = createServer((socket) => this.#accept(socket));
+    server.maxConnections = limits.linkConnectionsMax;
+    this.#servers.push(server);
     await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', (error) => {
+      server.once('error', (error) => {
         const remedy = 'end what listens there, or give this peer another raft address';
         const message = `cannot listen on ${listen}: ${error.message}; ${remedy}`;
         reject(new OrionError('CONFIG_INVALID', message, { cause: error }));
       });
-      this.#server.listen({ host, port }, resolve);
+      server.listen({ host, port }, resolve);
     });
-    this.#server.removeAllListeners('error');
-    this.#server.on('error', (error) => this.#log({ reason: messageOf(error) }, 'peer listener failed'));
+    server.removeAllListeners('error');
+    server.on('error', (error) => this.#log({ reason: messageOf(error) }, 'peer listener failed'));
   }
 
   /** The remote of that name, made if there is none. */
@@ -187,23 +237,33 @@ class TcpPeerTransport implements TcpTransport {
   #open(remote: Remote, address: Address, onEnd: (reason: string) => void): readonly Opening[] {
     this.#attempts += 1;
     const attempt = this.#attempts;
-    const { lookup } = this.#options;
-    return purposes.map((purpose) =>
-      this.#opening(
-        openSocket(endpointOf(address), lookup),
-        { peerId: remote.peerId, purpose, attempt },
-        onEnd,
-      ),
-    );
+    const { peerId } = remote;
+    const dial = this.#encryption.dial(peerId, address, this.#options.lookup);
+    return purposes.map((purpose) => this.#opening(dial(), { peerId, purpose, attempt }, onEnd));
   }
 
   #accept(socket: Socket): void {
     if (this.#stopped) return void socket.destroy();
+    this.#accepted.add(socket);
+    socket.once('close', () => this.#accepted.delete(socket));
+    return this.#encryption.accept(socket, (open) => this.#takeIn(open));
+  }
+
+  #takeIn(socket: Socket): void {
+    const refusal = this.#encryption.refusalOf(socket);
+    if (refusal !== undefined) return this.#turnAway(socket, refusal);
     this.#inbound.add(
       this.#opening(socket, undefined, (reason) => {
         if (this.#failures.add(undefined, reason)) this.#log({ reason }, 'inbound connection ended early');
       }),
     );
+  }
+
+  /** Tells nothing of this peer, and hears nothing. */
+  #turnAway(socket: Socket, reason: string): void {
+    this.#onRefused(undefined, reason);
+    const connection = new Connection(socket, this.#options.clock, { onFrame: ignore, onEnd: ignore });
+    connection.closeWith(encodeFrame({ kind: 'refused', reason } satisfies HandshakeFrame), reason);
   }
 
   #opening(socket: Socket, dial: Dial | undefined, onEnd: (reason: string) => void): Opening {
@@ -218,6 +278,11 @@ class TcpPeerTransport implements TcpTransport {
       clock: this.#options.clock,
       dial,
       self,
+      canEncrypt: this.#encryption.isReady,
+      mismatch: ({ identity, canEncrypt }) => this.#encryption.mismatch(socket, identity.peerId, canEncrypt),
+      onHello: ({ clusterName, peerId, raft }) => {
+        if (clusterName === self().clusterName) this.hint(peerId, raft);
+      },
       admit: (identity) => this.#admit(identity, dial === undefined),
       onJoined: (joined) => this.#remote(joined.identity.peerId).offer(joined),
       onRefused: (...refusal) => this.#onRefused(...refusal),
@@ -294,6 +359,8 @@ class TcpPeerTransport implements TcpTransport {
     this.#options.log?.(fields, message);
   }
 }
+
+const ignore = (): void => undefined;
 
 /** True when `a` is the one that dials `b`. Ids are compared by code units. */
 const dials = (a: PeerId, b: PeerId): boolean => a < b;

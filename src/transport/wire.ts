@@ -22,6 +22,7 @@ const alarmKinds: Readonly<Record<Alarm['kind'], number>> = {
   'state-differs': 4,
   'disk-stalled': 4,
   outdated: 5,
+  archives: 5,
 };
 
 /**

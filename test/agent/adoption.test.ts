@@ -8,42 +8,18 @@ import { readRun } from '../../agent/keeper.ts';
 import { defaultTiming } from '../../agent/timing.ts';
 import { present } from '../../src/lib/assert.ts';
 import { until } from '../e2e/until.ts';
-import { builtFile } from '../lib/built.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import {
   agentFor,
+  agentProcess,
   assigned,
   forever,
   gateway,
   isPidAlive,
-  killServices,
   quick,
   script,
   temporaryDirectory,
 } from './rig.ts';
-
-/** An agent in a process of its own; the answer kills it with SIGKILL and resolves when it is gone. */
-function agentProcess(leader: FakeGateway, dataDir: string): { kill(): Promise<void> } {
-  const options = JSON.stringify({
-    peers: [leader.url],
-    nodeId: 'node-1',
-    dataDir,
-    labels: {},
-    timing: quick,
-  });
-  const program = builtFile(join(import.meta.dirname, 'agent-process.ts'));
-  const child = spawn(process.execPath, [program, options], { stdio: 'ignore' });
-  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-  const kill = async (): Promise<void> => {
-    child.kill('SIGKILL');
-    await gone;
-  };
-  onTestFinished(async () => {
-    await kill();
-    killServices(leader);
-  });
-  return { kill };
-}
 
 /** Runs `ids`, kills their agent, and answers their pids. */
 async function runAndKill(leader: FakeGateway, dataDir: string, ...ids: string[]): Promise<number[]> {

@@ -30,7 +30,7 @@ export class FakeGateway {
   readonly #server: WebSocketServer;
 
   static async open(port = 0, options: ServerOptions = {}): Promise<FakeGateway> {
-    const http = createServer();
+    const http = createServer((_request, response) => response.writeHead(404).end());
     await new Promise<void>((resolve) => http.listen(port, '127.0.0.1', resolve));
     return new FakeGateway(http, options);
   }

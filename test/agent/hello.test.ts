@@ -13,10 +13,7 @@ const folder = resolve(import.meta.dirname, '../../examples/hello');
 
 test('examples/hello: every replica answers on its own port, says who it is, and ends in order', async () => {
   const source = readFileSync(join(folder, 'orion.yaml'), 'utf8');
-  const [manifest] = parseManifests(
-    source.replace('runtime: node', `path: ${folder}\n      runtime: node`),
-    'yaml',
-  );
+  const [manifest] = parseManifests(source.replace('source: .', `path: ${folder}`), 'yaml');
   const service = present(manifest?.services[0], 'the example has a service');
   expect(service.spec.replicas).toBe(2);
   const workload = workloadWith(service.spec, () => undefined);

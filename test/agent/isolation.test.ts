@@ -74,7 +74,7 @@ test('it runs on while an agent is restarted, and its replacement knows its fenc
   const timing = { ...quick, lease: { overMs: 60_000, killMs: 61_000 } };
   const first = await agentFor(leader, { timing });
   const { pid = 0 } = await leader.status('single', { state: 'running' });
-  expect(readFileSync(file, 'utf8')).toBe('7');
+  await until('it knows its fence', () => readFileSync(file, 'utf8') === '7');
   await first.stop();
   await agentFor(leader, { dataDir: first.dataDir, timing });
   await until(

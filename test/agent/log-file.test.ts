@@ -204,6 +204,20 @@ test('a reader gets each line once, in order, and hears how many it missed', () 
   );
 });
 
+test('of a flood the newest lines stay, and a reader hears about how many went', () => {
+  const { path, file } = create(1_000_000);
+  const reader = new LogReader(file, { tail: 0 });
+  const count = 200_000;
+  appendFileSync(path, Array.from({ length: count }, (_, i) => `${i} ${'x'.repeat(i % 100)}\n`).join(''));
+  file.poll(1);
+  const { skipped, lines } = reader.next({ linesMax: count, withRest: false });
+  expect(statSync(path).size).toBeLessThanOrEqual(500_000);
+  expect(lines.at(-1)?.text).toMatch(new RegExp(`^${count - 1} `));
+  const missed = Number.parseInt(lines[0]?.text ?? '', 10);
+  expect(missed).toBe(count - lines.length);
+  expect(Math.abs(skipped - missed)).toBeLessThan(missed / 50);
+});
+
 test('the mark of a line that was cut is written once', () => {
   const { path, file } = create();
   appendFileSync(path, `${'x'.repeat(limits.logLineBytesMax + 1)}\n${'y'.repeat(limits.logLineBytesMax)}\n`);

@@ -4,6 +4,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync }
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { AgentUp } from '../../src/protocol/agent.ts';
+import type { LogSelection } from '../../src/protocol/log-selection.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
@@ -29,7 +30,14 @@ async function replica(source: string): Promise<{ leader: FakeGateway; dataDir: 
 
 const open = (
   leader: FakeGateway,
-  over: Partial<{ streamId: number; tail: number; follow: boolean; credit: number; assignmentId: string }>,
+  over: Partial<{
+    streamId: number;
+    tail: number;
+    follow: boolean;
+    credit: number;
+    assignmentId: string;
+    select: LogSelection;
+  }>,
 ) =>
   leader.broadcast({
     type: 'logs.open',
@@ -191,4 +199,40 @@ test('a reader that is slower than its log hears how many lines it missed', asyn
   const next = Number(/\d+$/.exec(lines[11]?.line ?? '')?.[0]);
   expect(notice?.line).toContain(`${next - 10} line(s) of replica 3 were skipped`);
   expect(lines.length).toBe(11 + written - next);
+});
+
+test('a reader gets only the lines that it asks for: by time, text, expression and level', async () => {
+  const { leader, dataDir } = await replica(forever);
+  const path = join(dataDir, 'logs', 'a.log');
+  const write = (from: number, count: number): void =>
+    appendFileSync(path, Array.from({ length: count }, (_, i) => `${from + i} GET /x\n`).join(''));
+  const ask = async (streamId: number, select: LogSelection, tail = 10_000): Promise<string[]> => {
+    open(leader, { streamId, select, tail, credit: 1_000 });
+    await until('the end', () => hasEnded(leader, streamId));
+    return linesOf(leader, streamId);
+  };
+  write(0, 2_000);
+  expect(await ask(1, { grep: '99 GET' })).toHaveLength(20);
+  expect(await ask(2, { grep: '/^(1?)7{2} get/', ignoreCase: true })).toEqual(['77 GET /x', '177 GET /x']);
+  expect(await ask(3, { grep: '99 ' }, 2)).toEqual(['1899 GET /x', '1999 GET /x']);
+  const since = Date.now() + 1;
+  await until('a later time', () => Date.now() > since);
+  write(5_000, 2);
+  appendFileSync(path, '{"level":30,"msg":"fine"}\n{"severity":"ERROR"}\nError: a stack\n');
+  expect(await ask(4, { since, grep: 'GET' })).toEqual(['5000 GET /x', '5001 GET /x']);
+  expect(await ask(5, { since, level: 'warn' }, 2)).toEqual(['{"severity":"ERROR"}', 'Error: a stack']);
+  expect(await ask(6, { until: since - 1 }, 1)).toEqual(['1999 GET /x']);
+});
+
+test('a reader that follows hears when it has what there was, and then gets what it asks for', async () => {
+  const { leader, dataDir } = await replica(forever);
+  const path = join(dataDir, 'logs', 'a.log');
+  appendFileSync(path, 'old a\nold b\n');
+  open(leader, { follow: true, select: { grep: 'a' } });
+  await until('it is told', () => chunks(leader, 1).some(({ current }) => current === true));
+  expect(linesOf(leader, 1)).toEqual(['old a']);
+  appendFileSync(path, 'new b\nnew a\n');
+  await until('the new line', () => linesOf(leader, 1).length === 2);
+  expect(linesOf(leader, 1)).toEqual(['old a', 'new a']);
+  expect(chunks(leader, 1).filter(({ current }) => current === true)).toHaveLength(1);
 });

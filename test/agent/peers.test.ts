@@ -11,7 +11,13 @@ const follower = 'http://127.0.0.1:6061';
 
 function bookOf(...configured: string[]): PeerBook {
   const directory = temporaryDirectory();
-  return new PeerBook({ configured, directory, insecure: false, prng: new Prng(1), log: () => {} });
+  return new PeerBook({
+    configured,
+    directory,
+    mayLeaveMachine: () => false,
+    prng: new Prng(1),
+    log: () => {},
+  });
 }
 
 /** The waits of `count` tries in which `leader` refuses and `follower` names it. */
@@ -45,6 +51,17 @@ test('two peers that name each other do not catch an agent: it waits between rou
   expect(all.filter((delayMs) => delayMs > 0).length).toBeGreaterThanOrEqual(5);
 });
 
+test('peers that were removed, and name themselves first, do not keep an agent from the one that leads', () => {
+  const other = 'http://127.0.0.1:6062';
+  const book = bookOf(other, follower, leader);
+  const asked = Array.from({ length: 9 }, () => {
+    const { url } = book.take();
+    book.redirected(null, url === follower ? [follower, leader] : [other, follower, leader]);
+    return url;
+  });
+  expect(asked.filter((url) => url === leader)).toHaveLength(3);
+});
+
 test('while nobody leads, an agent whose peers answer stays near', () => {
   const book = bookOf(follower, leader);
   const all = Array.from({ length: 60 }, () => {
@@ -64,4 +81,27 @@ test('an agent that cannot reach the leader asks the peer that names it to relay
   expect(book.take()).toEqual({ url: follower, relay: true });
   expect(book.redirected(leader, [])).toBeGreaterThan(0); // it could not, either
   expect(book.take()).toEqual({ url: leader, relay: false });
+});
+
+test('an agent that no peer answers tries addresses that were found, and keeps those that the leader names', () => {
+  const book = bookOf(leader, follower);
+  const moved = 'http://127.0.0.1:7001';
+  book.found(moved);
+  expect([book.isLost, book.take().url, book.failed()]).toEqual([false, leader, 0]); // not yet needed
+  book.take();
+  book.failed();
+  expect(book.isLost).toBe(true);
+  for (const url of ['nonsense', 'http://192.0.2.1:6060', leader, moved]) book.found(url);
+  expect([1, 2, 3].map(() => (book.failed(), book.take().url))).toEqual([moved, leader, follower]);
+  book.welcomed([moved]);
+  expect(book.isLost).toBe(false);
+});
+
+test('an agent looks for other addresses after two peers that do not answer, and stops once one does', () => {
+  const book = bookOf(...[1, 2, 3, 4, 5].map((port) => `http://127.0.0.1:${port}`));
+  const lost = [1, 2].map(() => (book.take(), book.failed(), book.isLost));
+  expect(lost).toEqual([false, true]);
+  book.take();
+  book.redirected(null, []);
+  expect(book.isLost).toBe(false);
 });

@@ -13,7 +13,7 @@ const shell = (source: string): ReturnType<typeof script> =>
 const orderly = script(`process.on('SIGTERM', () => { console.log('stopped'); process.exit(7); });
   console.log('started'); ${forever}`);
 
-runtimeSuite('processes', (options) => new ProcessRuntime(options, []), {
+runtimeSuite('processes', (options) => new ProcessRuntime(options), {
   orderly,
   stubborn: script(`process.on('SIGTERM', () => console.log('ignored')); console.log('started'); ${forever}`),
   writer: shell('i=0; while [ $i -lt 20000 ]; do i=$((i+1)); echo "line $i"; done; exit 3'),
@@ -23,7 +23,7 @@ runtimeSuite('processes', (options) => new ProcessRuntime(options, []), {
 });
 
 test('logs of a process that ended are waited for while its relay still has to write them', async () => {
-  const rig = new RuntimeRig((options) => new ProcessRuntime(options, []), orderly);
+  const rig = new RuntimeRig((options) => new ProcessRuntime(options), orderly);
   const { assigned, options } = rig;
   const runFile = options.runFileOf(assigned.assignmentId);
   const runtime = rig.runtime();

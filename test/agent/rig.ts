@@ -1,14 +1,18 @@
 // One agent against a gateway that a test plays, with real processes. Everything it started is gone afterwards.
 
+import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { EventLoops } from '../../agent/event-loops.ts';
 import { startAgent, type Agent, type AgentOptions } from '../../agent/main.ts';
+import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { findStarted, identify, isAlive } from '../../agent/process-table.ts';
 import type { AgentTiming } from '../../agent/timing.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
+import { builtFile } from '../lib/built.ts';
 import { FakeGateway } from './fake-gateway.ts';
 
 /** Paces at which a test does not have to wait for long. */
@@ -57,10 +61,39 @@ export async function agentFor(
   return { ...agent, dataDir };
 }
 
+/** An agent in a process of its own; the answer kills it with SIGKILL and resolves when it is gone. */
+export function agentProcess(
+  leader: FakeGateway,
+  dataDir: string,
+  peers: readonly string[] = [],
+): { kill(): Promise<void> } {
+  const options = JSON.stringify({
+    peers: [leader.url, ...peers],
+    nodeId: 'node-1',
+    dataDir,
+    labels: {},
+    timing: quick,
+  });
+  const program = builtFile(join(import.meta.dirname, 'agent-process.ts'));
+  const child = spawn(process.execPath, [program, options], { stdio: 'ignore' });
+  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+  const kill = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await gone;
+  };
+  onTestFinished(async () => {
+    await kill();
+    killServices(leader);
+  });
+  return { kill };
+}
+
 /** The processes that belong to an agent die with the test, however it ended. */
 export function killServices(fake: FakeGateway): void {
   for (const agentId of fake.agentIds) {
     for (const { pid } of findStarted(agentId).values()) kill(pid);
+    new EventLoops(agentId, '/nowhere').prune(() => false);
+    rmSync(secretDirectory(agentId, '/nowhere'), { recursive: true, force: true });
   }
 }
 

@@ -1,4 +1,9 @@
+import { join } from 'node:path';
+import { ControlGroups } from '../../agent/control-groups.ts';
+import { EventLoops } from '../../agent/event-loops.ts';
+import { Machine } from '../../agent/machine.ts';
 import { Logs } from '../../agent/logs.ts';
+import { SecretOpening } from '../../agent/secrets/opening.ts';
 import { Records } from '../../agent/records.ts';
 import type { RuntimeOptions } from '../../agent/runtime.ts';
 
@@ -13,5 +18,9 @@ export function runtimeOptions(directory: string): RuntimeOptions {
     leaseFile: '/nowhere/lease',
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
+    eventLoops: new EventLoops('an-agent', directory),
+    controlGroups: new ControlGroups('an-agent'),
+    secrets: new SecretOpening('an-agent', directory),
+    machine: new Machine(join(directory, 'programs')),
   };
 }

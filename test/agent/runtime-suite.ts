@@ -2,9 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { Records } from '../../agent/records.ts';
 import { newReplica, processOf } from '../../agent/replica.ts';
@@ -21,14 +22,14 @@ import { runtimeOptions } from './runtime-options.ts';
 export interface Programs {
   /** Writes `started` and runs; at SIGTERM it writes `stopped` and ends with code 7. */
   readonly orderly: Workload;
-  /** Writes `started` and runs; at SIGTERM it writes `ignored` and goes on. */
-  readonly stubborn: Workload;
+  /** Writes `started` and runs; at SIGTERM it writes `ignored` and goes on. Absent: programs cannot handle signals. */
+  readonly stubborn?: Workload;
   /** Writes `line 1` to `line 20000`, and ends with code 3. */
   readonly writer: Workload;
   /** Writes its arguments, and the variables GREETING, PORT, PORT_ADMIN and ORION_REPLICA_ID, a line each, and ends. */
   readonly teller: Workload;
-  /** Ends with code 0 and leaves something running. */
-  readonly leaver: Workload;
+  /** Ends with code 0 and leaves something running. Absent: programs cannot start others. */
+  readonly leaver?: Workload;
   /** Names `no-such-program`, which is not there. */
   readonly missing: Workload;
 }
@@ -72,8 +73,11 @@ export class RuntimeRig {
     return { started, exited };
   }
 
-  /** Starts it from another process, kills that one with SIGKILL, and answers what the replica's record says then. */
-  async startAndKill(): Promise<Handle> {
+  /**
+   * Starts it from another process, kills that one with SIGKILL once the program has written `text`, and answers what the replica's record
+   * says then.
+   */
+  async startAndKill(text = ''): Promise<Handle> {
     const { directory, assigned } = this;
     const program = builtFile(join(import.meta.dirname, 'runtime-process.ts'));
     const child = spawn(process.execPath, [program, directory, JSON.stringify(assigned)], {
@@ -81,6 +85,7 @@ export class RuntimeRig {
     });
     const gone = once(child, 'exit');
     const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), gone]);
+    if (text !== '') await this.hasWritten(text);
     child.kill('SIGKILL');
     await gone;
     const started = JSON.parse(String(line)) as Started;
@@ -93,7 +98,7 @@ export class RuntimeRig {
     return present(record && processOf(record.replica.phase), 'the record can be read').process;
   }
 
-  /** What was started ends with the test, also if the instance under test cannot find it again. */
+  /** The program ends with the test, also if the instance under test cannot find it again. */
   #endWithTest(started: Started): void {
     if (started.kind === 'failed') return;
     onTestFinished(() => this.end(this.runtime(), started.handle));
@@ -119,6 +124,10 @@ export class RuntimeRig {
 }
 
 export function runtimeSuite(name: string, make: Make, programs: Programs): void {
+  const { stubborn, leaver } = programs;
+  const handlesSignals = stubborn !== undefined;
+  const lastLine = handlesSignals ? 'stopped\n' : '';
+
   test(`${name}: a start runs the program once, and is found by its assignment alone`, async () => {
     const rig = new RuntimeRig(make, programs.orderly);
     const { assigned } = rig;
@@ -135,7 +144,7 @@ export function runtimeSuite(name: string, make: Make, programs: Programs): void
     expect(await exited).toEqual(handle);
     await rig.isGone(runtime, handle);
     expect(runtime.signal(assigned, handle, 'SIGKILL')).toBe(false);
-    expect(rig.logs).toBe('started\nstopped\n');
+    expect(rig.logs).toBe(`started\n${lastLine}`);
   });
 
   test(`${name}: the program gets its arguments, variables and ports`, async () => {
@@ -175,7 +184,7 @@ export function runtimeSuite(name: string, make: Make, programs: Programs): void
     await rig.start(runtime, ports);
     const run = (source: string): Promise<BesideEnd> =>
       new Promise((resolve) => {
-        runtime.runBeside({ assigned, ports, argv: ['/bin/sh', '-c', source], withOutput: true }, resolve);
+        runtime.runBeside({ assigned, ports, argv: ['/bin/sh', '-c', source] }, resolve);
       });
     expect(await run('echo $GREETING $PORT $ORION_REPLICA_ID; exit 3')).toEqual({
       hasSucceeded: false,
@@ -183,14 +192,70 @@ export function runtimeSuite(name: string, make: Make, programs: Programs): void
       output: 'hello 20001 web-0',
     });
     expect(await run('true')).toMatchObject({ hasSucceeded: true });
-    const file = join(rig.directory, 'pid');
-    const end = runtime.runBeside(
-      { assigned, ports, argv: ['/bin/sh', '-c', `echo $$ > ${file}; sleep 1000`], withOutput: false },
-      () => expect.fail('it was ended'),
+    const source = `sleep 1000; echo ${rig.directory}`;
+    const end = runtime.runBeside({ assigned, ports, argv: ['/bin/sh', '-c', source] }, () =>
+      expect.fail('it was ended'),
     );
-    const pid = await until('it runs', () => Number(readFileSync(file, 'utf8')));
+    await until('it runs', () => isInArguments(source));
     end();
-    await until('it is gone', () => !isPidAlive(pid));
+    await until('it is gone', () => !isInArguments(source));
+  });
+
+  test(`${name}: a program beside it can be connected to streams, and files copied`, async () => {
+    const rig = new RuntimeRig(make, { ...programs.orderly, env: { GREETING: 'hello' } });
+    const { assigned, directory } = rig;
+    const runtime = rig.runtime();
+    await rig.start(runtime);
+    const argv = ['/bin/sh', '-c', 'cat; echo "$GREETING" >&2; exit 3'];
+    const program = await runtime.attach({ assigned, ports: {}, argv });
+    program.input.end('data');
+    const errorOutput = present(program.errorOutput, 'it has no terminal');
+    expect(await Promise.all([text(program.output), text(errorOutput), program.ended])).toEqual([
+      'data',
+      'hello\n',
+      { code: 3 },
+    ]);
+    const folder = join(directory, 'files');
+    for (const one of ['from', 'to']) mkdirSync(join(folder, one), { recursive: true });
+    writeFileSync(join(folder, 'from/a'), 'content');
+    await runtime.writePath(
+      assigned,
+      join(folder, 'to'),
+      await runtime.readPath(assigned, join(folder, 'from')),
+    );
+    expect(readFileSync(join(folder, 'to/from/a'), 'utf8')).toBe('content');
+    expect(await runtime.isFolder(assigned, join(folder, 'to/from'))).toBe(true);
+    expect(await runtime.isFolder(assigned, join(folder, 'to/from/a'))).toBe(false);
+  });
+
+  test(`${name}: a program can run beside a workload again and again, also after one run was ended`, async () => {
+    const env = { GREETING: 'hello' };
+    const rig = new RuntimeRig(make, { ...programs.orderly, env, ports: [{ name: 'http' }] });
+    const { assigned } = rig;
+    const runtime = rig.runtime();
+    await rig.start(runtime, { http: 20_001 });
+    const file = join(rig.directory, 'runs');
+    const next = join(rig.directory, 'next');
+    writeFileSync(next, 'cat');
+    const source = `echo "$GREETING $PORT $1 $$" >> ${file}; . ${next}`;
+    const argv = ['/bin/sh', '-c', source, 'sh', `it's "$HOME"`];
+    const repeated = runtime.repeatBeside({ assigned, ports: { http: 20_001 }, argv });
+    onTestFinished(() => repeated.end());
+    const run = (): Promise<BesideEnd> => new Promise((resolve) => repeated.run(resolve));
+    expect(await run()).toMatchObject({ hasSucceeded: true });
+    writeFileSync(next, 'exit 3');
+    expect(await run()).toEqual({ hasSucceeded: false, words: 'exited with code 3', output: '' });
+    writeFileSync(next, 'sleep 1000');
+    repeated.run(() => expect.fail('it was ended'));
+    const lines = (): string[] => readFileSync(file, 'utf8').trimEnd().split('\n');
+    await until('it runs', () => lines().length === 3);
+    repeated.end();
+    await until('it is gone', () => !isInArguments(source));
+    writeFileSync(next, 'true');
+    expect(await run()).toMatchObject({ hasSucceeded: true });
+    expect(lines().map((line) => line.replace(/ \d+$/, ''))).toEqual(
+      Array.from({ length: 4 }, () => `hello 20001 it's "$HOME"`),
+    );
   });
 
   test(`${name}: after its agent was killed, a new instance finds it by its record, and stops it`, async () => {
@@ -204,39 +269,42 @@ export function runtimeSuite(name: string, make: Make, programs: Programs): void
     runtime.signal(assigned, handle, 'SIGTERM');
     await rig.isGone(runtime, handle);
     expect(runtime.isAlive(handle)).toBe(false);
-    expect(rig.logs).toBe('started\nstopped\n');
+    expect(rig.logs).toBe(`started\n${lastLine}`);
   });
 
   test(`${name}: the exit code of a program that ends while no agent lives is known to the next one`, async () => {
     const rig = new RuntimeRig(make, programs.orderly);
     const { assigned } = rig;
-    const handle = await rig.startAndKill();
-    await rig.hasWritten('started');
+    const handle = await rig.startAndKill('started');
     process.kill(handle.pid, 'SIGTERM');
     await until('it has ended', () => !isPidAlive(handle.pid));
     const runtime = rig.runtime();
     expect(await runtime.find(assigned, handle)).toEqual({ kind: 'ended', handle });
     expect(await runtime.find(assigned, undefined)).toEqual({ kind: 'ended', handle });
     await rig.isGone(runtime, handle);
-    expect(runtime.endOf(assigned)).toEqual({ kind: 'exited', code: 7, signal: undefined });
+    const end = handlesSignals ? { code: 7, signal: undefined } : { code: 143, signal: 'SIGTERM' };
+    expect(runtime.endOf(assigned)).toEqual({ kind: 'exited', ...end });
   });
 
-  test(`${name}: a program may ignore the signal to stop, but not the one to kill`, async () => {
-    const rig = new RuntimeRig(make, programs.stubborn);
-    const { assigned } = rig;
-    const runtime = rig.runtime();
-    const { started, exited } = await rig.start(runtime);
-    const handle = handleOf(started);
-    await rig.hasWritten('started');
-    runtime.signal(assigned, handle, 'SIGTERM');
-    await rig.hasWritten('ignored');
-    expect(runtime.isGone(assigned, handle)).toBe(false);
-    expect(runtime.isAlive(handle)).toBe(true);
-    runtime.signal(assigned, handle, 'SIGKILL');
-    await exited;
-    await rig.isGone(runtime, handle);
-    expect(runtime.endOf(assigned)).toEqual({ kind: 'exited', code: 137, signal: 'SIGKILL' });
-  });
+  test.skipIf(stubborn === undefined)(
+    `${name}: a program may ignore the signal to stop, but not the one to kill`,
+    async () => {
+      const rig = new RuntimeRig(make, present(stubborn, 'it is not skipped'));
+      const { assigned } = rig;
+      const runtime = rig.runtime();
+      const { started, exited } = await rig.start(runtime);
+      const handle = handleOf(started);
+      await rig.hasWritten('started');
+      runtime.signal(assigned, handle, 'SIGTERM');
+      await rig.hasWritten('ignored');
+      expect(runtime.isGone(assigned, handle)).toBe(false);
+      expect(runtime.isAlive(handle)).toBe(true);
+      runtime.signal(assigned, handle, 'SIGKILL');
+      await exited;
+      await rig.isGone(runtime, handle);
+      expect(runtime.endOf(assigned)).toEqual({ kind: 'exited', code: 137, signal: 'SIGKILL' });
+    },
+  );
 
   test(`${name}: a missing program is a failure that names it`, async () => {
     const rig = new RuntimeRig(make, programs.missing);
@@ -250,19 +318,33 @@ export function runtimeSuite(name: string, make: Make, programs: Programs): void
     });
   });
 
-  test(`${name}: of a replica that is removed only its logs are left`, async () => {
-    const rig = new RuntimeRig(make, programs.leaver);
-    const { assigned, directory } = rig;
-    const runtime = rig.runtime();
-    const { started, exited } = await rig.start(runtime);
-    const handle = handleOf(started);
-    await exited;
-    expect(runtime.isAlive(handle)).toBe(false);
-    expect(runtime.isGone(assigned, handle)).toBe(false);
-    await rig.end(runtime, handle);
-    runtime.remove(assigned);
-    expect(readdirSync(join(directory, 'replicas'))).toEqual([]);
-    expect(readdirSync(join(directory, 'logs'))).toEqual([`${assigned.assignmentId}.log`]);
+  test.skipIf(leaver === undefined)(
+    `${name}: of a replica that is removed only its logs are left`,
+    async () => {
+      const rig = new RuntimeRig(make, present(leaver, 'it is not skipped'));
+      const { assigned, directory } = rig;
+      const runtime = rig.runtime();
+      const { started, exited } = await rig.start(runtime);
+      const handle = handleOf(started);
+      await exited;
+      expect(runtime.isAlive(handle)).toBe(false);
+      expect(runtime.isGone(assigned, handle)).toBe(false);
+      await rig.end(runtime, handle);
+      runtime.remove(assigned);
+      expect(readdirSync(join(directory, 'replicas'))).toEqual([]);
+      expect(readdirSync(join(directory, 'logs'))).toEqual([`${assigned.assignmentId}.log`]);
+    },
+  );
+}
+
+/** Of a process of this machine: one in a container has another pid for itself. */
+function isInArguments(text: string): boolean {
+  return readdirSync('/proc').some((pid) => {
+    try {
+      return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(text);
+    } catch {
+      return false; // It has ended.
+    }
   });
 }
 

@@ -1,12 +1,14 @@
 // The runtimes that a workload may name: each is tested where it is installed, and seen to be skipped where it is not.
 
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { createRuntimes, findInstalled } from '../../agent/runtimes.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Runtime, RuntimeOptions } from '../../agent/runtime.ts';
+import { createRuntimes } from '../../agent/runtimes.ts';
 import { until } from '../e2e/until.ts';
-import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
+import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory } from './rig.ts';
 import { runtimeOptions } from './runtime-options.ts';
+import { handleOf, RuntimeRig } from './runtime-suite.ts';
 
 test('an entry is run by its runtime, from the directory of the workload', async () => {
   const leader = await gateway();
@@ -24,35 +26,82 @@ test('an entry is run by its runtime, from the directory of the workload', async
   expect(ran).toEqual(['x y']);
 });
 
-const runtimes = await findInstalled(createRuntimes(runtimeOptions('')));
+/** Further runtimes for tests: a folder with one folder for each, where `npm install` put it. */
+const further = process.env['ORION_TEST_PROGRAMS'];
+const folders =
+  further === undefined ? [] : readdirSync(further).map((name) => join(further, name, 'node_modules/.bin'));
+process.env['PATH'] = [process.env['PATH'], ...folders].join(':');
 
-for (const runtime of ['bun', 'deno'] as const) {
-  test.skipIf(!runtimes.includes(runtime))(
-    `an entry is run by ${runtime}, where that is installed`,
+const { interpreters } = runtimeOptions('').machine;
+await interpreters.search();
+
+const wanted = [['node'], ['node', '22'], ['bun'], ['deno']] as const;
+
+/** The same program for all of them, in TypeScript. */
+const source = `import process from 'node:process';
+interface Told {
+  readonly version: string | undefined;
+}
+const { bun, deno, node } = process.versions;
+const told: Told = { version: bun ?? deno ?? node };
+process.on('SIGTERM', () => {
+  console.log(new Error('stopped' as string).stack?.split('\\n')[1]);
+  process.exit(7);
+});
+console.log([...process.argv.slice(2), process.env.GREETING, told.version].join('|'));
+setInterval(() => {}, 1000);
+`;
+
+for (const [name, runtimeVersion] of wanted) {
+  const chosen = interpreters.choose(name, runtimeVersion);
+  test.skipIf(chosen === undefined)(
+    `${[name, runtimeVersion].join(' ').trim()} runs TypeScript: once, with its arguments, to its exit code`,
     async () => {
-      const leader = await gateway();
-      await agentFor(leader);
-      const directory = temporaryDirectory();
-      const source = `console.log(process.argv.slice(2).join('|')); ${forever}`;
-      writeFileSync(join(directory, 'main.mjs'), `import process from 'node:process'; ${source}`);
-      const { command: _command, ...workload } = script('');
-      leader.desire(
-        assigned('a', { ...workload, path: directory, runtime, entry: 'main.mjs', args: ['x y'] }),
-      );
-      await leader.status('a', { state: 'running' });
-      leader.broadcast({
-        type: 'logs.open',
-        streamId: 1,
-        assignmentId: 'a',
-        tail: 9,
-        follow: true,
-        credit: 9,
-      });
-      await until('its line', () =>
-        leader.messages.some(
-          (message) => message.type === 'logs.chunk' && message.lines.some(({ line }) => line === 'x y'),
-        ),
-      );
+      const path = temporaryDirectory();
+      writeFileSync(join(path, 'main.ts'), source);
+      const { command: _command, ...rest } = script('', { path, args: ['x  y'], env: { GREETING: 'hi' } });
+      const version = runtimeVersion === undefined ? {} : { runtimeVersion };
+      const make = (options: RuntimeOptions): Runtime => createRuntimes(options)[name];
+      const rig = new RuntimeRig(make, { ...rest, runtime: name, entry: 'main.ts', ...version });
+      const runtime = rig.runtime();
+      await rig.options.machine.interpreters.search();
+      expect(await runtime.isInstalled()).toBe(true);
+      const handle = handleOf((await rig.start(runtime)).started);
+      await rig.hasWritten('\n');
+      expect(await rig.runtime().find(rig.assigned, undefined)).toEqual({ kind: 'alive', handle });
+      runtime.signal(rig.assigned, handle, 'SIGTERM');
+      await rig.isGone(runtime, handle);
+      const [told, place] = rig.logs.split('\n');
+      expect(told).toBe(`x  y|hi|${chosen?.version}`);
+      expect(place).toContain('main.ts:8:'); // The line in the source.
+      expect(runtime.endOf(rig.assigned)).toMatchObject({ code: 7 });
     },
   );
 }
+
+test('a version that is not there is a failure that says how to install it', async () => {
+  const make = (options: RuntimeOptions): Runtime => createRuntimes(options).node;
+  const { command: _command, ...rest } = script('');
+  const rig = new RuntimeRig(make, { ...rest, runtime: 'node', entry: 'main.js', runtimeVersion: '4' });
+  expect((await rig.start(rig.runtime())).started).toEqual({
+    kind: 'failed',
+    message: 'this node has no node 4: run `nvm install 4` as the user of its agent',
+  });
+});
+
+test('a leader hears of versions that are installed later, and one of the first release only of what it knows', async () => {
+  const folder = temporaryDirectory();
+  const { PATH } = process.env;
+  process.env['PATH'] = `${folder}:${PATH}`;
+  onTestFinished(() => void (process.env['PATH'] = PATH));
+  const leader = await gateway();
+  await agentFor(leader, { timing: { ...quick, lookMs: 50 } });
+  await until('a hello', () => leader.hellos.length > 0);
+  expect(leader.hellos[0]).not.toHaveProperty('facts');
+  expect(leader.hellos[0]?.runtimes).not.toContain('wasm');
+  leader.capabilities = 'tolerant,runtimes,hardware';
+  writeFileSync(join(folder, 'node7'), '#!/bin/sh\necho v7.8.9\n', { mode: 0o755 });
+  const hello = await until('another one', () => leader.hellos.find(({ facts }) => facts !== undefined));
+  expect(hello.runtimes).toContain('wasm');
+  expect(hello.facts?.runtimes).toContainEqual({ name: 'node', version: '7.8.9' });
+});

@@ -261,7 +261,7 @@ test('an agent says in the words of a peer why that does not take it, and not ag
   ]);
 });
 
-test('a peer on another machine is refused while nothing is encrypted, unless that is asked for', async () => {
+test('a peer on another machine is refused without credentials, unless that is asked for', async () => {
   const start = (over: { insecure?: boolean }) =>
     startAgent({
       peers: ['http://192.0.2.1:6060'],

@@ -253,6 +253,17 @@ test('a node that cannot save its set stops what it should, says what it cannot 
   expect(told).toHaveLength(1);
 });
 
+test('what a node need not start any more is told as stopped, also while its set cannot be saved', async () => {
+  const leader = await gateway();
+  const agent = await agentFor(leader);
+  mkdirSync(join(agent.dataDir, 'desired.json.new'));
+  const waiting = assigned('a', script(forever));
+  leader.desire(waiting);
+  await leader.status('a', { state: 'failed', reason: 'SET_NOT_SAVED' });
+  leader.desire({ ...waiting, desired: 'stopped' });
+  await leader.status('a', { state: 'exited', reason: 'STOPPED' });
+});
+
 test('stopAll ends the services with the agent; the next start runs them again', async () => {
   const leader = await gateway();
   const first = await agentFor(leader);

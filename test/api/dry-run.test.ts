@@ -8,6 +8,9 @@ import { OrionError } from '../../src/lib/errors.ts';
 import type { Service } from '../../src/protocol/objects.ts';
 import { refused } from './fake-control-plane.ts';
 import { noPlan } from './no-plan.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn } from './harness.ts';
 
@@ -89,6 +92,10 @@ test('what the state refuses is told without lines where nobody has time to find
     metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
     logs: { open: () => () => undefined },
     planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
     allowedHosts: [],
     log: () => undefined,
   });

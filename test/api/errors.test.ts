@@ -68,7 +68,7 @@ describe('errors', () => {
     for (const url of [
       '/',
       '/api',
-      '/api/secrets',
+      '/api/unicorns',
       '/api/services/a/b',
       '/api/services/',
       '/ws',

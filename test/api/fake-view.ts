@@ -4,6 +4,7 @@ import { type RowOf, type TableName, tableNames } from '../../src/protocol/kinds
 import type { Assignment, OrionObject } from '../../src/protocol/objects.ts';
 import type { OperationRow, RevisionRow } from '../../src/protocol/records.ts';
 import type { ObjectRow } from '../../src/state/row.ts';
+import { SecurityRecords } from '../../src/state/security-records.ts';
 import type { Change, TableView, View } from '../../src/state/view.ts';
 import { ChangeWindow } from '../../src/state/window.ts';
 
@@ -26,6 +27,7 @@ export class FakeView implements View {
   appliedIndex = 1;
   level = 1;
   readonly clusterId = 'c1';
+  security = new SecurityRecords([]);
   readonly #tables = Object.fromEntries(
     tableNames.map((name) => [name, new FakeTable()]),
   ) as unknown as Tables;

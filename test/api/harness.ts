@@ -10,6 +10,9 @@ import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { noPlan } from './no-plan.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
 
 export let peer: FakeControlPlane;
 export let app: FastifyInstance;
@@ -32,6 +35,10 @@ beforeEach(() => {
     metrics,
     logs: { open: () => () => {} },
     planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
     allowedHosts: ['http://pi-1:6060'],
     log: (_fields, message) => logged.push(message),
   }));

@@ -1,11 +1,15 @@
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
-import { createServer, type Server } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { listenAt } from '../../src/api-listener.ts';
 import { freePort } from '../transport/free-port.ts';
 import { app } from './harness.ts';
+
+/** Of a peer without credentials. */
+const openEntrance = { accept: (socket: Socket, take: (socket: Socket) => void) => take(socket) };
 
 const taken: Server[] = [];
 afterEach(() => {
@@ -37,7 +41,7 @@ function statusAt(host: string, port: number): Promise<number | string | undefin
 
 test.skipIf(!hasIpv6)('an API at localhost is the same server on both loopback addresses', async () => {
   const port = await freePort();
-  await listenAt(app, { host: 'localhost', port });
+  await listenAt(app, { host: 'localhost', port }, openEntrance);
   expect([await statusAt('127.0.0.1', port), await statusAt('::1', port)]).toEqual([200, 200]);
   for (const host of ['127.0.0.1', '[::1]']) {
     const socket = new WebSocket(`ws://${host}:${port}/api/watch`);
@@ -57,7 +61,7 @@ test.skipIf(!hasIpv6).each([
 ])('a port that is taken at $host alone is told, and the other address is left', async (one) => {
   const port = await freePort();
   expect(await take(one.host, port)).toBe(true);
-  await expect(listenAt(app, { host: 'localhost', port })).rejects.toMatchObject({
+  await expect(listenAt(app, { host: 'localhost', port }, openEntrance)).rejects.toMatchObject({
     code: 'CONFIG_INVALID',
     message: expect.stringContaining(`the API cannot listen at ${one.named}:${port} (`),
   });
@@ -66,7 +70,27 @@ test.skipIf(!hasIpv6).each([
 
 test('an API at one address listens there alone', async () => {
   const port = await freePort();
-  await listenAt(app, { host: '127.0.0.1', port });
+  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
   expect(await statusAt('127.0.0.1', port)).toBe(200);
   if (hasIpv6) expect(await statusAt('::1', port)).toBe('ECONNREFUSED');
+});
+
+/** Connections to that port of 127.0.0.1 whose opening the system has not answered. */
+function unanswered(port: number): number {
+  const remote = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  const lines = readFileSync('/proc/net/tcp', 'utf8').split('\n');
+  return lines.filter((line) => line.includes(` ${remote} 02 `)).length;
+}
+
+const hasLongQueue = Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')) >= 1_000;
+
+test.skipIf(!hasLongQueue)('a thousand connections may come at once, before one is accepted', async () => {
+  const port = await freePort();
+  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
+  const clients = Array.from({ length: 1_000 }, () => connect({ host: '127.0.0.1', port }));
+  await new Promise<void>((resolve) => process.nextTick(resolve)); // opened, and the event loop has not gone on
+  expect(unanswered(port)).toBe(0);
+  await Promise.all(clients.map((client) => once(client, 'connect')));
+  for (const client of clients) client.destroy();
+  await app.close();
 });

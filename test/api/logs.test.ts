@@ -11,6 +11,9 @@ import type { LogRequest, LogSink, LogSource } from '../../src/protocol/logs.ts'
 import { impatientFetch } from '../lib/impatient-fetch.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { noPlan } from './no-plan.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
 import { assignmentRow, serviceRow } from './fake-rows.ts';
 
 const metrics: MetricSink = { contentType: 'text/plain', text: async () => '', onRequest: () => {} };
@@ -48,6 +51,10 @@ async function serve(controlPlane: FakeControlPlane, source: LogSource): Promise
     metrics,
     logs: source,
     planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
     allowedHosts: [],
     log: () => {},
   });
@@ -154,7 +161,42 @@ test('what is asked for reaches the source', async () => {
   });
 });
 
+test('lines can be selected by time, text and level', async () => {
+  const ask = async (query: string, count: number): Promise<LogRequest | undefined> => {
+    await Promise.all([
+      fetch(`${leaderUrl}${path}?${query}`),
+      logs.until(() => logs.opened.length === count),
+    ]);
+    return logs.opened[count - 1]?.request;
+  };
+  const since = '2026-01-31T14:30:00%2B01:00';
+  const all = await ask(
+    `since=${since}&until=2026-02-01T00:00Z&grep=%2Fa%2B%2F&ignoreCase=true&level=warn`,
+    1,
+  );
+  expect(all).toMatchObject({
+    tail: limits.logTailLinesMax,
+    select: {
+      since: Date.UTC(2026, 0, 31, 13, 30),
+      until: Date.UTC(2026, 1, 1),
+      grep: '/a+/',
+      ignoreCase: true,
+      level: 'warn',
+    },
+  });
+  const ago = await ask('since=10m&tail=3', 2);
+  expect(ago?.tail).toBe(3);
+  expect(Math.abs(Date.now() - 600_000 - (ago?.select?.since ?? 0))).toBeLessThan(60_000);
+});
+
 test.each([
+  'until=5m&follow=true',
+  'since=yesterday',
+  'since=2026-02-01',
+  'grep=',
+  'grep=%2F(a%2F',
+  'ignoreCase=true',
+  'level=loud',
   'tail=-1',
   'tail=1e2',
   'tail=',

@@ -71,6 +71,16 @@ test('undo and restart reach the state with what they ask for, and answer the se
   ]);
 });
 
+test('stop and start reach the state', async () => {
+  peer.answer = () => ({ kind: 'object', created: false, object: serviceRow('web') });
+  expect((await post('/api/services/web/stop')).statusCode).toBe(200);
+  expect((await post('/api/services/web/start', {}, { 'if-match': '"7"' })).statusCode).toBe(200);
+  expect(peer.proposed).toEqual([
+    { kind: 'service.stop', name: 'web' },
+    { kind: 'service.start', name: 'web', ifMatch: '7' },
+  ]);
+});
+
 test('what is asked of a rollout reaches the state', async () => {
   peer.answer = () => ({ kind: 'object', created: false, object: serviceRow('web') });
   for (const action of ['promote', 'abort', 'pause', 'resume']) {
@@ -88,6 +98,7 @@ test.each([
   ['undo', { revison: 1 }],
   ['undo', []],
   ['restart', { now: true }],
+  ['stop', { now: true }],
 ])('%s refuses the body %j', async (action, body) => {
   expect(problemIn(await post(`/api/services/web/${action}`, body))).toEqual([422, 'INVALID']);
   expect(peer.proposed).toEqual([]);

@@ -1,13 +1,18 @@
 // What a client may have of a peer, over real sockets: how much at once, how fast, and what it hears beyond.
 
 import { connect, type AddressInfo, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { type Api, buildApi } from '../../src/api/api.ts';
 import { createBodies } from '../../src/api/bodies.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import type { LogSource } from '../../src/protocol/logs.ts';
+import type { SecurityAnswer } from '../../src/protocol/machines.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { noPlan } from './no-plan.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
 import { serviceRow } from './fake-rows.ts';
 
 /** What a test made, to be ended with it. */
@@ -24,7 +29,7 @@ interface Served {
   readonly logs: { open: number };
 }
 
-async function serve(bounds: Partial<ServingLimits> = {}): Promise<Served> {
+async function serve(bounds: Partial<ServingLimits> = {}, registrar = openRegistrar): Promise<Served> {
   const peer = new FakeControlPlane();
   peer.write({ after: serviceRow('hello', 1) });
   const logs = { open: 0 };
@@ -40,6 +45,10 @@ async function serve(bounds: Partial<ServingLimits> = {}): Promise<Served> {
     metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
     logs: source,
     planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar,
+    locking: noLocking,
     allowedHosts: [],
     log: () => undefined,
     bounds: { ...servingLimits, ...bounds },
@@ -177,6 +186,18 @@ test('a client that takes nothing of its answer is cut off; one that is only wai
   await until(() => peer.backups.openCount === 0); // it was given up
   expect(waiting.ended).toBe(false);
   expect(api.app.server.listening).toBe(true);
+});
+
+test('a client that replaces the authority is not cut off, however long a small board signs', async () => {
+  const rotate = async (): Promise<SecurityAnswer> => {
+    await sleep(300);
+    return openRegistrar.status();
+  };
+  const { port } = await serve({ answerStallMs: 50 }, { ...openRegistrar, rotate });
+  const client = new Client(port).send(
+    'POST /api/security/rotate HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: 0\r\n\r\n',
+  );
+  expect((await client.answer()).status).toBe(200);
 });
 
 test('streams of one client are bounded with 429, those of all with 503, and each that ends makes room', async () => {

@@ -11,7 +11,15 @@ const peers = ['pi-1', 'pi-2', 'pi-3'].map((id, i) => ({
   api: `http://10.0.0.${i + 1}:6060`,
   raft: `10.0.0.${i + 1}:7060`,
 }));
-const app = buildWaitingApi({ clusterName: 'home', self: 'pi-2', peers, version: '1', reason, sinceMs: 17 });
+const app = buildWaitingApi({
+  clusterName: 'home',
+  self: 'pi-2',
+  peers,
+  version: '1',
+  reason,
+  refusalOf: () => undefined,
+  sinceMs: 17,
+});
 const headers = { host: '10.0.0.2:6060' };
 
 test('it lives, is not ready, and shows the alarm with the peers of the file', async () => {

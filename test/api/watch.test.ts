@@ -13,6 +13,9 @@ import type { OrionObject } from '../../src/protocol/objects.ts';
 import type { WatchMessage } from '../../src/protocol/watch.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { noPlan } from './no-plan.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
 import { settingRow } from './fake-rows.ts';
 
 let peer: FakeControlPlane;
@@ -27,6 +30,10 @@ beforeEach(async () => {
     metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
     logs: { open: () => () => {} },
     planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
     allowedHosts: [],
     log: () => {},
     bounds: { ...servingLimits, streamsPerClientMax: 2 },

@@ -77,8 +77,8 @@ test('help names the values of options, and a line that lacks one is told so', a
 test('get lists nodes with what they have and what is taken', async () => {
   const { stdout } = await against({ 'GET /api/nodes': listOf(node('pi-1', '10.0.0.1')) }, ['get', 'nodes']);
   const [title, row] = stdout.split('\n');
-  expect(title).toMatch(/^NAME +STATE +CPU +MEMORY +RUNTIMES +ADDRESS$/);
-  expect(row).toMatch(/^pi-1 +ready +0\.5\/4 +512Mi\/8Gi +node,deno +10\.0\.0\.1$/);
+  expect(title).toMatch(/^NAME +STATE +CPU +MEMORY +RUNTIMES +ADDRESS +REASON$/);
+  expect(row).toMatch(/^pi-1 +ready +0\.5\/4 +512Mi\/8Gi +node,deno +10\.0\.0\.1 +-$/);
 });
 
 test('get lists assignments', async () => {
@@ -167,7 +167,7 @@ test('logs says on standard error what is missing, prints the rest, and fails if
   const time = '2026-01-01T00:00:00.000Z';
   const missing = { node: 'pi-2', since: time, isReplaced: false };
   const answerOf = (...lines: readonly object[]): Readonly<Record<string, Canned>> => ({
-    'GET /api/services/hello/logs?tail=100': {
+    'GET /api/services/hello/logs': {
       body: lines.map((line) => `${JSON.stringify(line)}\n`).join(''),
     },
   });
@@ -188,7 +188,7 @@ test('logs says on standard error what is missing, prints the rest, and fails if
 });
 
 test('logs --previous asks for earlier runs, and says when there are none', async () => {
-  const answers = { 'GET /api/services/hello/logs?tail=100&previous=true': { body: '' } };
+  const answers = { 'GET /api/services/hello/logs?previous=true': { body: '' } };
   expect(await against(answers, ['logs', 'hello', '--previous'])).toMatchObject({
     stdout: '',
     stderr: 'no node keeps earlier logs of hello\n',
@@ -199,7 +199,7 @@ test('logs --previous asks for earlier runs, and says when there are none', asyn
 
 test('logs of one replica are asked for by its index; one that does not exist is a failure', async () => {
   const { stderr, exitCode } = await against({}, ['logs', 'hello', '--replica', '7']);
-  expect(stderr).toContain('/api/services/hello/logs?tail=100&replica=7');
+  expect(stderr).toContain('/api/services/hello/logs?replica=7');
   expect(exitCode).toBe(1);
 });
 

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { keepCredentials } from '../../src/cli/credentials.ts';
 import { findPeers } from '../../src/cli/find-peers.ts';
 import { type Contexts, parseContexts, withContexts } from '../../src/config/contexts.ts';
 import { closedUrl } from '../client/fake-peer.ts';
@@ -27,9 +28,9 @@ const env = (): Record<string, string> => ({ XDG_CONFIG_HOME: join(folder, 'conf
 const file = (): string => join(folder, 'config/orion/config.toml');
 const context = (...args: string[]): Promise<Outcome> => orion(['context', ...args], env());
 
-function runDev(): void {
+function runDev(api = 'http://127.0.0.1:6071'): void {
   mkdirSync('.orion/dev', { recursive: true });
-  const peer = { id: 'peer-1', pid: 1, dataDir: '/d', api: 'http://127.0.0.1:6071', raft: '127.0.0.1:7071' };
+  const peer = { id: 'peer-1', pid: 1, dataDir: '/d', api, raft: '127.0.0.1:7071' };
   const state = { dev: { pid: 1, started: '' }, config: 'cluster.toml', peers: [peer], agents: [] };
   writeFileSync('.orion/dev/dev.json', JSON.stringify(state));
 }
@@ -59,6 +60,17 @@ test('a context that goes takes its being current along', async () => {
   await context('add', 'work', 'http://10.0.0.1:6060');
   expect((await context('rm', 'home')).stdout).toBe('context/home removed\n');
   expect(readFileSync(file(), 'utf8')).not.toContain('current');
+});
+
+test('a context whose peers are replaced keeps its token', async () => {
+  await context('add', 'home', 'http://pi-1:6060');
+  keepCredentials('home', { token: 'T0KEN' }, env());
+  expect((await context('add', 'home', 'http://10.0.0.7:6060', '--replace')).exitCode).toBe(0);
+  expect(findPeers({ peers: undefined, context: 'home', env: env() })).toEqual({
+    peers: ['http://10.0.0.7:6060'],
+    context: 'home',
+    credentials: { token: 'T0KEN' },
+  });
 });
 
 test('what cannot be done is told, and changes nothing', async () => {
@@ -109,7 +121,7 @@ test('the cluster is the one that is named, else the dev of this folder, else th
 
 test('ORION_PEERS that is set to nothing names no peers', () => {
   const found = findPeers({ peers: undefined, context: undefined, env: { ...env(), ORION_PEERS: '' } });
-  expect(found).toEqual({ peers: ['http://127.0.0.1:6060'] });
+  expect(found).toMatchObject({ peers: ['http://127.0.0.1:6060'] });
 });
 
 test('a damaged dev.json is an error that says what to do', () => {
@@ -118,6 +130,24 @@ test('a damaged dev.json is an error that says what to do', () => {
   expect(() => findPeers({ peers: undefined, context: undefined, env: {} })).toThrow(
     /dev\.json is damaged: remove it/,
   );
+});
+
+test('if no peer of a context answers, the message tells how to name a new address', async () => {
+  await context('add', 'home', await closedUrl());
+  const { exitCode, stderr } = await orion(['get', 'nodes'], env());
+  expect(exitCode).toBe(3);
+  expect(stderr).toContain('orion context add home http://ADDRESS:6060 --replace');
+  expect((await orion(['get', 'nodes', '--peers', await closedUrl()], env())).stderr).not.toContain(
+    'context',
+  );
+});
+
+test('if the dev of this folder has ended, the message tells how to reach another cluster', async () => {
+  await context('add', 'home', 'http://pi-1:6060');
+  runDev(await closedUrl());
+  const { exitCode, stderr } = await orion(['get', 'nodes'], env());
+  expect(exitCode).toBe(3);
+  expect(stderr).toContain('orion dev in .orion/dev: start it again, or name another one with --context');
 });
 
 test('whoever uses a context brings its peers up to date', async () => {

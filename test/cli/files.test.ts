@@ -41,6 +41,12 @@ const manifest = (services: string): string =>
 const readManifest = async (): Promise<Manifest | undefined> =>
   (await ManifestFiles.read(['orion.yaml'], { ...process, env: {} })).manifests[0];
 
+test('dev --watch without a manifest starts nothing, and says how to write one', async () => {
+  const { exitCode, stderr } = await orion(['dev', '--watch']);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('there is no orion.yaml here: orion init')]);
+  expect(existsSync('.orion')).toBe(false);
+});
+
 test('init writes a manifest and a server that runs and ends in order', async () => {
   const { exitCode, stdout } = await orion(['init']);
   expect([exitCode, stdout]).toEqual([
@@ -82,6 +88,12 @@ test.each([
     { runtime: 'node', entry: 'b.cjs', ports: [{ name: 'http', port: 3000 }] },
   ],
   [
+    'a package with dependencies',
+    { 'package.json': '{"name": "shop", "main": "b.js", "dependencies": {"express": "5"}}', 'b.js': '' },
+    'shop',
+    { runtime: 'node', entry: 'b.js', build: 'npm install --omit=dev' },
+  ],
+  [
     'a server.js',
     { 'package.json': '{"name": "a",', 'server.js': '', 'index.js': '' },
     undefined,
@@ -101,11 +113,12 @@ test('every key that the written manifest shows in a comment is a key that exist
   const uncommented = manifestFor({ name: 'my-app', program: undefined })
     .split('\n')
     .map((line) =>
-      line.replace(/^( +)# ( *(?:path|args|env|LOG_LEVEL|placement|labels|strategy): ?.*)$/, '$1$2'),
+      line.replace(/^( +)# ( *(?:path|args|env|LOG_LEVEL|placement|labels|strategy|build): ?.*)$/, '$1$2'),
     )
     .join('\n');
-  expect(uncommented).toContain('\n      path: /srv/web');
-  expect(() => parseManifests(uncommented, 'yaml')).not.toThrow();
+  expect(uncommented).toContain('\n      path: /web');
+  const readSource = () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 });
+  expect(() => parseManifests(uncommented, 'yaml', { readSource })).not.toThrow();
   expect(uncommented).toMatch(/\n {6}env:\n {8}LOG_LEVEL: info\n/);
 });
 

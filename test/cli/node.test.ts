@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { Condition, Node } from '../../src/protocol/objects.ts';
 import { followDrain } from '../../src/cli/drain-follow.ts';
 import type { ObjectSource } from '../../src/cli/observe.ts';
-import { FakeApi } from './fake-api.ts';
+import { FakeApi, problem } from './fake-api.ts';
 import { node } from './objects.ts';
 import { orion } from './terminal.ts';
 
@@ -34,6 +34,28 @@ test.each([
   const { stdout, exitCode } = await orion(['node', ...args, '--peers', api.url]);
   expect([exitCode, stdout]).toEqual([0, said]);
   expect(JSON.parse(api.asked[0]?.body ?? '')).toEqual(body);
+});
+
+test('node remove forgets a node, or tells why not', async () => {
+  const api = await FakeApi.start({
+    'DELETE /api/nodes/pi-1': { status: 204, body: '' },
+    'DELETE /api/nodes/pi-2': problem(409, 'CONFLICT', 'The node "pi-2" is not down.'),
+  });
+  apis.push(api);
+  const removed = await orion(['node', 'remove', 'pi-1', '--peers', api.url]);
+  expect([removed.exitCode, removed.stdout]).toEqual([0, 'node/pi-1 removed\n']);
+  const refused = await orion(['node', 'remove', 'pi-2', '--peers', api.url]);
+  expect([refused.exitCode, refused.stderr]).toEqual([5, expect.stringContaining('"pi-2" is not down')]);
+});
+
+test.each([
+  [['cordon']],
+  [['drain', 'pi-1', '--deadline', 'soon']],
+  [['label', 'pi-1']],
+  [['paint', 'pi-1']],
+])('node %j is refused', async (args) => {
+  const { exitCode, stderr } = await orion(['node', ...args]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('error: ')]);
 });
 
 test.each([[['=ssd']], [['disk']], [['disk=a', 'disk-']]])('the labels %j are refused', async (labels) => {

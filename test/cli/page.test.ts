@@ -1,12 +1,13 @@
 // docs/cli.md lists every command with its help: `npm run docs:cli` writes that part of the page anew, and this test holds it to the help.
 
+import { fileURLToPath } from 'node:url';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Definition } from 'clipanion';
 import { expect, test } from 'vitest';
 import { type CommandEntry, commands } from '../../src/cli/commands.ts';
 import { OrionCli, readable } from '../../src/cli/orion-cli.ts';
 
-const page = new URL('../../docs/cli.md', import.meta.url).pathname;
+const page = fileURLToPath(new URL('../../docs/cli.md', import.meta.url));
 /** The part of the page that is generated. */
 const generated =
   /(?<=<!-- commands: npm run docs:cli writes what follows -->\n)[\s\S]*(?=<!-- end of commands -->)/;

@@ -66,6 +66,7 @@ test('the unit of an agent starts one that knows all peers, and a stop of it lea
     },
   ]);
   expect(assignmentsOf(read('orion-agent.service'))).toMatchObject({
+    AmbientCapabilities: 'CAP_NET_BIND_SERVICE',
     KillMode: 'process',
     OOMPolicy: 'continue',
   });

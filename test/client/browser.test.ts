@@ -1,5 +1,6 @@
 // The client's core as a page in a browser runs it: bundled for browsers, with the globals of a page and none of Node's.
 
+import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { afterEach, expect, test } from 'vitest';
 import { build } from 'vite';
@@ -25,7 +26,7 @@ const pageGlobals = {
 };
 
 async function coreInPage(): Promise<typeof core> {
-  const entry = new URL('../../src/client/client.ts', import.meta.url).pathname;
+  const entry = fileURLToPath(new URL('../../src/client/client.ts', import.meta.url));
   const output = await build({
     configFile: false,
     logLevel: 'silent',

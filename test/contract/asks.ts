@@ -8,7 +8,26 @@ export const service: ScriptService = {
   script: "console.log('first line'); setInterval(() => {}, 1_000);",
 };
 const settingName = 'motd';
+const routeName = 'old';
 export const nodeName = 'node-1';
+
+/** The files of a service, as far as a peer looks at them. */
+export const archive = {
+  content: 'hello',
+  digest: 'sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824',
+};
+const ofArchive: Ask = { path: { digest: archive.digest } };
+
+/** Apart from the service: preconditions go with one service alone. */
+export const routes = {
+  apiVersion: 'orion/v1',
+  kind: 'Config',
+  metadata: { name: 'routes' },
+  spec: {
+    services: [],
+    routes: [{ name: routeName, host: 'old.example', redirect: 'https://example.org' }],
+  },
+};
 
 /** A manifest of `owner` with the service, which uses the setting. */
 export function manifestOf(cluster: Cluster, owner: string): object {
@@ -34,14 +53,18 @@ export function soundAsks(facts: {
     'post /api/services/{name}/scale': { ...named(service.name), body: { replicas: 1 } },
     'get /api/services/{name}/logs': named(service.name),
     'get /api/services/{name}/revisions': named(service.name),
+    'get /api/services/{name}/usage': named(service.name),
     'post /api/services/{name}/undo': { ...named(service.name), body: { revision: 1 } },
     'post /api/services/{name}/move': { ...named(service.name), body: { index: 0, node: nodeName } },
     'post /api/services/{name}/restart': { ...named(service.name), body: {} },
+    'post /api/services/{name}/stop': { ...named(service.name), body: {} },
+    'post /api/services/{name}/start': { ...named(service.name), body: {} },
     'post /api/services/{name}/rollout': { ...named(service.name), body: { action: 'pause' } },
     'get /api/watch': { headOfStreams: true },
     'get /api/nodes/{name}': named(nodeName),
     'delete /api/nodes/{name}': named(nodeName),
     'get /api/nodes/{name}/loss': named(nodeName),
+    'get /api/nodes/{name}/usage': named(nodeName),
     'post /api/nodes/{name}/cordon': named(nodeName),
     'post /api/nodes/{name}/uncordon': named(nodeName),
     'post /api/nodes/{name}/drain': { ...named(nodeName), body: { deadlineSeconds: 600 } },
@@ -49,6 +72,18 @@ export function soundAsks(facts: {
     'get /api/settings/{name}': named(settingName),
     'put /api/settings/{name}': { ...named(settingName), body: { data: 'good morning' } },
     'delete /api/settings/{name}': named(settingName),
+    'get /api/routes/{name}': named(routeName),
+    'delete /api/routes/{name}': named(routeName),
+    'get /api/archives/{digest}': ofArchive,
+    'get /api/archives/{digest}/content': ofArchive,
+    'put /api/archives/{digest}/content': {
+      ...ofArchive,
+      query: `bytes=${archive.content.length}`,
+      headers: { 'content-type': 'application/octet-stream' },
+      body: archive.content,
+    },
+    'post /api/archives/{digest}/copies': { ...ofArchive, query: `bytes=${archive.content.length}` },
+    'post /api/archives/{digest}/fetch': { ...ofArchive, query: `bytes=${archive.content.length}` },
     'post /api/apply': { body: manifest },
     'post /api/cluster/peers': { body: { ...joiner, as: 'learner' } },
     'delete /api/cluster/peers/{id}': { path: { id: joiner.id } },

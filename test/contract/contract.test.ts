@@ -12,8 +12,8 @@ import { request } from '../e2e/http.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { largeManifest } from '../e2e/services.ts';
 import { gone, whileAged } from './aged.ts';
-import { manifestOf, nodeName, service, soundAsks } from './asks.ts';
-import { type Ask, Contract } from './contract.ts';
+import { archive, manifestOf, nodeName, routes, service, soundAsks } from './asks.ts';
+import { type Ask, Contract, lockedTags } from './contract.ts';
 import { slowWatcher } from './slow-watcher.ts';
 import { untilRefused, whileOthersSleep } from './strikes.ts';
 import { connections, exchange } from './raw.ts';
@@ -23,6 +23,8 @@ import { parseAnswer, send } from './wire.ts';
 const missedMs = 2_000;
 
 const putSetting = 'put /api/settings/{name}';
+const usage = 'get /api/usage';
+const upload = 'put /api/archives/{digest}/content';
 
 let cluster: Cluster;
 let contract: Contract;
@@ -36,7 +38,8 @@ beforeAll(async () => {
   cluster = await Cluster.start();
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
-  contract = new Contract(body);
+  // Tunnels are no requests: test/e2e/tunnels.test.ts.
+  contract = new Contract(body, (tag) => tag !== 'tunnels' && !lockedTags.includes(tag));
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });
 });
@@ -87,8 +90,8 @@ test('what is not there: paths, methods, objects', async () => {
   expect(contract.note(await send(api, { method: 'GET', target: '/nowhere' })).status).toBe(404);
   expect(contract.note(await send(api, { method: 'PATCH', target: '/api/cluster' })).status).toBe(405);
   for (const name of contract.answering(404)) {
-    if (name === putSetting) continue; // it makes what is not there
-    const ask = { ...sound[name], path: { name: 'absent', id: 'absent' } };
+    if (name === putSetting || name === usage) continue; // it makes what is not there, or names nothing
+    const ask = { ...sound[name], path: { name: 'absent', id: 'absent', digest: archive.digest } };
     const body = name.endsWith('/transfer') ? { to: 'absent' } : ask.body;
     await contract.expect(api, name, '404 NOT_FOUND', { ...ask, body });
   }
@@ -97,8 +100,35 @@ test('what is not there: paths, methods, objects', async () => {
   await contract.expect(api, 'delete /api/settings/{name}', '204', sound['delete /api/settings/{name}']);
   await contract.expect(api, putSetting, '201', again); // it was done, and is answered as it was then
   for (const name of contract.refusing('INVALID')) {
+    if (name === upload) continue; // it takes no text
     await contract.expect(api, name, '422 INVALID', { ...sound[name], body: { nonsense: true } });
   }
+});
+
+test('files of services come in pieces, and are there for others', async () => {
+  const api = await anyApi();
+  const { digest, content } = archive;
+  const ask = sound[upload]!;
+  const source = { digest, bytes: content.length };
+  const manifest = {
+    ...routes,
+    metadata: { name: 'files' },
+    spec: { services: [{ name: 'files', runtime: 'node', entry: 'a.js', source }] },
+  };
+  await contract.expect(api, 'post /api/apply', '409 MISSING_ARCHIVE', { body: manifest });
+  await contract.expect(api, upload, '409 CONFLICT', { ...ask, query: `${ask.query}&offset=1` });
+  await contract.expect(api, upload, '422 INVALID', { ...ask, body: 'other' });
+  await contract.expect(api, upload, '200', { ...ask, body: content.slice(0, 2) });
+  await contract.expect(api, upload, '200', {
+    ...ask,
+    query: `${ask.query}&offset=2`,
+    body: content.slice(2),
+  });
+  for (const name of ['post /api/archives/{digest}/copies', 'post /api/archives/{digest}/fetch']) {
+    await contract.expect(api, name, '200', sound[name]);
+  }
+  const download = 'get /api/archives/{digest}/content';
+  expect((await contract.expect(api, download, '200', sound[download])).text).toBe(content);
 });
 
 test('objects come and change', async () => {
@@ -109,6 +139,7 @@ test('objects come and change', async () => {
   await ask('put /api/settings/{name}', '200');
   await ask('post /api/apply', '200', { query: 'dryRun=true' });
   await ask('post /api/apply', '202');
+  await ask('post /api/apply', '202', { body: routes });
   await ask('post /api/apply', '409 CONFLICT', { body: manifestOf(cluster, 'another') });
   await ask('delete /api/settings/{name}', '409 CONFLICT');
   await ask('post /api/services/{name}/undo', '409 CONFLICT', { body: {} });
@@ -116,6 +147,9 @@ test('objects come and change', async () => {
     await ask(name, '412 PRECONDITION_FAILED', { headers: { 'if-match': '"1"' } });
   }
   await ask('post /api/services/{name}/scale', '200');
+  await ask('post /api/services/{name}/stop', '200');
+  await ask('post /api/services/{name}/restart', '409 CONFLICT');
+  await ask('post /api/services/{name}/start', '200');
   await ask('post /api/services/{name}/restart', '200');
   await ask('post /api/services/{name}/rollout', '200');
   await ask('post /api/services/{name}/rollout', '409 CONFLICT', { body: { action: 'promote' } }); // it has no canary
@@ -136,6 +170,7 @@ test('objects come and change', async () => {
   for (const name of contract.answering(304)) {
     if (!/assignments\/|events\//.test(name)) await ask(name, '304', known);
   }
+  await untilAnswered(api, 'get /api/nodes/{name}/usage', 200);
   const path = { name: assignment!.metadata.name };
   await ask('get /api/assignments/{name}', '200', { path });
   await ask('get /api/assignments/{name}', '304', { path, ...known });
@@ -173,7 +208,9 @@ test('what changed so long ago, or so much, that it is not kept; a watcher that 
 
 test('whatever can be read is read, on every peer', async () => {
   const reading = contract.operations.filter(
-    ({ name }) => name.startsWith('get ') && !/assignments\/|events\/|operations\/|logs|backup/.test(name),
+    ({ name }) =>
+      name.startsWith('get ') &&
+      !/assignments\/|events\/|operations\/|logs|backup|content|nodes\/.*usage/.test(name),
   );
   for (const { api } of cluster.peers.filter((peer) => peer.running)) {
     for (const { name } of reading) await contract.expect(api, name, '200', sound[name]);
@@ -296,8 +333,11 @@ test('the last voter stays', async () => {
 
 test('every answer was one of the document, and everything in it was answered', () => {
   expect(contract.failures).toEqual([]);
-  // A bug (test/api/errors.test.ts), and a cluster of several builds (test/peer/refusals.test.ts).
-  expect(contract.missing(['INTERNAL', 'LEVEL_TOO_LOW'])).toEqual([]);
+  // A bug (test/api/errors.test.ts), a cluster of several builds (test/peer/refusals.test.ts), a locked one (locked.test.ts), and one
+  // without room for files (test/archives).
+  const elsewhere = ['INTERNAL', 'LEVEL_TOO_LOW', 'LOCKED', 'STORE_FULL', 'UNAUTHENTICATED'] as const;
+  // Where the leader is of an earlier version.
+  expect(contract.missing(elsewhere).filter((place) => place !== `${usage} 404`)).toEqual([]);
 });
 
 /** It waits to be added. */

@@ -19,6 +19,9 @@ export interface Ask extends Omit<WireRequest, 'method' | 'target' | 'body'> {
   readonly body?: unknown;
 }
 
+/** Tags of the operations that only a locked cluster carries out (locked.test.ts). */
+export const lockedTags: readonly string[] = ['certificates', 'secrets', 'security', 'tokens'];
+
 /** `put /api/settings/{name}`, and a status. */
 type Place = `${string} ${string} ${number}`;
 
@@ -30,8 +33,13 @@ export class Contract {
   /** What was answered that the document does not name. */
   readonly failures: string[] = [];
 
-  constructor(document: OpenApiDocument) {
-    this.document = document;
+  /** `isCovered`: whether an operation is to be seen, by its tag. Default: each is. */
+  constructor(document: OpenApiDocument, isCovered: (tag: string) => boolean = () => true) {
+    const paths = Object.entries(document.paths).flatMap(([path, methods]) => {
+      const covered = Object.entries(methods).filter(([, { tags }]) => tags.every(isCovered));
+      return covered.length === 0 ? [] : [[path, Object.fromEntries(covered)] as const];
+    });
+    this.document = { ...document, paths: Object.fromEntries(paths) };
     this.#judge.addSchema(document, 'document');
   }
 

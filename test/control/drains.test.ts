@@ -199,13 +199,45 @@ test('the replicas of a machine that shuts down are replaced while it stops them
   }
   expect(nodesOf(world, 'web')).toEqual(['a', 'b', 'b']); // a has not stopped its own yet
   world.agent('a');
-  world.control.sessionClosed('a');
+  world.control.sessionClosed('a', true);
   await world.tick();
   await world.commit();
   expect(world.lab.node('a').status).toMatchObject({
     state: 'down',
     conditions: [{ type: 'Ready', reason: 'ShutDown' }],
   });
+});
+
+test('a machine whose agent dies while it shuts down may still run replicas: it is given up for its silence alone', async () => {
+  const rollout = { strategy: 'recreate' } as const;
+  const world = await worldWith({ db: { onIsolation: 'stop', rollout } }, ['a', 'b']);
+  const [node = ''] = nodesOf(world, 'db');
+  world.run({ kind: 'node.evict', fence: world.lab.fence, node, cause: 'shutdown' });
+  world.control.sessionClosed(node);
+  const pass = async (seconds: number): Promise<void> => {
+    for (let ms = 0; ms < seconds * 1_000; ms += 500) {
+      await world.tick(500);
+      while (await world.commit());
+    }
+  };
+  await pass(8);
+  expect(world.lab.state.assignmentsOfService('db').map(({ spec }) => spec.node)).toEqual([node]);
+  await pass(3);
+  expect(world.lab.state.assignmentsOfService('db').map(({ spec }) => spec.node)).not.toContain(node);
+});
+
+test('a drain that must stop replicas first counts those that are missing already', async () => {
+  const rollout = { surge: 0, unavailable: 2 };
+  const world = await worldWith({ web: { replicas: 4, rollout } }, ['a', 'b']);
+  world.readiness = ({ spec }) => spec.node !== 'b';
+  await world.settle();
+  drain(world, 'a');
+  await watch(world, () => {
+    expect(world.lab.state.assignmentsOfService('web').filter(isReady)).toHaveLength(2);
+  });
+  world.readiness = () => true;
+  await world.settle();
+  expect(nodesOf(world, 'web')).toEqual(['b', 'b', 'b', 'b']);
 });
 
 test('what runs on every node stays when one is drained, is updated there, and leaves with its machine', async () => {

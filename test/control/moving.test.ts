@@ -143,6 +143,15 @@ test.each([
   }
 });
 
+test('three services roll out that each need a port of both others', async () => {
+  const having = (...ports: readonly number[]): Partial<ServiceSpec> => ({
+    ports: ports.map((port) => ({ name: `port-${port}`, port })),
+  });
+  const world = await worldWith({ a: having(3, 4), b: having(1, 5), c: having(2, 6) }, ['n1']);
+  await apply(world, { a: having(1, 2), b: having(3, 6), c: having(4, 5) });
+  expect(['a', 'b', 'c'].map((name) => revisions(world, name))).toEqual([[2], [2], [2]]);
+});
+
 test.each([
   { before: { a: 4, b: 1 }, after: { a: 1, b: 9 }, servedMin: 2 }, // a only waits
   { before: { a: 1, b: 2, c: 3 }, after: { a: 2, b: 3, c: 1 }, servedMin: 2 }, // one of the circle gives way

@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { MachineFacts } from '../../src/protocol/machine-facts.ts';
 import type { Placement } from '../../src/protocol/placement-schema.ts';
 import { isReserving } from '../../src/protocol/replica.ts';
 import { applying } from '../state/lab.ts';
@@ -158,4 +159,44 @@ test('the values of `spreadBy` differ by one replica at most, after each start a
     ),
     { numRuns: 40 },
   );
+});
+
+const factsWith = (gpus: readonly string[], node: string): MachineFacts => ({
+  arch: 'x64',
+  gpus: gpus.map((id) => ({ id, vendor: 'nvidia', model: 'A100', memory: 1 })),
+  disks: [],
+  runtimes: [{ name: 'node', version: node }],
+});
+
+/** Which processors each replica of web has. */
+const gpusOfWeb = (world: World): readonly (readonly string[] | undefined)[] =>
+  world.running('web').map(({ spec }) => spec.gpus);
+
+test('gpus: each replica has its own, also after a rollout, and what finds none waits', async () => {
+  const world = worldOf({});
+  world.connect('a', { facts: factsWith(['g1', 'g2', 'g3'], '20.1.0') });
+  world.connect('b', {});
+  world.run(applying('shop', { web: { replicas: 2, ...placement({ gpus: 1 }) } }));
+  await world.settle();
+  expect(gpusOfWeb(world)).toEqual([['g1'], ['g2']]);
+  world.run(applying('shop', { web: { replicas: 1, ...placement({ gpus: 3 }) } }));
+  await world.settle();
+  expect(gpusOfWeb(world)).toEqual([['g1', 'g2', 'g3']]);
+  expect(world.lab.service('web').status.revision).toBe(2);
+  const web = { replicas: 1, ...placement({ gpus: 3 }) };
+  world.run(applying('shop', { web, other: { replicas: 1, ...placement({ gpus: 1 }) } }));
+  await world.settle();
+  expect(world.condition('other', 'Placed')).toMatch(/2 node\(s\) lack free graphics processors/);
+});
+
+test('a replica goes where the version of its runtime is', async () => {
+  const world = worldOf({});
+  world.connect('a', { facts: factsWith([], '20.1.0') });
+  world.connect('b', { facts: factsWith([], '22.4.0') });
+  world.run(
+    applying('shop', { web: { replicas: 2, runtimeVersion: '22' }, api: { runtimeVersion: '22.5' } }),
+  );
+  await world.settle();
+  expect(world.replicas('web')).toEqual(['0@b', '1@b']);
+  expect(world.condition('api', 'Placed')).toMatch(/2 node\(s\) lack the runtime node 22.5/);
 });

@@ -99,6 +99,48 @@ const service = fc.record({
   priority: fc.nat(3),
 });
 
+type Ask = readonly [name: string, cpu: number, replicas: number, priority: number];
+const story = (...asks: readonly Ask[]) =>
+  asks.map(([name, cpu, replicas, priority]) => ({ name, cpu, replicas, priority }));
+
+/** Each of them once went round for ever, or stood still with room left. */
+const stories = {
+  'room that was taken from one is claimed where it was taken': [
+    ['e', 3, 3, 0],
+    ['d', 1, 1, 2],
+    ['a', 1, 2, 0],
+    ['e', 4, 3, 2],
+    ['b', 2, 2, 3],
+  ],
+  'two services have one replica more, and wait for room of each other': [
+    ['d', 3, 3, 3],
+    ['c', 1, 1, 0],
+    ['e', 1, 1, 0],
+    ['c', 2, 2, 3],
+    ['b', 1, 2, 0],
+    ['d', 2, 4, 3],
+  ],
+  'a service waits for one that itself waits for the impossible': [
+    ['c', 1, 1, 0],
+    ['a', 2, 1, 1],
+    ['d', 4, 2, 1],
+    ['c', 3, 4, 1],
+    ['d', 1, 3, 1],
+    ['a', 1, 1, 1],
+    ['b', 2, 1, 1],
+    ['a', 4, 1, 0],
+  ],
+  'one replica can take no room, the next one can': [
+    ['e', 3, 1, 1],
+    ['b', 1, 3, 0],
+    ['a', 2, 1, 0],
+    ['d', 1, 2, 0],
+    ['a', 3, 3, 1],
+    ['b', 2, 1, 0],
+    ['c', 1, 2, 1],
+  ],
+} satisfies Record<string, Ask[]>;
+
 test('whatever is asked for, preemption ends, and leaves no replica that lower priorities could make room for', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(service, { minLength: 2, maxLength: 10 }), async (asked) => {
@@ -119,6 +161,6 @@ test('whatever is asked for, preemption ends, and leaves no replica that lower p
       }
       expect(world.errors).toEqual([]);
     }),
-    { numRuns: 60 },
+    { numRuns: 60, examples: Object.values(stories).map((asks) => [story(...asks)]) },
   );
 });

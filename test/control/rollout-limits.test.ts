@@ -4,8 +4,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type RolloutAction, rolloutActions } from '../../src/protocol/command.ts';
 import type { Assignment, ServiceSpec } from '../../src/protocol/objects.ts';
-import { isReady } from '../../src/protocol/replica.ts';
 import { applying } from '../state/lab.ts';
+import { stopsBelowLimit } from './limits.ts';
 import { drained, World } from './world.ts';
 
 const nodes = ['node1', 'node2', 'node3'] as const;
@@ -142,7 +142,7 @@ class Story {
   stopsBelowLimit(): string[] {
     const { proposals, lab } = this.world;
     const service = lab.service('web');
-    const { metadata, spec } = service;
+    const { metadata } = service;
     const stopping = new Set(
       proposals.flatMap(({ body, term }) =>
         body.kind === 'assignment.stop' && term === lab.term && body.generation === metadata.generation
@@ -150,18 +150,8 @@ class Story {
           : [],
       ),
     );
-    const ready = lab.state
-      .assignmentsOfService('web')
-      .filter((row) => isReady(row) && row.spec.index < spec.replicas)
-      .filter((row) => lab.node(row.spec.node).status.state === 'ready');
-    const served = new Set(
-      ready.filter((row) => !stopping.has(row.metadata.name)).map((row) => row.spec.index),
-    );
-    const missing = spec.replicas - served.size;
-    if (missing <= (this.#rollout.unavailable ?? 0)) return [];
-    return ready
-      .filter((row) => stopping.has(row.metadata.name) && !served.has(row.spec.index))
-      .map((row) => row.metadata.name);
+    const unavailable = this.#rollout.unavailable ?? 0;
+    return stopsBelowLimit(service, stopping, { view: lab.state, unavailable });
   }
 }
 

@@ -87,6 +87,21 @@ test('an old replica stops once its successor has been ready for `healthySeconds
   expect(said(world)).toMatch(/^True Complete/);
 });
 
+test.each([
+  ['a later leader has an earlier time', (world: World) => world.newTerm(nodes)],
+  ['the clock of the leader is set back', () => {}],
+])('a rollout goes on when %s', async (_, change) => {
+  const world = await worldWith({ replicas: 2 });
+  world.lab.time += 3_600_000;
+  apply(world, { replicas: 2, args: ['new'] });
+  await pass(world, 2);
+  world.lab.time -= 3_600_000;
+  change(world);
+  await pass(world, 30);
+  expect(revisions(world)).toEqual([2, 2]);
+  expect(said(world)).toMatch(/^True Complete/);
+});
+
 test('a first deployment is complete as soon as it is ready', async () => {
   const world = await worldWith({ replicas: 0 });
   world.run(applying('blog', { posts: { replicas: 3, rollout: { healthySeconds: 3_600 } } }));
@@ -116,6 +131,22 @@ test('an old replica that holds the port of its successor goes first, one at a t
   const fixed = { replicas: 3, ports: [{ name: 'http', port: 80 }], rollout: { surge: 2 } };
   const world = await worldWith(fixed);
   apply(world, { ...fixed, args: ['new'] });
+  let least = 3;
+  await pass(world, 60, () => {
+    least = Math.min(least, served(world));
+  });
+  expect(least).toBe(2);
+  expect(revisions(world)).toEqual([2, 2, 2]);
+});
+
+test('where an old replica has to go first, one that does not serve does', async () => {
+  const placement = { labels: {}, strategy: 'spread', apart: true } as const;
+  const apart = { ...checked, replicas: 3, placement };
+  const world = await worldWith(apart);
+  world.readiness = ({ spec }) => spec.index !== 1 || spec.revision === 2;
+  await pass(world, 2);
+  expect(served(world)).toBe(2);
+  apply(world, { ...apart, args: ['new'] });
   let least = 3;
   await pass(world, 60, () => {
     least = Math.min(least, served(world));

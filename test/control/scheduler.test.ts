@@ -116,3 +116,20 @@ test('what would fit were another gone is told, and places nothing', () => {
   expect(pass.wouldPlace(service, 0, [lab.assignment(id)])).toEqual({ kind: 'placed', node: 'a' });
   expect(pass.place(service, 0).kind).toBe('unplaced');
 });
+
+test('a replica waits for a node whose agent may return any moment, if it is spread better there', () => {
+  const lab = labWith({ replicas: 3 }, ['a', 'b', 'c']);
+  const waiting = '2 node(s) have no live session';
+  expect(placeAll(lab, 3, passOver(lab, ['a']))).toEqual(['a', waiting, waiting]);
+  expect(placeAll(lab, 3, passOver(lab, ['a', 'b', 'c'])).toSorted()).toEqual(['a', 'b', 'c']);
+  lab.nodeState('b', 'unknown');
+  lab.nodeState('c', 'unknown');
+  expect(placeAll(lab, 3, passOver(lab, ['a']))).toEqual(['a', 'a', 'a']);
+});
+
+test('no replica waits for a node that it would not use', () => {
+  const lab = labWith({ placement: { labels: { disk: 'ssd' }, strategy: 'spread' } }, []);
+  lab.register('a', { labels: { disk: 'ssd' } });
+  lab.register('b');
+  expect(placeAll(lab, 2, passOver(lab, ['a']))).toEqual(['a', 'a']);
+});

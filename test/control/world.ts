@@ -8,7 +8,7 @@ import type { Assignment } from '../../src/protocol/objects.ts';
 import { isLive } from '../../src/protocol/replica.ts';
 import { Control } from '../../src/control/control.ts';
 import type { RowChange } from '../../src/state/view.ts';
-import { Lab } from '../state/lab.ts';
+import { Lab, ownCapabilities } from '../state/lab.ts';
 
 interface Proposal {
   readonly term: number;
@@ -21,6 +21,8 @@ export class World {
   readonly control: Control;
   readonly proposals: Proposal[] = [];
   readonly errors: unknown[] = [];
+  /** Nodes whose session was ended because they are down; their agents register again in `settle`. */
+  readonly #dropped = new Set<string>();
   /** Ids of the assignments whose process runs, by node. */
   readonly processes = new Map<string, Set<string>>();
   /** Whether a replica crashes instead of running. */
@@ -58,14 +60,32 @@ export class World {
     const { result, changes } = this.lab.entry(body);
     this.control.onChanges(changes);
     this.onChanges(changes);
+    for (const { after } of changes) {
+      if (after?.kind === 'Node' && after.status.state === 'down') this.#drop(after.metadata.name);
+    }
     assert(result !== undefined && result.kind !== 'repeated', "a controller's command is run");
     return result;
   }
 
+  /** As the gateway does it: a node that is down comes back by registering. */
+  #drop(node: string): void {
+    if (!this.control.liveNodes.has(node)) return;
+    this.control.sessionClosed(node);
+    this.#dropped.add(node);
+  }
+
   /** A node's agent opens a session, as the gateway does it. */
   connect(node: string, options: Parameters<Lab['register']>[1] = {}): void {
+    this.#dropped.delete(node);
     const running = this.processesOf(node);
-    const { labels = {}, cpu = 4, memory = 1_000, runtimes = ['node'] } = options;
+    const {
+      labels = {},
+      cpu = 4,
+      memory = 1_000,
+      runtimes = ['node'],
+      capabilities = ownCapabilities,
+      facts,
+    } = options;
     this.run({
       kind: 'node.register',
       fence: this.lab.fence,
@@ -74,6 +94,8 @@ export class World {
       labels,
       capacity: { cpu, memory },
       runtimes,
+      capabilities,
+      ...(facts !== undefined && { facts }),
       running: [...running],
     });
     this.control.sessionOpened(node);
@@ -134,7 +156,7 @@ export class World {
     const id = row.metadata.name;
     if (row.spec.desired === 'stopped') {
       processes.delete(id);
-      this.#report(id, 'exited');
+      this.run(this.lab.reporting(id, 'exited', { reason: 'STOPPED' }));
       return true;
     }
     if (row.spec.evicted === true) {
@@ -178,11 +200,13 @@ export class World {
     await drained();
   }
 
-  /** Lets everybody act until nobody has anything left to do, back-offs included. */
+  /** Lets everybody act until nobody has anything left to do, back-offs included; fails when that never comes. */
   async settle(): Promise<void> {
     await drained();
-    for (let quietTicks = 0; quietTicks < 60; quietTicks += 1) {
+    for (let quietTicks = 0, ticks = 0; quietTicks < 60; quietTicks += 1, ticks += 1) {
+      assert(ticks < 5_000, 'the controllers do not come to rest');
       while (await this.commit()) quietTicks = 0;
+      for (const node of this.#dropped) this.connect(node);
       for (const node of this.control.liveNodes) if (this.agent(node)) quietTicks = 0;
       await this.tick();
     }

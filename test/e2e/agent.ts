@@ -13,13 +13,16 @@ export function makeAgent(options: {
   readonly labels?: Readonly<Record<string, string>>;
   /** Peers on other machines are allowed. */
   readonly insecure?: boolean;
+  /** Further arguments of `orion agent start`. */
+  readonly more?: readonly string[];
   /** Of the command that starts it ({@link Program}). */
   readonly prefix?: readonly string[];
 }): Program {
-  const { folder, id, peers, labels = {}, insecure = false, prefix = [] } = options;
+  const { folder, id, peers, labels = {}, insecure = false, more = [], prefix = [] } = options;
   const dataDir = join(folder, id);
   const args = ['agent', 'start', '--peers', peers.join(','), '--node-id', id, '--data-dir', dataDir];
   for (const [key, value] of Object.entries(labels)) args.push('--label', `${key}=${value}`);
   if (insecure) args.push('--insecure');
+  args.push(...more);
   return new Program({ id, args, dataDir, logFile: join(folder, 'logs', `${id}.log`), prefix });
 }

@@ -8,13 +8,14 @@ import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
+import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { ClusterView } from '../../src/peer/control-plane.ts';
 import type { Health } from '../../src/protocol/health.ts';
 import type { Assignment, Node, OrionObject, Service } from '../../src/protocol/objects.ts';
 import { makeAgent } from './agent.ts';
 import { request, type Answer } from './http.ts';
-import { killHard, pidsWritingBelow } from './leftovers.ts';
+import { killHard, killProxy, pidsWritingBelow } from './leftovers.ts';
 import { freePorts } from './ports.ts';
 import { configFileOf, configOf, makePeer, type Peer } from './peer.ts';
 import { mainFile, type Program } from './program.ts';
@@ -25,6 +26,8 @@ export interface ClusterOptions {
   readonly peers?: number;
   /** Default 1. */
   readonly agents?: number;
+  /** Further arguments of `orion agent start`. */
+  readonly agentArgs?: readonly string[];
   /** The `orion` that its peers and agents run. Default: the one built from this repository. */
   readonly mainFile?: string;
 }
@@ -36,8 +39,10 @@ export interface ScriptService {
   readonly replicas?: number;
   readonly ports?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  readonly files?: readonly { readonly setting: string; readonly path: string }[];
+  readonly files?: readonly { readonly setting?: string; readonly secret?: string; readonly path: string }[];
   readonly health?: Health;
+  /** Further fields of the manifest. */
+  readonly more?: object;
 }
 
 interface List<T> {
@@ -51,6 +56,8 @@ export class Cluster {
   readonly configFile: string;
   readonly peers: Peer[];
   readonly agents: Program[] = [];
+  /** Of a locked cluster (locked.ts). */
+  security: Security | undefined;
   /** Called by `stop` once every process has ended, before the folder is removed. */
   readonly closers: (() => void)[] = [];
   /** Asked first: a peer without a majority takes seconds to refuse. */
@@ -93,15 +100,15 @@ export class Cluster {
     );
     const cluster = new Cluster(folder, peers);
     writeFileSync(cluster.configFile, configOf(peers));
-    for (let i = 0; i < (options.agents ?? 1); i += 1) cluster.addAgent();
+    for (let i = 0; i < (options.agents ?? 1); i += 1) cluster.addAgent({}, options.agentArgs);
     for (const program of [...peers, ...cluster.agents]) program.mainFile = options.mainFile ?? mainFile;
     return cluster;
   }
 
   /** One more agent, `node-N`, with `labels`; not started. */
-  addAgent(labels: Readonly<Record<string, string>> = {}): Program {
+  addAgent(labels: Readonly<Record<string, string>> = {}, more: readonly string[] = []): Program {
     const id = `node-${this.agents.length + 1}`;
-    const agent = makeAgent({ folder: this.folder, id, peers: this.peerUrls(), labels });
+    const agent = makeAgent({ folder: this.folder, id, peers: this.peerUrls(), labels, more });
     this.agents.push(agent);
     return agent;
   }
@@ -123,7 +130,7 @@ export class Cluster {
   async ready(): Promise<void> {
     for (const peer of this.peers.filter((peer) => peer.running)) {
       await this.until(`${peer.id} is ready`, async () => {
-        const answer = await request(`${peer.api}/ready`);
+        const answer = await this.#ask(peer, '/ready');
         if (answer.status === 200) return true;
         throw new Error(JSON.stringify(answer.body));
       });
@@ -178,7 +185,7 @@ export class Cluster {
   }
 
   async clusterView(peer: Peer): Promise<ClusterView> {
-    return (await request<ClusterView>(`${peer.api}/api/cluster`)).body;
+    return (await this.#ask<ClusterView>(peer, '/api/cluster')).body;
   }
 
   /** GET from the first running peer that answers 200; throws with the last answer when none does. */
@@ -187,7 +194,7 @@ export class Cluster {
     const isFirst = (peer: Peer): number => Number(peer === this.#answeredLast);
     for (const peer of this.#running().toSorted((a, b) => isFirst(b) - isFirst(a))) {
       try {
-        const answer = await request<T>(`${peer.api}${path}`);
+        const answer = await this.#ask<T>(peer, path);
         this.#answeredLast = answer.status === 200 ? peer : undefined;
         if (answer.status === 200) return answer;
         last = `${peer.id} answered ${answer.status} ${JSON.stringify(answer.body)}`;
@@ -248,6 +255,7 @@ export class Cluster {
       env: service.env ?? {},
       files: service.files ?? [],
       ...(service.health !== undefined && { health: service.health }),
+      ...service.more,
     };
   }
 
@@ -271,6 +279,7 @@ export class Cluster {
       for (const pid of pids) killHard(pid);
       return pids.length === 0;
     });
+    for (const { dataDir } of this.agents) killProxy(dataDir);
     for (const close of this.closers.splice(0)) close();
     rmSync(this.folder, { recursive: true, force: true });
   }
@@ -281,6 +290,10 @@ export class Cluster {
       this.peers.find((peer) => peer.id === id),
       `${id} is a peer of this cluster`,
     );
+  }
+
+  #ask<T>(peer: Peer, path: string): Promise<Answer<T>> {
+    return request<T>(`${peer.api}${path}`, { security: this.security });
   }
 
   #running(): readonly Peer[] {

@@ -141,10 +141,12 @@ test('dev runs a service, prints how to break it, outlives its leader, and takes
   await once(byHand, 'exit');
 });
 
-test('a service that crashes is told at once, with what it wrote, and the others run', async () => {
+test('a service that crashes is told at once, with what it wrote, the others run, and edits are deployed', async () => {
+  const manifest = join(folder, 'orion.yaml');
+  writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('runtime: node', 'source: .'));
   const bad = '    - { name: bad, runtime: command, command: [sh, -c, "echo no database; exit 3"] }\n';
   writeFileSync(join(folder, 'bad.yaml'), readFileSync(join(folder, 'orion.yaml'), 'utf8') + bad);
-  const dev = new Dev('--peer-count', '1', '--apply', 'bad.yaml');
+  const dev = new Dev('--peer-count', '1', '--apply', 'bad.yaml', '--watch');
   await dev.printed(/Stop it all/);
   const summary = dev.output.indexOf('PROCESS');
   expect(dev.output.slice(0, summary)).toMatch(
@@ -152,6 +154,16 @@ test('a service that crashes is told at once, with what it wrote, and the others
   );
   expect(dev.output).toContain('more: orion logs bad; orion why bad');
   expect(dev.output.slice(summary)).toMatch(/^echo\/1 +node-1 +running/m);
+  await dev.printed(/watching for changes/);
+  writeFileSync(join(folder, 'main.mjs'), echoScript('edited'));
+  writeFileSync(join(folder, 'bad.yaml'), readFileSync(manifest));
+  await dev.printed(/everything runs as asked/);
+  expect(dev.output).toMatch(/^changed: bad.yaml, main.mjs$/m);
+  const { stdout } = await orion('get', 'assignments', '-o', 'json');
+  const { items } = JSON.parse(stdout) as { items: Assignment[] };
+  const echo = items.find(({ spec }) => spec.service === 'echo' && spec.desired === 'running');
+  const answer = await fetch(`http://127.0.0.1:${echo?.status.ports['http']}`);
+  expect(await answer.json()).toMatchObject({ marker: 'edited' });
   dev.process.kill('SIGINT');
   expect(await dev.exit).toEqual([0, null]);
 });

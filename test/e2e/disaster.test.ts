@@ -73,7 +73,7 @@ test('a backup taken under load from a follower makes a new cluster with the sam
   await keyed(one);
   const second = await put(one, 'once', 'second');
   const [follower] = await cluster.followers();
-  const load = new WriteLoad(cluster.peers.map(({ api }) => api));
+  const load = new WriteLoad(cluster.peers);
   const file = join(cluster.folder, 'home.backup');
   const told = await orion('backup', file, '--peers', follower!.api);
   await load.stop();

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
+import type { Node } from '../../src/protocol/objects.ts';
 import { Cluster } from './cluster.ts';
 import { SyncCounter, writtenBytes } from './disk-use.ts';
 import { request } from './http.ts';
@@ -71,6 +72,10 @@ test('an idle cluster without an election appends nothing, writes nothing and sy
   const { api } = await cluster.leader();
   expect((await request(`${api}/api/apply`, { method: 'POST', body })).status).toBe(202);
   await cluster.untilRuns('echo', 2);
+  await cluster.until('the proxy listens wherever it can', async () => {
+    const { body: nodes } = await request<{ items: readonly Node[] }>(`${api}/api/nodes`);
+    return nodes.items.every(({ status }) => status.proxy?.dns !== undefined);
+  });
 
   const idle = await cluster.until('no election disturbs a measurement', measureIdle, calmMsMax);
   const nothing = members().map(() => 0);

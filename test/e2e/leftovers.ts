@@ -1,7 +1,9 @@
 // Finds what a cluster's agents started and did not take along: services outlive everything above them, also a test.
 // A service writes to a log file in its agent's directory, so whoever has one open as its output belongs to it.
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { proxySocket } from '../../agent/network/proxy-socket.ts';
 
 /** Pids of processes whose standard output or error is a file below `folder`. Linux only, like all that needs it. */
 export function pidsWritingBelow(folder: string): number[] {
@@ -37,5 +39,27 @@ export function killHard(pid: number): void {
     } catch {
       // no such process or group any more
     }
+  }
+}
+
+/** Ends the proxy of the cluster to which the agent of `dataDir` belongs. By itself, it outlives the directories of its agents for some seconds. */
+export function killProxy(dataDir: string): void {
+  const desired = join(dataDir, 'desired.json');
+  if (!existsSync(desired)) return;
+  const { clusterId } = JSON.parse(readFileSync(desired, 'utf8')) as { readonly clusterId: string };
+  const socket = proxySocket(clusterId);
+  for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
+    if (argumentsOf(pid).includes(socket)) killHard(pid);
+  }
+  for (const name of readdirSync(dirname(socket))) {
+    if (name.startsWith(basename(socket))) rmSync(join(dirname(socket), name), { force: true });
+  }
+}
+
+function argumentsOf(pid: number): readonly string[] {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+  } catch {
+    return []; // It has ended.
   }
 }

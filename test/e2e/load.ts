@@ -1,18 +1,28 @@
 // A client that writes one setting after another, and remembers what was acknowledged, and when.
 // W1. Each name is written once: what was acknowledged must be there, whatever became of the rest.
 
+import type { Security } from '../../src/lib/endpoint.ts';
 import { request } from './http.ts';
+import type { Peer } from './peer.ts';
 
 export class WriteLoad {
-  readonly #apis: readonly string[];
+  readonly #peers: readonly Pick<Peer, 'api'>[];
+  readonly #name: string;
+  readonly #security: Security | undefined;
   readonly #acknowledged = new Map<string, string>();
   #lastMs = performance.now();
   #longestGapMs = 0;
   #stopped = false;
   readonly #done: Promise<void>;
 
-  constructor(apis: readonly string[]) {
-    this.#apis = apis;
+  /** Each peer is asked where it is at that moment. `name`: how its settings begin; `security`: of a locked cluster. */
+  constructor(
+    peers: readonly Pick<Peer, 'api'>[],
+    options: { readonly name?: string; readonly security?: Security | undefined } = {},
+  ) {
+    this.#peers = [...peers];
+    this.#name = options.name ?? 'write';
+    this.#security = options.security;
     this.#done = this.#run();
   }
 
@@ -34,10 +44,11 @@ export class WriteLoad {
 
   async #run(): Promise<void> {
     for (let number = 0; !this.#stopped; number += 1) {
-      const api = this.#apis[number % this.#apis.length];
-      const [name, data] = [`write-${number}`, `${number}`];
+      const api = this.#peers[number % this.#peers.length]?.api;
+      const [name, data] = [`${this.#name}-${number}`, `${number}`];
       try {
-        const answer = await request(`${api}/api/settings/${name}`, { method: 'PUT', body: { data } });
+        const url = `${api}/api/settings/${name}`;
+        const answer = await request(url, { method: 'PUT', body: { data }, security: this.#security });
         if (answer.status === 201) this.#onAcknowledged(name, data);
       } catch {
         // A peer that is gone: the next one is asked.

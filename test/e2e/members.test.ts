@@ -60,7 +60,7 @@ test('under load a fourth peer joins and is promoted, then the leader is removed
   cluster = await Cluster.start({ peers: 3, agents: 0 });
   const leader = await cluster.leader();
   const [follower] = await cluster.followers();
-  const load = new WriteLoad(cluster.peers.map(({ api }) => api));
+  const load = new WriteLoad(cluster.peers);
 
   const joiner = await cluster.addPeer();
   await startJoiner(joiner);

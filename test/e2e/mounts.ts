@@ -44,7 +44,7 @@ export function fillUp(path: string, leave: number): () => void {
   return () => rmSync(ballast);
 }
 
-function roomAt(path: string): number {
+export function roomAt(path: string): number {
   const { bavail, bsize } = statfsSync(path);
   return bavail * bsize;
 }

@@ -1,6 +1,7 @@
 // Nodes that are drained, and machines that shut down.
 
 import { afterEach, expect, test } from 'vitest';
+import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment, Node } from '../../src/protocol/objects.ts';
 import { orion } from '../cli/terminal.ts';
@@ -28,7 +29,7 @@ const onNode = async (node: string): Promise<readonly Assignment[]> =>
 
 test('a node is drained under requests while the leader is killed: no request fails, and it ends empty', async () => {
   await start(6);
-  const load = new ReadyLoad(cluster.peerUrls(), 'echo');
+  const load = new ReadyLoad(new OrionClient({ peers: cluster.peerUrls() }), 'echo');
   await cluster.until('requests are answered', () => load.answered > 20);
   const peers = cluster.peerUrls().join(',');
   const drained = orion(['node', 'drain', 'node-1', '--wait', '--peers', peers]);

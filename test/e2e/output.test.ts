@@ -8,8 +8,8 @@ import { mainFile } from './program.ts';
 
 test.skipIf(!existsSync('/dev/full'))('output that finds no room is a failure', () => {
   for (const args of ['--version', 'explain service']) {
-    const shell = `${process.execPath} ${mainFile} ${args} > /dev/full`;
-    const { status, stderr } = spawnSync('sh', ['-c', shell], { encoding: 'utf8' });
+    const words = ['-c', '"$0" "$@" > /dev/full', process.execPath, mainFile, ...args.split(' ')];
+    const { status, stderr } = spawnSync('sh', words, { encoding: 'utf8' });
     expect([status, stderr]).toEqual([
       1,
       expect.stringMatching(/^error: standard output cannot be written: /),

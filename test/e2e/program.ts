@@ -75,6 +75,8 @@ export class Program {
     const program = [process.execPath, this.mainFile, ...this.args];
     const [command = process.execPath, ...args] = [...this.#prefix, ...program];
     const child = spawn(command, args, {
+      // Its agents find containers only where `prefix` says so, never those of this machine.
+      env: { ...process.env, CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}` },
       stdio: ['ignore', log, log],
       detached: true,
     });

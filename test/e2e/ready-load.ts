@@ -2,7 +2,7 @@
 // request after the other to each in turn. So a rollout must neither stop a replica that counts as ready nor count one that does not serve.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OrionClient } from '../../src/client/index.ts';
+import type { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Assignment } from '../../src/protocol/objects.ts';
 import { isReady } from '../../src/protocol/replica.ts';
@@ -15,9 +15,12 @@ export class ReadyLoad {
   readonly #stop = new AbortController();
   readonly #ready = new Map<string, Assignment>();
   readonly #ended: Promise<unknown>;
+  readonly #addressOf: (node: string) => string;
 
-  constructor(peers: readonly string[], service: string) {
-    this.#ended = Promise.all([this.#watch(peers, service), this.#ask()]);
+  /** `addressOf`: where a node is reached. Default: all of them are on this machine. */
+  constructor(client: OrionClient, service: string, addressOf: (node: string) => string = () => '127.0.0.1') {
+    this.#addressOf = addressOf;
+    this.#ended = Promise.all([this.#watch(client, service), this.#ask()]);
   }
 
   async stop(): Promise<void> {
@@ -25,8 +28,7 @@ export class ReadyLoad {
     await this.#ended;
   }
 
-  async #watch(peers: readonly string[], service: string): Promise<void> {
-    const client = new OrionClient({ peers });
+  async #watch(client: OrionClient, service: string): Promise<void> {
     const updates = client.watch({ kinds: ['Assignment'], signal: this.#stop.signal });
     for await (const update of updates) {
       if (update.type === 'RESET') this.#ready.clear();
@@ -52,9 +54,9 @@ export class ReadyLoad {
         if (this.answered > 0) this.failures.push('no replica is ready');
         continue;
       }
-      const { metadata, status } = chosen;
+      const { metadata, spec, status } = chosen;
       try {
-        const response = await fetch(`http://127.0.0.1:${status.ports['http']}/`, {
+        const response = await fetch(`http://${this.#addressOf(spec.node)}:${status.ports['http']}/`, {
           headers: { connection: 'close' },
         });
         const text = await response.text();

@@ -3,27 +3,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { OrionClient } from '../../src/client/index.ts';
 import type { RevisionView } from '../../src/protocol/api.ts';
 import { Cluster } from './cluster.ts';
 import { ReadyLoad } from './ready-load.ts';
+import { versionScript } from './services.ts';
 import { Shell } from './shell.ts';
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
-
-/** `isSound`: whether it serves at all. It starts slowly, and ends at once when it is asked to stop. */
-const server = (version: string, isSound: boolean): string => `
-import http from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
-console.log('version ${version} starts');
-let isReady = false;
-http.createServer((request, response) => {
-  response.statusCode = isReady ? 200 : 503;
-  response.end('${version}');
-}).listen(Number(process.env.PORT), '127.0.0.1');
-await sleep(500);
-isReady = ${isSound};
-`;
 
 interface Rollout {
   readonly version: string;
@@ -34,17 +22,14 @@ interface Rollout {
 /** Applies a version of the service `web`, and follows its rollout. */
 function apply(shell: Shell, { version, isSound = true, replicas = 3 }: Rollout): ReturnType<Shell['run']> {
   const file = join(cluster.folder, 'shop.json');
-  const script = server(version, isSound);
-  const manifest = cluster.manifest('shop', [{ name: 'web', script, replicas, ports: ['http'] }]) as {
-    spec: { services: object[] };
-  };
-  const [service] = manifest.spec.services;
-  Object.assign(service!, {
-    env: { VERSION: version },
+  const script = versionScript({ version, isSound });
+  const env = { VERSION: version };
+  const more = {
     health: { ready: { http: '/', everySeconds: 0.2 } },
     rollout: { healthySeconds: 1, deadlineSeconds: 10 },
-  });
-  writeFileSync(file, JSON.stringify(manifest));
+  };
+  const service = { name: 'web', script, replicas, ports: ['http'], env, more };
+  writeFileSync(file, JSON.stringify(cluster.manifest('shop', [service])));
   return shell.run('apply', '-f', file, '--wait');
 }
 
@@ -53,7 +38,7 @@ test('a version that never becomes ready is reverted, and no request to a ready 
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   expect((await apply(shell, { version: 'one' })).exitCode).toBe(0);
-  const load = new ReadyLoad(cluster.peerUrls(), 'web');
+  const load = new ReadyLoad(new OrionClient({ peers: cluster.peerUrls() }), 'web');
   try {
     await cluster.until('the load has begun', () => load.answered > 0);
     expect((await apply(shell, { version: 'two' })).exitCode).toBe(0);
@@ -82,7 +67,7 @@ test('rollouts during which a leader and an agent are killed go on, and no reque
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
   expect((await apply(shell, { version: 'v0', replicas: 4 })).exitCode).toBe(0);
-  const load = new ReadyLoad(cluster.peerUrls(), 'web');
+  const load = new ReadyLoad(new OrionClient({ peers: cluster.peerUrls() }), 'web');
   try {
     await cluster.until('the load has begun', () => load.answered > 0);
     for (const [round, agent] of cluster.agents.entries()) {

@@ -15,6 +15,31 @@ http.createServer((request, response) => {
 `;
 }
 
+/** Answers every request with its version. It starts slowly, and ends at once when it is asked to stop. */
+export function versionScript({
+  version,
+  isSound = true,
+  host = '127.0.0.1',
+}: {
+  readonly version: string;
+  /** Whether it ever becomes ready. */
+  readonly isSound?: boolean;
+  readonly host?: string;
+}): string {
+  return `
+import http from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+console.log('version ${version} starts');
+let isReady = false;
+http.createServer((request, response) => {
+  response.statusCode = isReady ? 200 : 503;
+  response.end('${version}');
+}).listen(Number(process.env.PORT), '${host}');
+await sleep(500);
+isReady = ${isSound};
+`;
+}
+
 /** A manifest, of an owner with its service's name, of nearly as many bytes as a request may have; its service never runs. */
 export function largeManifest(name: string): object {
   const variables = Math.floor(limits.bodyBytesMax / limits.environmentBytesMax) - 1;

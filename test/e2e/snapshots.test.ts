@@ -54,7 +54,7 @@ test('under load a new peer takes over the state of a log that was cut, and goes
     return log.base > 0;
   });
 
-  const load = new WriteLoad(cluster.peers.map(({ api }) => api));
+  const load = new WriteLoad(cluster.peers);
   const joiner = await cluster.addPeer();
   joiner.start();
   await cluster.until('the joiner waits to be added', async () => {

@@ -125,7 +125,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     const editor = join(cluster.folder, 'editor.sh');
     writeFileSync(editor, '#!/bin/sh\nsed -i "s/replicas: 3/replicas: 1/; s/args: .*/args: [again]/" "$1"\n');
     chmodSync(editor, 0o755);
-    const screen = open({ env: { EDITOR: editor, VISUAL: editor } });
+    const screen = open({ env: { EDITOR: editor, VISUAL: editor }, width: 100 }); // Revisions are shown from 90 on.
     screen.keys('1');
     await screen.shows('echo');
     screen.keys('S', 'BSpace', '3', 'Enter');

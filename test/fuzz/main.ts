@@ -1,9 +1,11 @@
-// Fuzzing the API of a real cluster, at the desk and in CI:
+// Fuzzing the API of a real cluster, its ports when it is locked, and the parsers of its security, at the desk and in CI:
 //   npm run test:fuzz -- [--runs N] [--seed SEED]
 // Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
 
 import { parseArgs } from 'node:util';
+import { fuzzFirstBytes } from './first-bytes.ts';
 import { runFuzz } from './run.ts';
+import { fuzzSecurity } from './security.ts';
 
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '2000' }, seed: { type: 'string' } },
@@ -12,8 +14,13 @@ const seed = Number(values.seed ?? Date.now() % 1_000_000);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 write(`seed ${seed}`);
-const { requests, byStatus, failures } = await runFuzz({ runs: Number(values.runs), seed });
+const runs = Number(values.runs);
+const parsers = await fuzzSecurity({ runs: runs * 50, seed });
+const ports = await fuzzFirstBytes({ runs: runs * 2, seed });
+const api = await runFuzz({ runs, seed });
+const requests = api.requests + parsers.inputs + ports.connections;
+const failures = [...parsers.failures, ...ports.failures, ...api.failures];
 for (const failure of failures) write(`failed: ${failure}`);
-write(JSON.stringify(byStatus));
+write(JSON.stringify(api.byStatus));
 write(failures.length === 0 ? `${requests} passed, 0 failed` : `0 passed, ${failures.length} failed`);
 process.exit(failures.length === 0 ? 0 : 1);

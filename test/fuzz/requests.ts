@@ -14,8 +14,12 @@ export interface FuzzRequest {
 /** Names of what is there, or may be by now. No peer's: a fuzz test that removes its cluster finds nothing more. */
 const names = ['a', 'b', 'motd', 'node-1', 'absent'];
 
+/** Afterwards nobody could ask without a token. */
+const lock = '/api/security/lock';
+
 export function requestOf(document: OpenApiDocument): fc.Arbitrary<FuzzRequest> {
-  const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
+  const paths = Object.entries(document.paths).filter(([path]) => path !== lock);
+  const operations = paths.flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ofOperation(document, { method, path, operation })),
   );
   return fc.oneof(...operations);

@@ -154,10 +154,14 @@ beforeEach(async () => {
   });
   const permitted = hostGuard([]);
   routeUpgrades(server, {
-    routes: { '/ws': gateway.upgrade },
+    routes: {
+      '/ws': { access: 'agent', upgrade: gateway.upgrade },
+      '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
+    },
     admit: ({ headers: { host, origin } }) => {
       if (!permitted({ host, origin })) throw new OrionError('FORBIDDEN', 'as the test wants it');
     },
+    callers: { isLocked: false, admit: () => Promise.resolve() },
     log: () => {},
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/logs.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
-import { gateway, joined, liveness, peer, until } from './harness.ts';
+import { clock, gateway, joined, liveness, peer, until } from './harness.ts';
 
 describe('logs', () => {
   const time = '2026-01-01T00:00:00.000Z';
@@ -59,17 +59,44 @@ describe('logs', () => {
     });
     const { streamId } = await second.next('logs.open');
     first.say(chunk(opened.streamId, ['a', 'b'], { end: true }));
-    await until(() => reader.lines.length === 2);
-    expect(reader.end).toBeUndefined();
+    const older = { index: 99, time: '2025-12-31T23:59:59.999Z', line: 'older' };
+    second.say({ type: 'logs.chunk', streamId, lines: [older], end: false });
+    await until(() => reader.lines.length === 1);
     second.say(chunk(streamId, ['c'], { end: true }));
     await until(() => reader.end !== undefined);
     expect(reader.lines.map(({ index, line }) => [index, line])).toEqual([
+      [1, 'older'],
       [0, 'a'],
       [0, 'b'],
       [1, 'c'],
     ]);
     expect(reader.end).toEqual({ code: undefined });
     expect(reader.notices.map(({ index, missing }) => [index, missing?.node])).toEqual([[2, 'n3']]);
+  });
+
+  test('the first lines of a followed log are in the order of time, and wait for a silent node only for a while', async () => {
+    const capabilities = { 'orion-capabilities': 'tolerant,logQueries' };
+    const [first, second] = [await joined('n1', {}, capabilities), await joined('n2', {}, capabilities)];
+    const reader = new Reader();
+    gateway.open({ ...request, follow: true, select: { grep: 'x' } }, reader);
+    const opened = await first.next('logs.open');
+    expect(opened.select).toEqual({ grep: 'x' });
+    const { streamId } = await second.next('logs.open');
+    first.say(chunk(opened.streamId, ['a'], { current: true }));
+    first.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } });
+    await until(() => liveness.includes('heartbeat n1'));
+    expect(reader.lines).toEqual([]);
+    clock.advance(limits.logMergeWaitMs);
+    await until(() => reader.lines.length === 1);
+    second.say(chunk(streamId, ['b']));
+    await until(() => reader.lines.length === 2);
+  });
+
+  test('lines cannot be selected by an agent that does not know how, and the error names its node', async () => {
+    await joined('n1');
+    expect(() => gateway.open({ ...request, select: { since: 1 } }, new Reader())).toThrow(
+      'The agent of node n1 cannot select lines of logs: upgrade it',
+    );
   });
 
   test('one replica alone can be read', async () => {

@@ -1,14 +1,17 @@
 // An agent that speaks with the leader through another peer: `server` leads, a second gateway stands before it.
 
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { lookup } from 'node:dns';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { WebSocket } from 'ws';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { WebSocket, WebSocketServer } from 'ws';
 import { createGateway, type Gateway } from '../../src/gateway/gateway.ts';
+import { decodeFrame, encodeFrame } from '../../src/protocol/tunnel-frames.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
+import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { gateway, hello, liveness, server as leader, until } from './harness.ts';
+import { gateway, hello, liveness, peer, server as leader, until } from './harness.ts';
 
 let follower: Server;
 let before: Gateway;
@@ -29,7 +32,10 @@ beforeEach(async () => {
     log: () => {},
   });
   follower = createServer();
-  follower.on('upgrade', before.upgrade);
+  follower.on('upgrade', (request, socket, head) => {
+    const upgrade = request.url === '/ws/tunnel' ? before.upgradeTunnel : before.upgrade;
+    upgrade(request, socket, head);
+  });
   await new Promise<void>((resolve) => follower.listen(0, '127.0.0.1', resolve));
 });
 
@@ -45,8 +51,8 @@ interface Relayed {
   readonly isClosed: () => boolean;
 }
 
-async function relayed(): Promise<Relayed> {
-  const headers = { 'orion-relay': '1', 'orion-capabilities': 'tolerant' };
+async function relayed(named = 'tolerant'): Promise<Relayed> {
+  const headers = { 'orion-relay': '1', 'orion-capabilities': named };
   const socket = new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws`, { headers });
   const messages: { readonly type: string }[] = [];
   let capabilities: unknown;
@@ -101,4 +107,38 @@ test('where the leader cannot be reached from there, either, the agent is redire
   agent.socket.send(JSON.stringify(hello('n1')));
   await until(agent.isClosed);
   expect(agent.messages).toEqual([expect.objectContaining({ type: 'redirect', leader: plane.leader })]);
+});
+
+test('a tunnel of the agent goes the same way, and its id is good for one connection', async () => {
+  peer.write(
+    { after: serviceRow('hello', 1) },
+    { after: assignmentRow('hello-0', { node: 'n1', index: 0, state: 'running' }) },
+  );
+  const agent = await relayed('tolerant,tunnels');
+  agent.socket.send(JSON.stringify(hello('n1')));
+  await until(() => agent.messages.length >= 2);
+  const clients = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  onTestFinished(() => clients.close());
+  await once(clients, 'listening');
+  clients.on('connection', (one) => gateway.tunnels.open(one, gateway.tunnels.find('hello', 0), 'ann'));
+  const client = new WebSocket(`ws://127.0.0.1:${(clients.address() as AddressInfo).port}`);
+  const heard: Buffer[] = [];
+  client.on('message', (data: Buffer) => heard.push(data));
+  await once(client, 'open');
+  client.send(JSON.stringify({ kind: 'forward', port: 'http' }));
+  client.send(encodeFrame('input', 'sent before the agent is there'));
+  await until(() => agent.messages.length >= 3);
+  const { id } = agent.messages[2] as unknown as { readonly id: string };
+  const open = (): WebSocket =>
+    new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws/tunnel`, {
+      headers: { 'orion-relay': '1', 'orion-tunnel': id },
+    });
+  const tunnel = open();
+  const [first] = (await once(tunnel, 'message')) as [Buffer];
+  expect(decodeFrame(first)?.data.toString()).toBe('sent before the agent is there');
+  tunnel.send(encodeFrame('exit', '0'));
+  tunnel.close();
+  await once(client, 'close');
+  expect(heard).toEqual([encodeFrame('exit', '0')]);
+  await expect(once(open(), 'open')).rejects.toThrow('socket hang up');
 });

@@ -5,8 +5,10 @@ import { LogStreams } from '../../src/gateway/log-streams.ts';
 import { ServiceLogs } from '../../src/gateway/service-logs.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { AgentDown } from '../../src/protocol/agent.ts';
+import type { LogSelection } from '../../src/protocol/log-selection.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
+import { FakeClock } from '../lib/fake-clock.ts';
 
 /** Two replicas; the session of the first one's node ends on being asked for its log, as often as `failures` says. */
 function setUp(failures: number) {
@@ -25,20 +27,21 @@ function setUp(failures: number) {
       if (node !== 'n1' || message.type !== 'logs.open' || failuresLeft === 0) return;
       failuresLeft -= 1;
       own.endAll(new OrionError('NO_LEADER', 'too slow'));
-    });
+    }, true);
     streams.set(node, own);
   }
   const logs = new ServiceLogs({
     view: peer.view,
     streamsOf: (node) => streams.get(node),
     previousStreamsOf: () => undefined,
-    wallMs: () => 0,
+    accessStreamsOf: () => undefined,
+    clock: new FakeClock(),
     openStreams: () => [...streams.values()].reduce((sum, { size }) => sum + size, 0),
   });
   const ends: (string | undefined)[] = [];
-  const open = (follow: boolean) =>
+  const open = (follow: boolean, select?: LogSelection) =>
     logs.open(
-      { service: 'hello', replica: undefined, tail: 10, follow },
+      { service: 'hello', replica: undefined, tail: 10, follow, select },
       { onLines: () => Promise.resolve(), onEnd: (error) => void ends.push(error?.code) },
     );
   const opened = (): string[] =>
@@ -63,5 +66,16 @@ test('a session that ends as the first stream is opened leaves no stream behind 
   expect(streams.get('n2')?.size).toBe(1);
   streams.get('n2')?.onChunk({ type: 'logs.chunk', streamId: 1, lines: [], end: true });
   expect(ends).toEqual([undefined]);
+  expect(streams.get('n2')?.size).toBe(0);
+});
+
+test('a node that returns with an agent too old to select lines ends the reader, and leaves no stream behind it', async () => {
+  const { logs, streams, ends, open } = setUp(0);
+  streams.delete('n1');
+  open(true, { grep: 'x' });
+  await Promise.resolve();
+  streams.set('n1', new LogStreams(() => {}, false));
+  logs.refresh();
+  expect(ends).toEqual(['LEVEL_TOO_LOW']);
   expect(streams.get('n2')?.size).toBe(0);
 });

@@ -18,11 +18,14 @@ const nobody = '02:00:00:00:00:00';
 const burst = '16kb';
 const waitMax = '400ms';
 
+/** Of the network's address. */
+export const networkBits = 16;
+
 const outputBytesMax = 64 * 1024 ** 2;
 
 export class Box {
   readonly name: string;
-  readonly address: string;
+  address: string;
   readonly folder: string;
   /** Starts the program behind it in the box, under the same pid. */
   readonly prefix: readonly string[];
@@ -54,6 +57,13 @@ export class Box {
     const environment = ['-u', 'XDG_CONFIG_HOME', '-u', 'ORION_PEERS', `HOME=${this.folder}`];
     this.prefix = [...this.#inside.prefix, 'env', ...environment];
     mkdirSync(this.folder, { recursive: true });
+  }
+
+  /** DHCP gives the box another address: connections to the one before are lost. */
+  readdress(address: string): void {
+    this.#inside.do('ip', 'address', 'flush', 'dev', 'eth0', 'scope', 'global');
+    this.#inside.do('ip', 'address', 'add', `${address}/${networkBits}`, 'dev', 'eth0');
+    this.address = address;
   }
 
   /** Runs a command in the box until it ends. */

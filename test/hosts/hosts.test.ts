@@ -128,8 +128,7 @@ test.skipIf(!canHost)('boxes end with the process that made them, even if it is 
   expect(pids).toHaveLength(1);
   child.kill('SIGKILL');
   await until('its processes are gone', () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
-  expect(existsSync(folder)).toBe(true);
-  await start();
+  await start(); // or another test that runs beside this one
   expect(existsSync(folder)).toBe(false);
 });
 

@@ -17,7 +17,7 @@ import { bootId, identify, isAlive } from '../../agent/process-table.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import { until } from '../e2e/until.ts';
-import { Box } from './box.ts';
+import { Box, networkBits } from './box.ts';
 import { Namespace, whyNoNamespaces } from './namespace.ts';
 
 /** Tests that need boxes are skipped where this is false. */
@@ -26,7 +26,6 @@ if (!canHost) process.stderr.write(`${whyNoNamespaces}: what needs boxes of its 
 
 /** Of the n-th box. 198.18.0.0/15 is set aside for test networks (RFC 2544): no real machine has an address in it. */
 const addressOf = (n: number): string => `198.18.${Math.floor(n / 256)}.${n % 256}`;
-const networkBits = 16;
 /** A Linux bridge has 1,024 ports. */
 const boxesMax = 1_000;
 

@@ -105,8 +105,12 @@ export async function look(directory: string): Promise<{
   }
 }
 
-/** A backup of the state in `directory`, whose log was replayed. */
-export async function backupOf(directory: string, change: Partial<BackupHeader> = {}): Promise<Buffer> {
+/** A backup of the state in `directory`, whose log was replayed. `read`: the archives that `change` lists. */
+export async function backupOf(
+  directory: string,
+  change: Partial<BackupHeader> = {},
+  read?: Parameters<typeof writeBackup>[2],
+): Promise<Buffer> {
   const storage = await openStorage({ directory, peerId: asPeerId('pi-1') });
   const { log, state } = storage;
   try {
@@ -125,7 +129,7 @@ export async function backupOf(directory: string, change: Partial<BackupHeader> 
       ...change,
     };
     const frames: Buffer[] = [];
-    for await (const frame of writeBackup(header, chunksOf(source))) frames.push(frame);
+    for await (const frame of writeBackup(header, chunksOf(source), read)) frames.push(frame);
     await source.close();
     return Buffer.concat(frames);
   } finally {

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
@@ -7,6 +8,7 @@ import { restoreBackup } from '../../src/offline/restore.ts';
 import { decodeBundle } from '../../src/state/row-codec.ts';
 import { keyOf } from '../../src/state/row.ts';
 import { State } from '../../src/state/state.ts';
+import { archiveOf } from '../archives/rig.ts';
 import { hashOfRows } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { backupOf, look, makeDirectory, originOf, startMs, writeConfig } from './fixtures.ts';
@@ -96,6 +98,24 @@ test('a backup of the format before is restored, too', async () => {
   const { header } = await restore(older);
   expect(header.format).toBe(1);
   expect((await look(join(folder, 'new'))).rows.filter((row) => row.kind === 'Setting')).toHaveLength(2);
+});
+
+test('files of services are restored with the state, and leave nothing behind if they are damaged', async () => {
+  const archives = [archiveOf(randomBytes(300_000)), archiveOf(randomBytes(10))];
+  const andOneAgain = [...archives, ...archives.slice(0, 1)];
+  const listed = { archives: andOneAgain.map(({ digest, bytes }) => ({ digest, bytes })) };
+  const read = ({ digest }: { digest: string }) => archives.find((one) => one.digest === digest)!.read(0);
+  await restore(await backupOf(join(folder, 'old'), listed, read));
+  const names = archives.map(({ digest }) => `${digest.slice(7)}.tar`).toSorted();
+  expect(readdirSync(join(folder, 'new', 'archives')).toSorted()).toEqual(names);
+  const wrong = await backupOf(join(folder, 'old'), listed, ({ bytes }) =>
+    archiveOf(Buffer.alloc(bytes)).read(0),
+  );
+  await expect(restore(wrong, join(folder, 'other'))).rejects.toThrow('digest');
+  expect([existsSync(join(folder, 'other')), existsSync(join(folder, 'other.partial'))]).toEqual([
+    false,
+    false,
+  ]);
 });
 
 test('what is no whole backup leaves nothing behind', async () => {

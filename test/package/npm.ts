@@ -15,7 +15,12 @@ const inherited = Object.entries(process.env).filter(
 
 /** The environment of a user whose `node` is the one in `nodeFolder`. */
 function environmentOf(nodeFolder: string): NodeJS.ProcessEnv {
-  return { ...Object.fromEntries(inherited), PATH: `${nodeFolder}${delimiter}${process.env.PATH}` };
+  return {
+    ...Object.fromEntries(inherited),
+    PATH: `${nodeFolder}${delimiter}${process.env.PATH}`,
+    // Agents of tests never find the containers of this machine.
+    CONTAINER_HOST: 'unix:///nowhere/engine.sock',
+  };
 }
 
 /** A folder with a package of its own, and the `node` that its commands use. */

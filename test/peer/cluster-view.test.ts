@@ -3,10 +3,12 @@
 import { expect, test } from 'vitest';
 import type { RaftStatus } from '../../raft/status.ts';
 import type { Member } from '../../raft/types.ts';
+import { AddressBook } from '../../src/peer/address-book.ts';
 import { clusterView } from '../../src/peer/cluster-view.ts';
 import type { ClusterView } from '../../src/peer/control-plane.ts';
 import type { Links } from '../../src/peer/links.ts';
 import { countQuorum } from '../../src/peer/quorum.ts';
+import { noPlaces } from './no-places.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ peerId: id, storeId: `store-${id}`, api: '', raft: '' }));
 
@@ -34,6 +36,7 @@ function viewOf(
     } as unknown as RaftStatus,
     appliedIndex: 9,
     links: { identity: () => ({ version: '1' }), lastHeardMs: () => 1_000 } as unknown as Links,
+    addresses: new AddressBook(noPlaces),
     log: { base: 0, stats: () => ({ bytes: 0 }) },
     alarms: [],
     nowMs: 901_000,

@@ -10,6 +10,7 @@ import { supportedLevel } from '../../src/protocol/level.ts';
 import { createCommandCodec } from '../../src/storage/codec.ts';
 import { MemoryStateStore } from '../storage/memory-state-store.ts';
 import { MemorySeenRuns } from './memory-seen-runs.ts';
+import { noPlaces } from './no-places.ts';
 
 export const peerId = asPeerId('p1');
 
@@ -27,6 +28,7 @@ export function openPeer(
     raftConfig: raftDefaults,
     compaction: compactionDefaults,
     seenRuns: new MemorySeenRuns(),
+    savedPlaces: noPlaces,
     mismatchFlag: { isSet: false, set: () => Promise.resolve() },
     stateStore: new MemoryStateStore(),
     codec: createCommandCodec(),

@@ -15,10 +15,12 @@ import {
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { AddressBook } from '../../src/peer/address-book.ts';
 import { type ChangeSettlement, PendingMemberChanges } from '../../src/peer/pending-member-changes.ts';
 import type { PeerAddress } from '../../src/peer/ports.ts';
 import { Roster } from '../../src/peer/roster.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { noPlaces } from './no-places.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -152,7 +154,8 @@ describe('the roster', () => {
   ): { roster: Roster; told: (readonly PeerAddress[])[] } {
     const told: (readonly PeerAddress[])[] = [];
     const transport = { setPeers: (peers: readonly PeerAddress[]) => void told.push(peers) };
-    return { roster: new Roster({ self, listed, founds, epoch, transport }), told };
+    const addresses = new AddressBook(noPlaces);
+    return { roster: new Roster({ self, listed, founds, epoch, addresses, transport }), told };
   }
 
   test('holds the founders of the file before genesis, and nobody for a peer that joins', () => {
@@ -188,7 +191,7 @@ describe('the roster', () => {
     );
     roster.onConfiguration({ ...founded, voters: moved }, genesis);
     const addresses = roster.peers.filter(({ peerId }) => peerId === 'b').map(({ raft }) => raft);
-    expect(addresses).toEqual(['b:2', 'elsewhere:9']);
+    expect(addresses).toEqual(['elsewhere:9', 'b:2']);
   });
 
   test('has those of the file dialled who are no members, once the cluster was recovered', () => {

@@ -3,10 +3,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { containerSchema } from '../../src/protocol/container-schema.ts';
 import { checkSchema, healthSchema } from '../../src/protocol/health.ts';
-import { manifestServiceSchema } from '../../src/protocol/manifest-schema.ts';
+import { hookActionSchema, hooksSchema } from '../../src/protocol/hooks.ts';
+import { manifestRouteSchema } from '../../src/protocol/manifest-route-schema.ts';
+import { manifestPortSchema, manifestServiceSchema } from '../../src/protocol/manifest-schema.ts';
 import { placementSchema } from '../../src/protocol/placement-schema.ts';
+import { resourceLimitsSchema } from '../../src/protocol/resource-limits.ts';
 import { rolloutPolicySchema } from '../../src/protocol/rollout-policy.ts';
+import { scaleSchema } from '../../src/protocol/scaling.ts';
 
 const textOf = (file: string): string => readFileSync(join(import.meta.dirname, '../..', file), 'utf8');
 
@@ -15,15 +20,22 @@ const rows = textOf('test/protocol/field-tests.tsv')
   .split('\n')
   .map((line) => line.split('\t') as [string, string, string]);
 
-test('every field of a service has a test of its behaviour', () => {
+test('every field of a service or route has a test of its behaviour', () => {
   const within = (prefix: string, { shape }: { shape: object }): string[] =>
     Object.keys(shape).map((field) => `${prefix}.${field}`);
   const fields = [
     ...Object.keys(manifestServiceSchema.shape),
+    ...within('ports', manifestPortSchema),
+    ...within('container', containerSchema),
+    ...within('route', manifestRouteSchema),
+    ...within('limits', resourceLimitsSchema),
     ...within('placement', placementSchema),
     ...within('health', healthSchema),
     ...within('check', checkSchema),
     ...within('rollout', rolloutPolicySchema),
+    ...within('hooks', hooksSchema),
+    ...within('hook', hookActionSchema),
+    ...within('scale', scaleSchema),
   ];
   expect(rows.map(([field]) => field).toSorted()).toEqual(fields.toSorted());
 });

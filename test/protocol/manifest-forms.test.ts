@@ -188,11 +188,12 @@ test('merge keys take what a map has not itself, the first source first', () => 
 });
 
 test.each([
-  ['ports: ["8080:80"]', 'ports[0]: ports are not mapped: write the one on which the service listens, 80'],
   [
-    'ports: ["127.0.0.1:80:81/tcp"]',
-    'ports[0]: ports are not mapped: write the one on which the service listens, 81',
+    'ports: ["8080:80"]',
+    'ports[0]: write { port: 80, publish: 8080 }, or { publish: 8080 } if the program reads PORT',
   ],
+  ['ports: ["127.0.0.1:80:80/tcp"]', 'ports[0]: write { publish: 80 } if the program reads PORT'],
+  ['ports: [81/tcp]', 'ports[0]: write 81'],
   ['ports: [http]', 'ports[0]: write the number of a port, or { name: http } for one that the agent chooses'],
   ['ports: { http: 8080 }', 'ports: it is a list: write - { name: http, port: 8080 }'],
   ['ports: { name: web }', 'ports: it is a list: write - { name: web }'],
@@ -304,19 +305,11 @@ test('as many services as a request holds may share one anchor; aliases that mul
 });
 
 test.each([
-  ['a Compose file', 'services:\n  api:\n    image: node:22\n    ports: ["8080:80"]\n', 'api'],
   [
     'a Kubernetes Deployment',
     'apiVersion: apps/v1\nkind: Deployment\nmetadata: { name: api }\nspec: {}\n',
     'api',
   ],
-  ['an ecosystem file of PM2', 'apps:\n  - name: api\n    script: app.js\n', 'api'],
-  [
-    'an ecosystem file of PM2',
-    'module.exports = {\n  apps: [{ name: "api", script: "app.js" }],\n};\n',
-    'web',
-  ],
-  ['a Procfile', 'web: node server.js\nworker: node worker.js\n', 'web'],
   [
     'an object as orion get prints it',
     'kind: Service\nmetadata: { name: api }\nspec: {}\nstatus: {}\n',
@@ -333,4 +326,15 @@ test.each([
   const [, form = ''] = message.split('looks like this:\n');
   const [manifest] = parseManifests(form.replace('- name', '- path: /srv\n        name'), 'yaml');
   expect(manifest?.services.map((service) => service.name)).toEqual([name]);
+});
+
+test.each([
+  ['a Compose file', 'services:\n  api:\n    image: node:22\n    ports: ["8080:80"]\n'],
+  ['an ecosystem file of PM2', 'apps:\n  - name: api\n    script: app.js\n'],
+  ['an ecosystem file of PM2', 'module.exports = {\n  apps: [{ name: "api", script: "app.js" }],\n};\n'],
+  ['a Procfile', 'web: node server.js\nworker: node worker.js\n'],
+])('%s is named, with the command that imports it', (kind, text) => {
+  expect(() => parseManifests(text, 'yaml')).toThrow(
+    `This is ${kind}. Make a manifest of it: orion import FILE > orion.yaml`,
+  );
 });

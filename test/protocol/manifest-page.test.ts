@@ -1,12 +1,19 @@
-// docs/manifest.md describes every field of a service.
+// docs/manifest.md describes every field of a service and of a route.
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { manifestRouteSchema } from '../../src/protocol/manifest-route-schema.ts';
 import { manifestServiceSchema } from '../../src/protocol/manifest-schema.ts';
 
-test('docs/manifest.md has a row for every field of a service, and for no other', () => {
-  const page = readFileSync(new URL('../../docs/manifest.md', import.meta.url), 'utf8');
-  const [, section = ''] = page.split('\n## Fields of a service\n');
-  const rows = (section.split('\n## ')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm);
-  expect([...rows].map(([, name]) => name)).toEqual(Object.keys(manifestServiceSchema.shape));
+const page = readFileSync(new URL('../../docs/manifest.md', import.meta.url), 'utf8');
+
+/** Of the tables in a section. */
+function rowsIn(title: string): readonly (string | undefined)[] {
+  const [, section = ''] = page.split(`\n## ${title}\n`);
+  return [...(section.split('\n## ')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
+}
+
+test('docs/manifest.md has a row for every field of a service and of a route, and for no other', () => {
+  expect(rowsIn('Fields of a service')).toEqual(Object.keys(manifestServiceSchema.shape));
+  expect(rowsIn('Routes')).toEqual(Object.keys(manifestRouteSchema.shape));
 });

@@ -66,7 +66,7 @@ test('an empty list of services is a manifest', () => {
 
 test('what is missing is told with everything that it may be', () => {
   const runtimes = runtimeSchema.options.map((name) => `"${name}"`).join(', ');
-  expect(failure(withServices('{name: a, path: /srv, entry: s.js}')).issues).toMatchObject([
+  expect(failure(withServices('{name: a, path: /srv, entry: start}')).issues).toMatchObject([
     { path: 'spec.services[0].runtime', message: `it is required: ${runtimes}` },
   ]);
 });
@@ -96,7 +96,7 @@ test('an unknown key is refused wherever it stands', () => {
     [{ stop: { signal: 'SIGTERM', seconds: 1 } }, 'spec.services[0].stop.seconds'],
     [{ resources: { gpu: 1 } }, 'spec.services[0].resources.gpu'],
     [{ placement: { zone: 'x' } }, 'spec.services[0].placement.zone'],
-    [{ ports: [{ name: 'web', protocol: 'udp' }] }, 'spec.services[0].ports[0].protocol'],
+    [{ ports: [{ name: 'web', host: 'a' }] }, 'spec.services[0].ports[0].host'],
   ];
   for (const [fields, path] of unknown) {
     expect(pathsOf(failure(withFields(fields as object), 'json'))).toContain(path);
@@ -171,6 +171,11 @@ test.each(['256MB', '-1Mi', '0.3', '1e3', '', 'Mi', 1.5, -1, true])('memory %s i
   expect(pathsOf(failure(withFields({ resources: { memory } }), 'json'))).toEqual([path]);
 });
 
+test.each(['data', '/..', '/../etc', '/srv/../etc', '/a,b'])('a folder %s is not mounted', (source) => {
+  const text = withFields({ runtime: 'wasm', mounts: [{ source, target: '/data' }] });
+  expect(pathsOf(failure(text, 'json'))).toEqual(['spec.services[0].mounts[0].source']);
+});
+
 const cpu = (value: unknown): string => withFields({ resources: { cpu: value } });
 
 test('cpu is cores, in steps of 0.001', () => {
@@ -211,6 +216,10 @@ test('what orion sets in the environment itself cannot be set', () => {
     'json',
   );
   expect(pathsOf(error)).toHaveLength(3);
+  const env = { ORION_URL_MY_DB: 'x', ORION_URL_OTHER: 'x' };
+  expect(pathsOf(failure(withFields({ dependsOn: ['my-db'], env }), 'json'))).toEqual([
+    'spec.services[0].env.ORION_URL_MY_DB',
+  ]);
   expect(parseManifest(withFields({ env: { PORT: '1', ORION_PEERS: 'x' } }), 'json').services).toHaveLength(
     1,
   );

@@ -33,10 +33,26 @@ test('each node says filter by filter what it has for one more replica', () => {
   ]);
   expect(verdicts[1]?.filters.filter(({ passed }) => !passed)).toEqual([
     { filter: 'ready', passed: false, detail: 'is down' },
-    { filter: 'runtime', passed: false, detail: 'needs node, has deno' },
+    {
+      filter: 'runtime',
+      passed: false,
+      detail: 'needs node, has deno',
+      remedy: 'to install node on a node, run `nvm install --lts` as the user of its agent',
+    },
     { filter: 'labels', passed: false, detail: 'lacks disk=ssd' },
   ]);
   expect(verdicts[0]?.filters).toContainEqual({ filter: 'cpu', passed: true, detail: 'needs 2, has 4' });
+});
+
+test('a runtime of a later version is explained, too', () => {
+  const later = { ...asking, spec: { ...demanding, runtime: 'later' as 'node' } };
+  const [verdict] = judgeNodes(later, [pi('pi-1', { disk: 'ssd' })], []);
+  expect(verdict?.filters).toContainEqual({
+    filter: 'runtime',
+    passed: false,
+    detail: 'needs later, has node deno',
+    remedy: 'to install later on a node, upgrade its agent',
+  });
 });
 
 test('what stands on a node is taken from what it has, and given back for the replica that would make way', () => {

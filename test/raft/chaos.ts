@@ -140,6 +140,7 @@ export class Chaos {
       { kind: 'promote', storeId: store(name) },
       { kind: 'remove', storeId: store(name) },
       { kind: 'replace', old: this.#any(this.nodes).id, member: member(name) },
+      { kind: 'readdress', places: [{ ...member(name), raft: `${name}-moved:1` }] },
     ];
     const change = this.#any(changes);
     if (change.kind === 'remove' && leader.status.configuration.voters.length <= 3) return; // stay several

@@ -8,6 +8,7 @@ import {
   type Configuration,
   type MemberChange,
   type Membership,
+  type Place,
   type StoreId,
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -51,7 +52,11 @@ function overlap(a: Membership, b: Membership): boolean {
 describe('a change', () => {
   const names = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f');
   const changes = fc.array(
-    fc.record({ kind: fc.constantFrom('add', 'promote', 'remove', 'replace'), name: names, other: names }),
+    fc.record({
+      kind: fc.constantFrom('add', 'promote', 'remove', 'replace', 'readdress'),
+      name: names,
+      other: names,
+    }),
     { maxLength: 12 },
   );
 
@@ -63,10 +68,18 @@ describe('a change', () => {
         return { kind: 'replace', old: store(other), member: member(name) };
       case 'promote':
         return { kind: 'promote', storeId: store(name) };
+      case 'readdress':
+        return { kind: 'readdress', places: [placeOf(name, other)] };
       default:
         return { kind: 'remove', storeId: store(name) };
     }
   }
+
+  const placeOf = (name: string, host: string): Place => ({
+    storeId: store(name),
+    api: `http://${host}:1`,
+    raft: `${host}:2`,
+  });
 
   /** The twin: who votes, who learns in whose place, who is gone. Answers whether the change is possible. */
   class Twin {
@@ -101,6 +114,8 @@ describe('a change', () => {
           this.learners.set(name, replaces);
           return true;
         }
+        case 'readdress':
+          return this.voters.has(name) || this.learners.has(name);
         default: {
           if (this.voters.has(name) && this.voters.size === 1) return false;
           const went = this.voters.delete(name) || this.learners.delete(name);
@@ -110,6 +125,23 @@ describe('a change', () => {
       }
     }
   }
+
+  test('of addresses alone moves voters and learners at once, without a joint configuration', () => {
+    const from = configuration({ voters: abc.voters, learners: [learner('d')], removed: [store('e')] });
+    const places = [placeOf('b', 'new-b'), placeOf('d', 'new-d')];
+    const judged = judgeChange(from, { kind: 'readdress', places }, everything);
+    const { index: _, ...membership } = from;
+    expect(judged).toEqual({
+      kind: 'allowed',
+      membership: {
+        ...membership,
+        voters: [member('a'), { ...member('b'), api: 'http://new-b:1', raft: 'new-b:2' }, member('c')],
+        learners: [{ ...learner('d'), api: 'http://new-d:1', raft: 'new-d:2' }],
+      },
+    });
+    const stranger = { kind: 'readdress', places: [...places, placeOf('e', 'new-e')] } as const;
+    expect(reasonOf(from, stranger)).toBe('UNKNOWN_MEMBER');
+  });
 
   test('does what it does to plain sets, and any two quorums of neighbouring configurations share a voter', () => {
     fc.assert(

@@ -99,6 +99,21 @@ test('a new disk takes the place of the old one: learner first, then one joint c
   expect(a.status.configuration).toMatchObject({ outgoing: [], learners: [], removed: ['c'] });
 });
 
+test('a learner that lacks something beside the log does not vote until it has that', () => {
+  const net = network(['d']);
+  const a = net.node('a');
+  a.step({ kind: 'promotable', learners: [] });
+  a.change(addVoter('d'));
+  net.pass(500);
+  expect(votersOf(a)).toEqual(founders);
+  a.change({ kind: 'promote', storeId: store('d') });
+  net.settle();
+  expect(reasonsOf(a)).toEqual(['appended', 'LAGGING']);
+  a.step({ kind: 'promotable', learners: [store('d')] });
+  net.pass(500);
+  expect(votersOf(a)).toEqual([...founders, 'd']);
+});
+
 test('a single voter takes in a second one', () => {
   const nodes = ['a', 'd'].map((name) => new TestNode(name, { names: ['a'] }));
   const net = new TestNetwork(nodes);

@@ -34,6 +34,7 @@ const situations = [
   'syncs that hang longer than an election',
   'stalls longer than an election',
   'changes begun',
+  'members that moved to other addresses',
   'changes refused: before the no-op is committed',
   'changes refused: leadership is handed over',
   'changes refused: another is under way',

@@ -66,7 +66,7 @@ export interface MemberChanges {
   /** No order makes more members. */
   readonly membersMax: number;
   /** How often each kind of order is given, relative to the others. */
-  readonly weights: Readonly<Record<MemberChange['kind'], number>>;
+  readonly weights: Readonly<Record<Exclude<MemberChange['kind'], 'readdress'>, number>>;
 }
 
 export interface FaultPlan {

@@ -62,8 +62,12 @@ export class MemberNemesis {
     if (drawn < add) return this.#drawAdd(configuration);
     if (drawn < add + replace) return this.#drawReplace(configuration);
     if (drawn < add + replace + remove) return this.#drawRemove(leader, configuration);
-    const storeId = this.#drawOf([...learners, ...voters])?.storeId;
-    return storeId === undefined ? undefined : { kind: 'promote', storeId };
+    const member = this.#drawOf([...learners, ...voters]);
+    if (member === undefined) return undefined;
+    const isVoter = voters.some(({ storeId }) => storeId === member.storeId);
+    return isVoter && configuration.index % 4 > 0
+      ? readdress(member, configuration.index)
+      : { kind: 'promote', storeId: member.storeId };
   }
 
   #drawAdd(configuration: Configuration): MemberChange | undefined {
@@ -110,6 +114,14 @@ export class MemberNemesis {
   #drawOf<T>(items: readonly T[]): T | undefined {
     return items[this.#prng.int({ from: 0, to: items.length })];
   }
+}
+
+/** A voter needs no promotion; most that are drawn for one get another address. */
+function readdress({ storeId, peerId }: Member, port: number): MemberChange {
+  return {
+    kind: 'readdress',
+    places: [{ storeId, api: `http://${peerId}:${port}`, raft: `${peerId}:${port}` }],
+  };
 }
 
 const membersOf = ({ voters, outgoing, learners }: Configuration): readonly StoreId[] => [

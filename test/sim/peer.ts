@@ -122,7 +122,7 @@ export class SimPeer {
   changeMembers(change: MemberChange, basedOn: LogIndex): void {
     const run = this.#run;
     if (run === undefined) return;
-    const requestId = run.pending.addChange();
+    const requestId = run.pending.addChange(change.kind);
     this.#options.trace.note(this.#options.time.now, 'change', this.storeId, change.kind, basedOn);
     run.push({ kind: 'changeMembers', requestId, time: this.#wallClock, basedOn, change });
   }

@@ -10,6 +10,7 @@ import {
   type ChangeOutcome,
   type ChangeRefusal,
   type Entry,
+  type MemberChange,
   type LogIndex,
   type ProposalOutcome,
   type ReadOutcome,
@@ -72,7 +73,7 @@ export class Pending {
   readonly #appended = new Map<LogIndex, Write & { readonly term: Term }>();
   readonly #asked = new Map<RequestId, Read>();
   readonly #transfers = new Set<RequestId>();
-  readonly #changes = new Set<RequestId>();
+  readonly #changes = new Map<RequestId, MemberChange['kind']>();
   #confirmed: (Read & { readonly index: LogIndex })[] = [];
   #requests = 0;
 
@@ -98,15 +99,17 @@ export class Pending {
     return requestId;
   }
 
-  addChange(): RequestId {
+  addChange(kind: MemberChange['kind']): RequestId {
     const requestId = this.#nextRequest();
-    this.#changes.add(requestId);
+    this.#changes.set(requestId, kind);
     return requestId;
   }
 
   onChange(outcome: ChangeOutcome): void {
-    assert(this.#changes.delete(outcome.requestId), 'a change is answered once');
-    const situation = outcome.kind === 'appended' ? 'changes begun' : changeRefusals[outcome.reason];
+    const kind = present(this.#changes.get(outcome.requestId), 'a change is answered once');
+    this.#changes.delete(outcome.requestId);
+    const begun = kind === 'readdress' ? 'members that moved to other addresses' : 'changes begun';
+    const situation = outcome.kind === 'appended' ? begun : changeRefusals[outcome.reason];
     if (situation !== undefined) this.options.counters.add(situation);
   }
 

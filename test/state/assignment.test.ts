@@ -142,6 +142,20 @@ test('a stop is refused when the assignment has changed, and deletes at once wha
   expect(lab.state.assignments.size).toBe(0);
 });
 
+test('a recreated replica that crashes while it is asked to stop may run again: the next one waits for its stop', () => {
+  const lab = labWith({ rollout: { strategy: 'recreate' } });
+  lab.raiseLevel(2);
+  const id = lab.place('web', 0, 'node1');
+  lab.report(id, 'running');
+  lab.run(lab.stopping(id));
+  lab.report(id, 'failed', { reason: 'CRASHED' });
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBe('STALE');
+  lab.register('node1', { running: [] }); // it may be starting
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBe('STALE');
+  lab.report(id, 'exited', { sequence: 1, reason: 'STOPPED' });
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBeUndefined();
+});
+
 test('a stop that was planned before its service changed is refused: the replica may be wanted again', () => {
   const lab = labWith();
   const id = lab.place('web', 0, 'node1');

@@ -2,6 +2,11 @@
 // a test in which a row is changed in place fails where that happens.
 
 import { assert } from '../../src/lib/assert.ts';
+import {
+  announcedCapabilities,
+  type Capability,
+  parseCapabilities,
+} from '../../src/protocol/capabilities.ts';
 import type {
   CommandBody,
   CommandResult,
@@ -9,6 +14,7 @@ import type {
   Origin,
   SeenEvent,
 } from '../../src/protocol/command.ts';
+import type { MachineFacts } from '../../src/protocol/machine-facts.ts';
 import type { Assignment, Node, Service, ServiceSpec } from '../../src/protocol/objects.ts';
 import { rolledOut, rollingOut } from '../../src/protocol/progress.ts';
 import { encodeRow } from '../../src/state/row-codec.ts';
@@ -17,6 +23,8 @@ import { addDigests, emptyStateHash, hashOf, rowDigest } from '../../src/state/s
 import { type Applicable, type ApplyOutcome, State } from '../../src/state/state.ts';
 
 const clusterId = '0123456789abcdef0123456789abcdef';
+/** Of agents of this build. */
+export const ownCapabilities = [...parseCapabilities(announcedCapabilities)];
 export const startMs = 1_750_000_000_000;
 
 export function spec(overrides: Partial<ServiceSpec> = {}): ServiceSpec {
@@ -167,6 +175,8 @@ export class Lab {
       memory?: number;
       labels?: Record<string, string>;
       runtimes?: ('node' | 'bun')[];
+      capabilities?: readonly Capability[];
+      facts?: MachineFacts;
     } = {},
   ): CommandResult {
     return this.run({
@@ -177,6 +187,8 @@ export class Lab {
       labels: options.labels ?? {},
       capacity: { cpu: options.cpu ?? 4, memory: options.memory ?? 1_000 },
       runtimes: options.runtimes ?? ['node'],
+      capabilities: options.capabilities ?? ownCapabilities,
+      ...(options.facts !== undefined && { facts: options.facts }),
       running: options.running ?? [],
     });
   }

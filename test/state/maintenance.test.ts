@@ -28,12 +28,16 @@ test('at level 1 a node stays as the first release wrote it, and level 2 makes t
   const lab = new Lab();
   lab.register('node1', { labels: { disk: 'ssd' } });
   expect(lab.node('node1').spec).toEqual({});
-  expect(lab.node('node1').status).not.toHaveProperty('labels');
+  for (const field of ['labels', 'capabilities']) expect(lab.node('node1').status).not.toHaveProperty(field);
   lab.raiseLevel(2);
-  const raised = lab.node('node1');
-  expect(raised).toMatchObject({ spec: { schedulable: true }, status: { labels: { disk: 'ssd' } } });
-  lab.register('node1', { labels: { disk: 'ssd' } });
-  expect(lab.node('node1')).toEqual(raised);
+  const { metadata, spec, status } = lab.node('node1');
+  expect([spec, status.labels]).toEqual([{ schedulable: true }, { disk: 'ssd' }]);
+  lab.register('node1', { labels: { disk: 'ssd' }, capabilities: ['health'] });
+  expect(lab.node('node1')).toMatchObject({
+    metadata: { labels: metadata.labels },
+    spec,
+    status: { ...status, capabilities: ['health'] },
+  });
 });
 
 test('a cordoned node keeps its replicas, takes no new ones, and stays cordoned when its agent returns', () => {

@@ -29,6 +29,19 @@ test('a node registers, and again with what has changed of it', () => {
   });
 });
 
+test('a node says what its machine has, and its architecture is a label', () => {
+  const lab = new Lab();
+  const gpu = { id: 'GPU-1', vendor: 'nvidia' as const, model: 'A 100', memory: 80 };
+  const facts = { arch: 'arm64', gpus: [gpu], disks: [], runtimes: [{ name: 'node', version: '22.4.0' }] };
+  lab.register('node1', { cpu: 2, facts });
+  expect(lab.node('node1')).toMatchObject({
+    metadata: { labels: { arch: 'arm64' } },
+    status: { capacity: { cpu: 2, gpus: [gpu] }, arch: 'arm64', runtimeVersions: facts.runtimes },
+  });
+  lab.register('node1', { facts, labels: { arch: 'mine' } });
+  expect(lab.node('node1').metadata.labels).toEqual({ arch: 'mine' });
+});
+
 test('registering with nothing new changes nothing', () => {
   const { lab, id } = labWithReplica();
   const { resourceVersion } = lab.node('node1').metadata;

@@ -46,6 +46,27 @@ test('a revert takes over the replicas that run what it asks for, and those alon
   ]);
 });
 
+test('a revert takes over no replica with another number of graphics processors', () => {
+  const lab = new Lab();
+  lab.raiseLevel(2);
+  const gpus = ['g1', 'g2', 'g3'].map((id) => ({ id, vendor: 'nvidia' as const, model: 'A100', memory: 1 }));
+  lab.register('node1', { facts: { arch: 'x64', gpus, disks: [], runtimes: [] } });
+  const asking = (count: number): CommandBody =>
+    applying('shop', { web: { placement: { labels: {}, strategy: 'spread', gpus: count } } });
+  lab.run(asking(1));
+  const before = lab.place('web', 0, 'node1');
+  lab.report(before, 'running');
+  lab.run(lab.saying('web', 'complete'));
+  lab.run(asking(2));
+  const after = lab.place('web', 0, 'node1');
+  lab.report(after, 'running');
+  lab.run(lab.stopping(before));
+  lab.report(before, 'exited');
+  lab.run(reverting(lab));
+  expect(lab.service('web')).toMatchObject({ spec: { placement: { gpus: 1 } }, status: { revision: 3 } });
+  expect(lab.assignment(after).spec).toMatchObject({ revision: 2, gpus: ['g2', 'g3'] });
+});
+
 test('a revert that was planned before something changed is refused', () => {
   const lab = failing();
   const planned = reverting(lab);

@@ -72,7 +72,7 @@ test('a message for a peer without a link is dropped and counted', async () => {
   const a = await new TestPeer({ id: 'a', ports }).start();
   const b = new TestPeer({ id: 'b', ports });
   expect(a.send(b, heartbeat(a, b, 1))).toBe(false);
-  expect(a.transport.stats()).toEqual({ refusals: 0, drops: 1 });
+  expect(a.transport.stats()).toEqual({ refusals: 0, drops: 1, encrypted: 0 });
 });
 
 test.each([0, 1, 2])(

@@ -75,3 +75,28 @@ test('a peer that is not listed any more keeps its link, and is not dialled agai
   a.transport.setPeers([{ peerId: asPeerId('b'), raft: at(ports.get('b')) }]);
   await a.until(() => a.turns(again).up === 2);
 });
+
+test('a peer that moved dials the one that usually dials it, and is dialled at its new address', async () => {
+  const ports = await portsFor('a', 'b', 'new');
+  const known = new Map([...ports].filter(([id]) => id !== 'new'));
+  const a = await new TestPeer({ id: 'a', ports: known }).start();
+  const moved = new Map([...known, ['b', ports.get('new') ?? 0]]);
+  const b = await new TestPeer({ id: 'b', ports: moved }).start();
+  await allUp(a, b);
+  expect([a.turns(b), b.turns(a)]).toEqual([once, once]);
+});
+
+test('hints, also wrong ones, keep no right address from being tried', async () => {
+  const ports = await portsFor('a', 'b', 'nobody', 'new');
+  const a = await new TestPeer({
+    id: 'a',
+    ports: new Map([...ports].filter(([id]) => id.length === 1)),
+  }).start();
+  const peerId = asPeerId('b');
+  for (const wrong of ['', 'b', 'b:0', at(ports.get('nobody'))]) a.transport.hint(peerId, wrong);
+  a.transport.hint(asPeerId('stranger'), at(ports.get('nobody')));
+  const b = await new TestPeer({ id: 'b', ports: new Map([['b', ports.get('b') ?? 0]]) }).start();
+  b.transport.setPeers([{ peerId: asPeerId('a'), raft: at(ports.get('nobody')) }]);
+  await allUp(a, b);
+  expect(a.turns(b)).toEqual(once);
+});

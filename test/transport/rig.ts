@@ -6,6 +6,7 @@ import { onTestFinished } from 'vitest';
 import { asIndex, asPeerId, asStoreId, asTerm, type Message, type StoreId } from '../../raft/types.ts';
 import { systemClock, type Clock } from '../../src/lib/clock.ts';
 import type { PeerIdentity, PeerMessage } from '../../src/peer/ports.ts';
+import type { PortSecurity } from '../../src/security/entrance.ts';
 import { freePort } from './free-port.ts';
 import { createTcpTransport, type TcpTransport } from '../../src/transport/tcp-transport.ts';
 
@@ -28,6 +29,7 @@ export interface PeerOptions {
   readonly clock?: Clock;
   readonly lookup?: LookupFunction;
   readonly listen?: string;
+  readonly security?: PortSecurity;
 }
 
 /** One peer, started and stopped with its test. */
@@ -72,6 +74,7 @@ export class TestPeer {
       clock: options.clock ?? systemClock,
       random: Math.random,
       lookup: options.lookup ?? lookup,
+      ...(options.security !== undefined && { security: options.security }),
       log: (fields, message) => void this.logs.push(`${message} ${JSON.stringify(fields)}`),
     });
   }

@@ -151,7 +151,14 @@ const identity = {
   epoch: 0,
   version: '0.1.0',
 };
-const hello = { kind: 'hello', protocol: { min: 4, max: 4 }, purpose: 'data', attempt: 4, identity };
+const hello = {
+  kind: 'hello',
+  protocol: { min: 4, max: 4 },
+  purpose: 'data',
+  attempt: 4,
+  canEncrypt: true,
+  identity,
+};
 
 /** Paths to every field of a value, but those that may hold anything or nothing. */
 function pathsOf(value: unknown): string[][] {

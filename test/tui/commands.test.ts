@@ -46,6 +46,14 @@ describe('writes', () => {
     expect(driver.row('Services')).not.toContain('marked');
   });
 
+  test('services are stopped after a question, and started at once', () => {
+    const driver = Driver.live();
+    expect(writesOf(driver.press('1', 'O'))).toEqual([]);
+    expect(driver.row('service/api')).toContain('will stop until it is started');
+    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'stop', service: 'api' }]);
+    expect(writesOf(driver.type(':start api'))).toEqual([{ kind: 'start', service: 'api' }]);
+  });
+
   test('a rollout is held, let go on and promoted at once, and aborted after a question', () => {
     const driver = Driver.live();
     driver.press('1');
@@ -71,6 +79,35 @@ describe('writes', () => {
     expect(writesOf(driver.press('D'))).toEqual([]);
     expect(driver.row('node/pi-1:')).toMatch(/\d replicas? will move/);
     expect(writesOf(driver.press('y'))).toEqual([{ kind: 'drain', node: 'pi-1' }]);
+  });
+
+  test('a drain says what fits no other node, and with a time what that means', () => {
+    const driver = Driver.live();
+    driver.press('3');
+    driver.type(':drain pi-1 10m');
+    expect(driver.row('Replicas that are left')).toContain('after 10m will be stopped');
+    expect(driver.row('mail/0:')).toContain('3 node(s) lack the labels');
+    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'drain', node: 'pi-1', deadlineSeconds: 600 }]);
+    driver.type(':drain pi-1 soon');
+    expect(driver.row('the deadline is a time')).toContain('"soon"');
+  });
+
+  test('labels that people gave are typed over', () => {
+    const driver = Driver.live();
+    const labelled = { ...node('pi-1'), spec: { labels: { disk: 'ssd', rack: 'a' } } };
+    const changes = [{ type: 'MODIFIED', object: labelled } as const];
+    driver.take({ kind: 'changes', changes, resourceVersion: '19000' });
+    driver.press('3', 'e');
+    expect(driver.row('Labels of pi-1')).toContain('disk=ssd rack=a');
+    expect(writesOf(driver.press('backspace', 'b', 'enter'))).toEqual([
+      { kind: 'label', node: 'pi-1', labels: { rack: 'b' } },
+    ]);
+    driver.press('e', ...Array.from({ length: 7 }, () => 'backspace'));
+    expect(writesOf(driver.press('enter'))).toEqual([
+      { kind: 'label', node: 'pi-1', labels: { rack: null } },
+    ]);
+    driver.press('e');
+    expect(writesOf(driver.press('enter'))).toEqual([]);
   });
 
   test('what touches the quorum shows what may be lost before and after', () => {
@@ -120,7 +157,9 @@ describe('writes', () => {
     expect(driver.row('read-only')).toBeDefined();
     driver.press('4', 'T', 'y', 'ctrl-d', 'y');
     expect(writesOf(driver.effects)).toEqual([]);
-    expect(driver.effects.some((one) => one.kind === 'edit')).toBe(false);
+    driver.type(':replicas');
+    driver.press('s');
+    expect(driver.effects.some((one) => one.kind === 'edit' || one.kind === 'shell')).toBe(false);
   });
 
   test('what came of one is said', () => {
@@ -144,6 +183,8 @@ describe('commands', () => {
     ['no', 'Nodes'],
     ['ev', 'Events'],
     ['why mail', 'Why service/mail'],
+    ['plan --lose pi-3', 'Plan without node/pi-3 [2]'],
+    ['plan', 'plan of what? :plan NODE'],
     ['describe node/pi-3', 'Describe node/pi-3'],
     ['yaml mail/0', 'YAML assignment/mail-0-r3'],
     ['revisions api', 'Revisions service/api'],

@@ -1,8 +1,10 @@
 // The peers of the demo's cluster, its figures, and the revisions of its service `api`.
 
-import type { ClusterView, PeerView, RevisionView } from '../../src/protocol/api.ts';
+import type { ClusterView, LossAnswer, PeerView, RevisionView } from '../../src/protocol/api.ts';
+import type { PlannedMove } from '../../src/protocol/rebalance.ts';
 import type { Stats } from '../../src/protocol/watch.ts';
-import { ago, demoMs, GiB, workload } from './demo.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/usage.ts';
+import { ago, demoMs, demoObjects, GiB, workload } from './demo.ts';
 
 function peer(id: string, index: number, more: Partial<PeerView> = {}): PeerView {
   return {
@@ -78,3 +80,61 @@ export const demoRevisions: readonly RevisionView[] = [
   revision(6, { spec: debugging }),
   revision(5, { result: 'failed' }),
 ];
+
+/** Of every node: the leader's answer does not depend on which one a test asks about. */
+export const demoPlacement: LossAnswer['placement'] = [
+  { service: 'web', index: 0, node: 'pi-3' },
+  { service: 'mail', index: 0, node: null, reason: '3 node(s) lack the labels; 1 node(s) are not ready' },
+];
+
+export const demoMoves: readonly PlannedMove[] = [
+  { service: 'web', index: 2, assignment: 'web-2-r4', from: 'pi-4', to: 'pi-2' },
+  { service: 'api', index: 3, assignment: 'api-3-r6', from: 'pi-4', to: 'pi-1' },
+];
+
+const MiB = 2 ** 20;
+/** Fifteen minutes, ten seconds apart, with a burst at the end of the first third. */
+const history = (base: number, burst: number, length = 90): number[] =>
+  Array.from({ length }, (_, index) => base + burst * Math.exp(-(((index - 30) / 8) ** 2)));
+
+const runningReplicas = demoObjects.flatMap((one) =>
+  one.kind === 'Assignment' && one.status.state === 'running' ? [one] : [],
+);
+
+export const demoUsage: Usage = {
+  at: demoMs,
+  nodes: [],
+  replicas: runningReplicas.map(({ metadata, spec, status }, order) => ({
+    service: spec.service,
+    index: spec.index,
+    assignment: metadata.name,
+    node: spec.node,
+    restarts: status.restarts,
+    cpu: 0.5 / (order + 1),
+    memory: (60 + order * 12) * MiB,
+    ...(order === 2 ? {} : { eventLoopLagMs: order === 1 ? 140 : 2 + order }),
+    ...(order === 3 ? { limits: { memory: 100 * MiB } } : {}),
+  })),
+};
+
+export const demoServiceUsage = (service: string): ServiceUsage => ({
+  stepSeconds: 10,
+  replicas: runningReplicas
+    .filter(({ spec }) => spec.service === service)
+    .map(({ metadata, spec }, order) => ({
+      index: spec.index,
+      assignment: metadata.name,
+      node: spec.node,
+      cpu: history(0.1, 0.4, 90 - order * 25),
+      memory: history(60 * MiB, 20 * MiB, 90 - order * 25),
+      eventLoopLagMs: history(2, order === 0 ? 60 : 0),
+    })),
+  missing: [],
+});
+
+export const demoNodeHistory: NodeHistory = {
+  stepSeconds: 10,
+  cpu: [null, null, ...history(1, 3, 88)],
+  memory: history(2 * GiB, GiB),
+  disk: history(20 * GiB, 0),
+};

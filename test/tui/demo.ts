@@ -21,7 +21,7 @@ export const ago = (seconds: number): string => new Date(demoMs - seconds * 1_00
 
 export const GiB = 2 ** 30;
 
-function metadata(name: string, more: Partial<Metadata> = {}): Metadata {
+export function metadata(name: string, more: Partial<Metadata> = {}): Metadata {
   return {
     name,
     uid: `uid-${name}`,
@@ -55,14 +55,15 @@ interface ServiceFacts {
   readonly conditions?: Service['status']['conditions'];
   readonly labels?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
+  readonly more?: Partial<Service['spec']>;
 }
 
 export function service(name: string, facts: ServiceFacts): Service {
-  const { replicas, ready, running, revision, conditions = [], labels = {}, env = {} } = facts;
+  const { replicas, ready, running, revision, conditions = [], labels = {}, env = {}, more } = facts;
   return {
     kind: 'Service',
     metadata: metadata(name, { labels: { ...labels }, owner: 'shop', generation: revision }),
-    spec: { ...workload, env: { ...env }, replicas, placement: { labels: {}, strategy: 'spread' } },
+    spec: { ...workload, env: { ...env }, replicas, placement: { labels: {}, strategy: 'spread' }, ...more },
     status: { observedGeneration: revision, revision, desired: replicas, running, ready, conditions },
   };
 }
@@ -104,20 +105,33 @@ export function node(
     readonly state?: NodeState;
     readonly cpu?: number;
     readonly labels?: Readonly<Record<string, string>>;
+    /** How far its drain is. */
+    readonly drain?: string;
   } = {},
 ): Node {
-  const { state = 'ready', cpu = 1, labels = {} } = facts;
+  const { state = 'ready', cpu = 1, labels = {}, drain } = facts;
   return {
     kind: 'Node',
     metadata: metadata(name, { labels: { ...labels }, updatedAt: ago(state === 'ready' ? 3_600 : 12) }),
-    spec: {},
+    spec: drain === undefined ? {} : { schedulable: false, drain: { since: ago(90), deadline: ago(-510) } },
     status: {
       state,
       address: `10.0.0.${name.at(-1) ?? '1'}`,
       capacity: { cpu: 4, memory: 8 * GiB },
       allocated: { cpu, memory: cpu * 1.5 * GiB },
       runtimes: ['node', 'command'],
-      conditions: [],
+      conditions:
+        drain === undefined
+          ? []
+          : [
+              {
+                type: 'Drained',
+                status: 'False',
+                reason: 'Blocked',
+                message: drain,
+                lastTransitionTime: ago(80),
+              },
+            ],
     },
   };
 }
@@ -155,11 +169,18 @@ const services: readonly Service[] = [
       {
         type: 'Progressing',
         status: 'True',
-        reason: 'RollingOut',
-        message: 'revision 7: 2 of 4 replicas are ready',
+        reason: 'Canary',
+        message: 'revision 7 is tried on 3 replica(s): `orion rollout promote api` replaces the others',
         lastTransitionTime: ago(20),
       },
     ],
+    more: {
+      health: { ready: { http: '/healthz' } },
+      rollout: { canary: { replicas: 3, manual: true } },
+      priority: 10,
+      dependsOn: ['mail'],
+      onIsolation: 'stop',
+    },
   }),
   service('cron', { replicas: 0, ready: 0, running: 0, revision: 2 }),
   service('mail', {

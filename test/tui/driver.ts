@@ -1,16 +1,28 @@
 // A model under test: keys and data in, the screen as text out. Time stands still unless a test moves it.
 
 import { present } from '../../src/lib/assert.ts';
+import type { PlannedMove } from '../../src/protocol/rebalance.ts';
 import type { Canvas } from '../../tui/model/canvas.ts';
 import { emptyMemory } from '../../tui/model/memory.ts';
 import type { Effect, Input, Key } from '../../tui/model/messages.ts';
 import { Model } from '../../tui/model/model.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
-import { demoRevisions, demoStats } from './demo-cluster.ts';
+import type { UsageWish } from '../../tui/model/usage.ts';
+import {
+  demoMoves,
+  demoNodeHistory,
+  demoPlacement,
+  demoRevisions,
+  demoServiceUsage,
+  demoStats,
+  demoUsage,
+} from './demo-cluster.ts';
 import { demoMs, demoObjects } from './demo.ts';
 
 export class Driver {
   readonly effects: Effect[] = [];
+  /** What the leader would move now. */
+  moves: readonly PlannedMove[] = demoMoves;
   readonly #model: Model;
   #elapsedMs = 0;
 
@@ -42,8 +54,20 @@ export class Driver {
     for (const effect of effects) {
       if (effect.kind === 'revisions')
         this.take({ kind: 'revisions', service: effect.service, items: demoRevisions });
+      if (effect.kind === 'loss')
+        this.take({ kind: 'loss', node: effect.node, answer: { value: demoPlacement } });
+      if (effect.kind === 'usage') this.#tellUsage(effect.wish);
+      if (effect.kind === 'moves') this.take({ kind: 'moves', answer: { value: this.moves } });
     }
     return effects;
+  }
+
+  #tellUsage({ now, history }: UsageWish): void {
+    if (now) this.take({ kind: 'usage.now', answer: { value: demoUsage } });
+    const name = history?.name ?? '';
+    if (history?.kind === 'Service')
+      this.take({ kind: 'usage.service', name, answer: { value: demoServiceUsage(name) } });
+    if (history?.kind === 'Node') this.take({ kind: 'usage.node', name, answer: { value: demoNodeHistory } });
   }
 
   /** Presses keys; after each the screen is drawn, as it is for a person. */

@@ -4,8 +4,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Route } from '../../src/protocol/objects.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
+import { metadata, node } from './demo.ts';
 import { Driver } from './driver.ts';
 
 const folder = join(import.meta.dirname, 'golden');
@@ -42,6 +44,27 @@ function loseEveryPeer(driver: Driver): void {
   driver.pass(12_000);
 }
 
+function drainOne(driver: Driver): void {
+  const drain =
+    '2 replicas are left; api 3: its replacement on pi-1 failed: PORT_IN_USE; web 2: no other node has the label disk=ssd';
+  const object = node('pi-4', { cpu: 3.75, labels: { zone: 'cellar' }, drain });
+  driver.take({ kind: 'changes', changes: [{ type: 'MODIFIED', object }], resourceVersion: '18234' });
+}
+
+/** One to a service that works, one to a service that does not, and a redirect. */
+function showRoutes(driver: Driver): void {
+  const specs = [
+    { host: 'shop.example.org', path: '/', service: 'web', tls: 'auto' },
+    { host: 'shop.example.org', path: '/mail', service: 'mail', tls: 'auto' },
+    { host: 'www.example.org', path: '/', redirect: 'https://shop.example.org', tls: 'off' },
+  ];
+  const changes = specs.map((spec, at) => {
+    const object: Route = { kind: 'Route', metadata: metadata(`route-${at}`), spec, status: {} };
+    return { type: 'ADDED', object } as const;
+  });
+  driver.take({ kind: 'changes', changes, resourceVersion: '18234' });
+}
+
 const screens: readonly Screen[] = [
   // Each view
   { name: 'pulse', keys: '0' },
@@ -53,11 +76,15 @@ const screens: readonly Screen[] = [
   { name: 'timeline', keys: '6' },
   { name: 'settings', keys: '7' },
   { name: 'xray', keys: '8' },
+  { name: 'routes', keys: ': r o u t e s enter', after: showRoutes },
   { name: 'help', keys: '?' },
   { name: 'describe', keys: '2 down down down down d' },
   { name: 'yaml', keys: '7 y' },
   { name: 'why', keys: '1 down down w' },
   { name: 'revisions', keys: '1 v' },
+  { name: 'plan', keys: '3 L' },
+  { name: 'top', keys: ': t o p enter' },
+  { name: 'top-service', keys: '1 t' },
   {
     name: 'logs',
     keys: '1 down down down l',
@@ -68,12 +95,31 @@ const screens: readonly Screen[] = [
   { name: 'filter', keys: '2 / ! r u n n i n g enter' },
   { name: 'delete', keys: '1 space down down space ctrl-d' },
   { name: 'remove-peer', keys: '4 down down ctrl-d' },
+  { name: 'drain', keys: '3 D' },
+  { name: 'rebalance', keys: '3 B' },
+  { name: 'draining', keys: '3 down down down', after: drainOne },
+  { name: 'describe-draining', keys: '3 down down down d', after: drainOne },
+  { name: 'describe-service', keys: '1 d' },
+  {
+    name: 'refused',
+    keys: '1',
+    after: (driver) =>
+      driver.take({
+        kind: 'failed',
+        what: 'promote the rollout of service/web',
+        error:
+          'The service "web" has no canary: its rollout goes on by itself once its replicas are healthy.',
+      }),
+  },
   { name: 'stale', keys: '', after: loseEveryPeer },
   // Other terminals and options
   { name: 'wide-pulse', options: wide, keys: '0' },
   { name: 'wide-services', options: wide, keys: '1 enter' },
   { name: 'wide-assignments', options: wide, keys: '2 down down down down' },
   { name: 'wide-nodes', options: wide, keys: '3 down down' },
+  { name: 'wide-top', options: wide, keys: '1 t' },
+  { name: 'ascii-top', options: { ascii: true }, keys: '1 t' },
+  { name: 'describe-node', keys: '3 d' },
   { name: 'wide-raft', options: wide, keys: '4 down down' },
   { name: 'wide-events', options: wide, keys: '5 down' },
   { name: 'ascii-pulse', options: { ascii: true }, keys: '0' },
@@ -81,6 +127,8 @@ const screens: readonly Screen[] = [
   { name: 'ascii-settings', options: { ascii: true }, keys: '7 down d' },
   { name: 'read-only', options: { readOnly: true, context: 'attic' }, keys: '1 S' },
   { name: 'narrow', options: { width: 44, height: 12 }, keys: '1' },
+  { name: 'narrow-assignments', options: { width: 44, height: 12 }, keys: '2' },
+  { name: 'narrow-nodes', options: { width: 44, height: 12 }, keys: '3' },
   { name: 'too-small', options: { width: 30, height: 6 }, keys: '' },
   { name: 'first', keys: '', blank: true },
 ];
@@ -104,7 +152,7 @@ test('every view has a golden screen of its name', () => {
 test('the captures in docs/tui.md are golden screens', () => {
   const text = readFileSync(page, 'utf8');
   const capture = /<!-- screen (\S+) -->\n```text\n[\s\S]*?```\n/g;
-  expect(text.match(capture)).toHaveLength(3);
+  expect(text.match(capture)).toHaveLength(5);
   const current = text.replace(
     capture,
     (_, name: string) => `<!-- screen ${name} -->\n\`\`\`text\n${readFileSync(fileOf(name), 'utf8')}\`\`\`\n`,

@@ -83,12 +83,12 @@ describe('sorting', () => {
 describe('the filter', () => {
   test.each([
     ['mail', ['mail']],
-    ['^m|w', ['mail', 'web']],
+    ['^m|^ *w', ['mail', 'web']],
     ['!mail', ['api', 'cron', 'web']],
     ['-l tier=back', ['api']],
     ['-l tier,tier!=back', ['web']],
     ['-l tier=back web', []],
-    ['(', []],
+    ['(web', []],
   ])('%s keeps %j', (text, names) => {
     const driver = Driver.live();
     driver.press('1', '/');

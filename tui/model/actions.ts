@@ -1,5 +1,7 @@
 // What a key does to the rows that are marked, or to the selected one: one table for the keys, the hints and the help.
 
+import type { Condition } from '../../src/protocol/objects.ts';
+import { progressingType } from '../../src/protocol/progress.ts';
 import * as maintenance from './node-questions.ts';
 import { type Outcome, say } from './outcome.ts';
 import * as questions from './questions.ts';
@@ -17,6 +19,8 @@ export interface Action {
   readonly writes: boolean;
   /** Undefined: the key says nothing to such rows. `targets` holds at least one. */
   readonly run: (targets: readonly Ref[], world: World) => Outcome | undefined;
+  /** The hint while `one` waits for it, or is likely to need it: it then stands first. */
+  readonly urge?: (one: Ref, world: World) => string | undefined;
 }
 
 const reading = (key: string, hint: string, description: string, run: Action['run']): Action => ({
@@ -43,60 +47,125 @@ export const actions: readonly Action[] = [
   reading('w', 'why', 'why it is placed where it is, or nowhere', ([one]) =>
     one?.kind === 'Service' || one?.kind === 'Assignment' ? go('why', one) : undefined,
   ),
+  reading('t', 'top', 'top: what the replicas of a service or a node use', ([one], world) => {
+    const service = serviceOf(world, one);
+    if (one?.kind === 'Node') return go('top', one);
+    return service === undefined ? undefined : go('top', { kind: 'Service', name: service });
+  }),
   reading('v', 'revisions', 'revisions of its service', ([one], world) => ofService(one, world, 'revisions')),
   reading('a', 'replicas', 'replicas of a service or a node', ([one]) =>
     one?.kind === 'Service' || one?.kind === 'Node' ? go('assignments', one) : undefined,
   ),
   reading('x', 'xray', 'XRay of its service', ([one], world) => ofService(one, world, 'xray')),
-  writing('e', 'edit', 'edit its service in your $EDITOR', ([one], world) => {
+  writing('e', 'edit', 'edit its service in your $EDITOR; labels of a node', ([one], world) => {
+    if (one?.kind === 'Node') return maintenance.editLabels(world, one.name);
     const service = serviceOf(world, one);
     return service === undefined ? undefined : { kind: 'do', effects: [{ kind: 'edit', service }] };
+  }),
+  writing('s', 'shell', 'shell: opens one in the selected replica', ([one], world) => {
+    const replica = one?.kind === 'Assignment' ? world.assignments.get(one.name) : undefined;
+    if (replica === undefined) return undefined;
+    const { service, index } = replica.spec;
+    return { kind: 'do', effects: [{ kind: 'shell', service, replica: index }] };
   }),
   writing('S', 'scale', 'scale services', scale),
   writing('R', 'restart', 'restart services: every replica is replaced', (targets, world) =>
     onServices(targets, world, (names) => questions.restart(world, names)),
   ),
+  {
+    ...writing('O', 'off', 'off: stop services, and keep their number; again: start them', (targets, world) =>
+      onServices(targets, world, (names) =>
+        names.some((name) => !isStopped(name, world)) ? questions.stop(world, names) : questions.start(names),
+      ),
+    ),
+    urge: (one, world) => (isStopped(serviceOf(world, one), world) ? 'start' : undefined),
+  },
   writing('U', 'undo', 'undo: back to the revision before, or to the selected one', ([one], world) => {
     const service = serviceOf(world, one);
     return service === undefined ? undefined : questions.undo(world, service, one?.revision);
   }),
-  writing('C', 'cordon', 'cordon nodes: they take no new replicas; again: uncordon', (targets, world) =>
-    onNodes(targets, (names) => {
-      const isUsed = names.some((name) => world.nodes.get(name)?.spec.schedulable !== false);
-      return maintenance.schedule(names, !isUsed);
-    }),
-  ),
+  {
+    ...writing('C', 'cordon', 'cordon nodes: they take no new replicas; again: uncordon', (targets, world) =>
+      onNodes(targets, (names) => maintenance.schedule(names, !names.some((name) => isUsed(name, world)))),
+    ),
+    urge: (one, world) => (one.kind === 'Node' && !isUsed(one.name, world) ? 'uncordon' : undefined),
+  },
   writing('D', 'drain', 'drain nodes: their replicas move to others', (targets, world) =>
     onNodes(targets, (names) => maintenance.drain(world, names)),
   ),
-  writing('ctrl-d', 'delete', 'delete services, settings, nodes that are down; remove a peer', remove),
-  writing('H', 'hold', 'hold a rollout, or let it go on', (targets, world) =>
-    onServices(targets, world, (names) => {
-      const isPaused = world.services.get(names[0] ?? '')?.status.rollout?.paused === true;
-      return questions.rollout(world, names, isPaused ? 'resume' : 'pause');
-    }),
+  reading('L', 'lose', 'lose: where the replicas of a node would go without it', ([one]) =>
+    one?.kind === 'Node' ? { kind: 'go', view: 'plan', subject: one } : undefined,
   ),
-  writing('A', 'abort', 'abort a rollout: back to the last complete revision', (targets, world) =>
-    onServices(targets, world, (names) => questions.rollout(world, names, 'abort')),
+  writing(
+    'B',
+    'balance',
+    'balance nodes: replicas move, one at a time; again: no further one',
+    ([one], world) => (one?.kind === 'Node' ? maintenance.rebalance(world) : undefined),
   ),
+  writing(
+    'ctrl-d',
+    'delete',
+    'delete services, routes, settings, nodes that are down; remove a peer',
+    remove,
+  ),
+  {
+    ...writing('H', 'hold', 'hold a rollout, or let it go on', (targets, world) =>
+      onServices(targets, world, (names) =>
+        questions.rollout(world, names, isPaused(names[0], world) ? 'resume' : 'pause'),
+      ),
+    ),
+    urge: (one, world) => {
+      const service = serviceOf(world, one);
+      if (!isRollingOut(service, world)) return undefined;
+      return isPaused(service, world) ? 'resume' : 'hold';
+    },
+  },
+  {
+    ...writing('A', 'abort', 'abort a rollout: back to the last complete revision', (targets, world) =>
+      onServices(targets, world, (names) => questions.rollout(world, names, 'abort')),
+    ),
+    urge: (one, world) => (isRollingOut(serviceOf(world, one), world) ? 'abort' : undefined),
+  },
   writing('T', 'transfer', 'transfer leadership to the selected peer', ([one], world) =>
     one?.kind === 'Peer' ? questions.transfer(world, one.name) : undefined,
   ),
-  writing(
-    'P',
-    'promote',
-    'promote a learner that has caught up, or the canary of a rollout',
-    (targets, world) => {
-      const [one] = targets;
-      return one?.kind === 'Peer'
-        ? questions.promotePeer(world, one.name)
-        : onServices(targets, world, (names) => questions.rollout(world, names, 'promote'));
-    },
-  ),
+  {
+    ...writing(
+      'P',
+      'promote',
+      'promote a learner that has caught up, or the canary of a rollout',
+      (targets, world) => {
+        const [one] = targets;
+        return one?.kind === 'Peer'
+          ? questions.promotePeer(world, one.name)
+          : onServices(targets, world, (names) => questions.rollout(world, names, 'promote'));
+      },
+    ),
+    urge: (one, world) => (isCanary(serviceOf(world, one), world) ? 'promote' : undefined),
+  },
 ];
 
+const isUsed = (node: string, world: World): boolean => world.nodes.get(node)?.spec.schedulable !== false;
+
+const progressOf = (service: string | undefined, world: World): Condition | undefined =>
+  world.services.get(service ?? '')?.status.conditions.find(({ type }) => type === progressingType);
+
+const isStopped = (service: string | undefined, world: World): boolean =>
+  world.services.get(service ?? '')?.spec.stopped === true;
+
+const isPaused = (service: string | undefined, world: World): boolean =>
+  world.services.get(service ?? '')?.status.rollout?.paused === true;
+
+const isCanary = (service: string | undefined, world: World): boolean =>
+  progressOf(service, world)?.reason === 'Canary';
+
+function isRollingOut(service: string | undefined, world: World): boolean {
+  const progress = progressOf(service, world);
+  return progress?.status === 'True' && progress.reason !== 'Complete' && !isStopped(service, world);
+}
+
 function go(
-  view: 'describe' | 'yaml' | 'why' | 'assignments',
+  view: 'describe' | 'yaml' | 'why' | 'assignments' | 'top',
   subject: Ref | undefined,
 ): Outcome | undefined {
   return subject === undefined ? undefined : { kind: 'go', view, subject };
@@ -153,6 +222,8 @@ function remove(targets: readonly Ref[], world: World): Outcome | undefined {
   switch (kind) {
     case 'Service':
       return questions.deleteServices(world, names);
+    case 'Route':
+      return questions.deleteRoutes(names);
     case 'Setting':
       return questions.deleteSettings(names);
     case 'Node':

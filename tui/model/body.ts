@@ -28,9 +28,12 @@ export type Layout =
     }
   | { readonly kind: 'log'; readonly height: number };
 
+/** Whether the selected object is described beside a table. */
+export const hasPane = (width: number): boolean => width >= wideFrom;
+
 /** Cells that a table has of a body of `width`. */
 export const tableWidth = (width: number): number =>
-  width >= wideFrom ? Math.max(80, Math.floor(width * 0.62)) : width;
+  hasPane(width) ? Math.max(80, Math.floor(width * 0.62)) : width;
 
 export function paintBody(canvas: Canvas, area: Area, body: Body, context: ViewContext): Layout {
   switch (body.kind) {
@@ -38,8 +41,8 @@ export function paintBody(canvas: Canvas, area: Area, body: Body, context: ViewC
       const width = tableWidth(area.width);
       const table = paintTable(canvas, { ...area, width }, body, context.list, context.glyphs);
       if (width < area.width) {
-        const selected = table.shown.find(({ row }) => row.key === context.list.selected)?.row.ref;
-        paintPane(canvas, { ...area, x: area.x + width, width: area.width - width }, selected, context);
+        const pane = { ...area, x: area.x + width, width: area.width - width };
+        paintPane(canvas, pane, table.selected?.ref, context);
       }
       return { kind: 'table', table, height: table.height };
     }
@@ -85,7 +88,9 @@ function paintPane(canvas: Canvas, area: Area, selected: Ref | undefined, contex
   const lines: readonly Line[] =
     selected === undefined || selected.kind === 'Revision'
       ? []
-      : describeLines(selected, context).flatMap((line) => wrapWords(line, area.width - 2, paneIndent));
+      : describeLines(selected, { ...context, width: area.width - 2 }).flatMap((line) =>
+          wrapWords(line, area.width - 2, paneIndent),
+        );
   for (let row = 0; row < area.height; row += 1) {
     const line = [span(context.glyphs.vertical, 'dim'), ...(lines[row] ?? [])];
     canvas.put({ x: area.x, y: area.y + row }, line, area.width);

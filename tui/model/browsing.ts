@@ -165,7 +165,7 @@ function mark(state: State, table: TableLayout): void {
 }
 
 function unfold({ place }: State, shown: Shown | undefined, open: boolean): void {
-  if (shown === undefined || shown.row.children.length === 0 || shown.isOpen === open) return;
+  if (shown === undefined || !shown.row.hasChildren || shown.isOpen === open) return;
   toggle(place.list.toggled, shown.row);
 }
 
@@ -185,7 +185,7 @@ function sortBeside(state: State, { columns }: TableLayout, by: 1 | -1): void {
 function open(state: State, shown: Shown | undefined): void {
   if (shown === undefined) return;
   const { row } = shown;
-  if (row.children.length > 0) return toggle(state.place.list.toggled, row);
+  if (row.hasChildren) return toggle(state.place.list.toggled, row);
   const { ref } = row;
   if (ref === undefined) return;
   switch (ref.kind) {
@@ -230,7 +230,8 @@ function act(state: State, key: string): void {
 export function targetsOf(state: State): readonly Ref[] {
   const { layout, place } = state;
   if (layout?.kind !== 'table') return place.subject === undefined ? noObject : [place.subject];
-  const marked = layout.table.shown.filter(({ row }) => place.list.marks.has(row.key));
+  const { marks } = place.list;
+  const marked = marks.size === 0 ? [] : layout.table.shown.filter(({ row }) => marks.has(row.key));
   const rows = marked.length > 0 ? marked : [selectedRow(state)];
   const refs = rows.flatMap((one) => one?.row.ref ?? []);
   return refs.length > 0 ? refs : noObject;
@@ -259,5 +260,8 @@ export function browseMouse(state: State, mouse: Mouse): void {
 /** The row that is selected, as the last screen showed it. */
 function selectedRow({ layout, place }: State): Shown | undefined {
   if (layout?.kind !== 'table') return undefined;
-  return layout.table.shown.find(({ row }) => row.key === place.list.selected);
+  const { index, selected } = place.list;
+  const { shown } = layout.table;
+  const likely = shown[index];
+  return likely?.row.key === selected ? likely : shown.find(({ row }) => row.key === selected);
 }

@@ -1,25 +1,43 @@
 // A question in the middle of the screen: whom it strikes and what it does, before it is done.
 
 import type { Canvas } from './canvas.ts';
-import { span, widthOf } from './cells.ts';
+import { type Line, span, widthOf, wrapWords } from './cells.ts';
 import type { Glyphs } from './glyphs.ts';
+import type { Write } from './messages.ts';
 import type { Question } from './outcome.ts';
+import type { Plans } from './plans.ts';
 
-export function paintQuestion(canvas: Canvas, { title, lines }: Question, glyphs: Glyphs): void {
+/** Of the further lines of a long text, in cells. */
+const indent = 4;
+
+export function paintQuestion(canvas: Canvas, question: Question, plans: Plans, glyphs: Glyphs): void {
+  const { title } = question;
+  const lines = [...question.lines, ...(question.planned?.(plans).lines ?? [])];
   const inner = Math.max(widthOf(title) + 4, 24, ...lines.map((line) => widthOf(line.text)));
   const width = Math.min(canvas.width, inner + 4);
+  const wrapped = lines.flatMap((line) => wrapWords([span(line.text, line.tone)], width - 4, indent));
   const room = Math.max(1, canvas.height - 6);
-  const shown =
-    lines.length > room
-      ? [...lines.slice(0, room - 1), { text: `and ${lines.length - room + 1} more`, tone: 'dim' as const }]
-      : lines;
+  const more = wrapped.length - room;
+  const shown: readonly Line[] =
+    more > 0 ? [...wrapped.slice(0, room - 1), [span(`and ${more + 1} more`, 'dim')]] : wrapped;
   const height = shown.length + 4;
   const x = Math.floor((canvas.width - width) / 2);
   const y = Math.max(0, Math.floor((canvas.height - height) / 2));
   canvas.frame({ x, y, width, height }, title, glyphs, 'warn');
   for (const [index, line] of shown.entries()) {
-    canvas.put({ x: x + 2, y: y + 1 + index }, [span(line.text, line.tone)], width - 4, 'dialog');
+    canvas.put({ x: x + 2, y: y + 1 + index }, line, width - 4, 'dialog');
   }
-  const answers = [span('y', 'key'), span(' do it   '), span('n', 'key'), span(' leave it')];
-  canvas.put({ x: x + 2, y: y + height - 2 }, answers, width - 4, 'dialog');
+  canvas.put({ x: x + 2, y: y + height - 2 }, answersTo(question, plans), width - 4, 'dialog');
 }
+
+/** What `y` does now; nothing while the leader has not answered, and if there is nothing to do. */
+export const writesOf = ({ writes, planned }: Question, plans: Plans): readonly Write[] => [
+  ...writes,
+  ...(planned?.(plans).writes ?? []),
+];
+
+export const answersTo = (question: Question, plans: Plans): Line => [
+  ...(writesOf(question, plans).length === 0 ? [] : [span('y', 'key'), span(' do it   ')]),
+  span('n', 'key'),
+  span(' leave it'),
+];

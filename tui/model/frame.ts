@@ -2,7 +2,8 @@
 // of typing.
 
 import type { Canvas } from './canvas.ts';
-import { type Line, lineWidth, type Span, span, type Tone } from './cells.ts';
+import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from './cells.ts';
+import { answersTo } from './dialog.ts';
 import type { Banner } from './freshness.ts';
 import type { Glyphs } from './glyphs.ts';
 import { cursorColumn } from './line-editor.ts';
@@ -15,6 +16,8 @@ import type { World } from './world.ts';
 /** Rows above the body, without a banner, and below it. */
 export const rowsAbove = 3;
 export const rowsBelow = 1;
+
+const flashRowsMax = 4;
 
 export interface FrameFacts {
   readonly world: World;
@@ -145,9 +148,22 @@ function paintFoot(
       return;
     }
     case 'ask':
-      return put([span(' y', 'key'), span(' do it   '), span('n', 'key'), span(' leave it')]);
+      return put([span(' '), ...answersTo(mode.question, facts.world.plans)]);
     default:
-      put(flash === undefined ? hintLine(facts.hints, at.width) : [span(` ${flash.text}`, flash.tone)]);
+      if (flash === undefined) return put(hintLine(facts.hints, at.width));
+      return paintFlash(canvas, flash, at);
+  }
+}
+
+/** A long message takes the rows above, too. */
+function paintFlash(
+  canvas: Canvas,
+  { text, tone }: NonNullable<FrameFacts['flash']>,
+  { y, width }: { readonly y: number; readonly width: number },
+): void {
+  const lines = wrapWords([span(` ${text}`, tone)], width, 1).slice(0, flashRowsMax);
+  for (const [index, line] of lines.entries()) {
+    canvas.put({ x: 0, y: y - lines.length + 1 + index }, line, width, 'bar');
   }
 }
 

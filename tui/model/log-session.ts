@@ -4,6 +4,7 @@
 // L2. Following shows the newest line always. Whoever scrolls up holds still: new lines come in below, and what is on the
 //     screen stays there until it falls out of the ring.
 
+import { type LogLevel, levelOf } from '../../src/protocol/log-level.ts';
 import type { LogLine } from '../../src/protocol/logs.ts';
 import { clean, type Line, type Span, span, type Tone, window, wrap } from './cells.ts';
 import type { Filter } from './filter.ts';
@@ -100,10 +101,20 @@ export function logLines(
   return shown.slice(-size.height);
 }
 
-const levels: readonly { readonly pattern: RegExp; readonly tone: Tone }[] = [
-  { pattern: /\b(?:fatal|panic|error|err|exception)\b|"level":(?:50|60)\b/i, tone: 'bad' },
-  { pattern: /\bwarn(?:ing)?\b|"level":40\b/i, tone: 'warn' },
-  { pattern: /\b(?:debug|trace)\b|"level":(?:10|20)\b/i, tone: 'dim' },
+const toneOfLevel: Readonly<Record<LogLevel, Tone>> = {
+  trace: 'dim',
+  debug: 'dim',
+  info: 'plain',
+  warn: 'warn',
+  error: 'bad',
+  fatal: 'bad',
+};
+
+/** Of lines that are not JSON with a level. */
+const words: readonly { readonly pattern: RegExp; readonly tone: Tone }[] = [
+  { pattern: /\b(?:fatal|panic|error|err|exception)\b/i, tone: 'bad' },
+  { pattern: /\bwarn(?:ing)?\b/i, tone: 'warn' },
+  { pattern: /\b(?:debug|trace)\b/i, tone: 'dim' },
 ];
 
 /** Signs of a terminal in a line are for another terminal. */
@@ -112,9 +123,14 @@ const escapes = /\u001b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u00
 
 function styledLine({ index, time, line }: LogLine, showReplica: boolean, filter: Filter | undefined): Line {
   const text = clean(line.replaceAll(escapes, ''));
-  const tone = levels.find(({ pattern }) => pattern.test(text))?.tone ?? 'plain';
+  const level = levelOf(line);
+  const tone =
+    level === undefined
+      ? (words.find(({ pattern }) => pattern.test(text))?.tone ?? 'plain')
+      : toneOfLevel[level];
   const head: Span[] = [span(`${time.slice(11, 19)} `, 'dim')];
   if (showReplica) head.push(span(`${index} `, index % 2 === 0 ? 'accent' : 'title'));
+  if (level !== undefined) head.push(span(`${level.toUpperCase().padEnd(5)} `, tone));
   return [...head, ...highlighted(text, tone, filter?.highlight)];
 }
 

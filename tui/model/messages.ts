@@ -1,12 +1,16 @@
 // What the model takes and what it asks for: the whole of its dealings with the outside.
 
-import type { ClusterView, RevisionView } from '../../src/protocol/api.ts';
+import type { ClusterView, LossAnswer, RevisionView } from '../../src/protocol/api.ts';
 import type { RolloutAction } from '../../src/protocol/command.ts';
 import type { LogLine } from '../../src/protocol/logs.ts';
 import type { OrionObject } from '../../src/protocol/objects.ts';
+import type { PlannedMove } from '../../src/protocol/rebalance.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/usage.ts';
 import type { Stats } from '../../src/protocol/watch.ts';
+import type { Answer } from './answer.ts';
 import type { PeerEvent } from './freshness.ts';
 import type { Memory } from './memory.ts';
+import type { UsageWish } from './usage.ts';
 import type { Change } from './world.ts';
 
 /** A key as people name it: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`; pasted text is many. */
@@ -38,18 +42,30 @@ export type Input =
   /** `error` undefined: everything that was asked for was sent. */
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
+  | { readonly kind: 'loss'; readonly node: string; readonly answer: Answer<LossAnswer['placement']> }
+  | { readonly kind: 'moves'; readonly answer: Answer<readonly PlannedMove[]> }
+  | { readonly kind: 'usage.now'; readonly answer: Answer<Usage> }
+  | { readonly kind: 'usage.service'; readonly name: string; readonly answer: Answer<ServiceUsage> }
+  | { readonly kind: 'usage.node'; readonly name: string; readonly answer: Answer<NodeHistory> }
   | { readonly kind: 'written'; readonly write: Write; readonly outcome: string }
-  | { readonly kind: 'failed'; readonly what: string; readonly error: string };
+  | { readonly kind: 'failed'; readonly what: string; readonly error: string; readonly write?: Write };
 
 /** One write to the cluster. */
 export type Write =
   | { readonly kind: 'scale'; readonly service: string; readonly replicas: number }
-  | { readonly kind: 'restart'; readonly service: string }
+  | { readonly kind: 'restart' | 'stop' | 'start'; readonly service: string }
   /** `revision` undefined: the one before the current. */
   | { readonly kind: 'undo'; readonly service: string; readonly revision: number | undefined }
   | { readonly kind: 'rollout'; readonly service: string; readonly action: RolloutAction }
-  | { readonly kind: 'delete'; readonly collection: 'services' | 'settings' | 'nodes'; readonly name: string }
-  | { readonly kind: 'cordon' | 'uncordon' | 'drain'; readonly node: string }
+  | {
+      readonly kind: 'delete';
+      readonly collection: 'services' | 'routes' | 'settings' | 'nodes';
+      readonly name: string;
+    }
+  | { readonly kind: 'cordon' | 'uncordon'; readonly node: string }
+  /** `deadlineSeconds` undefined: what cannot move stays. */
+  | { readonly kind: 'drain'; readonly node: string; readonly deadlineSeconds: number | undefined }
+  | { readonly kind: 'move'; readonly move: PlannedMove }
   /** A value of null removes the label. */
   | {
       readonly kind: 'label';
@@ -65,8 +81,16 @@ export type Effect =
   | { readonly kind: 'quit' }
   | { readonly kind: 'write'; readonly write: Write }
   | { readonly kind: 'revisions'; readonly service: string }
+  /** Where the replicas of a node would go without it. */
+  | { readonly kind: 'loss'; readonly node: string }
+  /** Which moves would make nodes even. */
+  | { readonly kind: 'moves' }
+  /** Until the next wish. */
+  | { readonly kind: 'usage'; readonly wish: UsageWish }
   /** The user's editor takes the terminal for a while. */
   | { readonly kind: 'edit'; readonly service: string }
+  /** So does a shell in a replica. */
+  | { readonly kind: 'shell'; readonly service: string; readonly replica: number }
   | {
       readonly kind: 'logs.open';
       readonly stream: number;

@@ -8,15 +8,17 @@
 import { unreachable } from '../../src/lib/assert.ts';
 import { actions } from './actions.ts';
 import { browseKey, browseMouse, targetsOf } from './browsing.ts';
-import { paintBody, tableWidth } from './body.ts';
+import { hasPane, paintBody, tableWidth } from './body.ts';
 import { Canvas } from './canvas.ts';
 import { paintQuestion } from './dialog.ts';
 import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
 import type { PeerEvent } from './freshness.ts';
 import { addLines } from './log-session.ts';
 import type { Effect, Input, Now } from './messages.ts';
+import type { Outcome } from './outcome.ts';
 import { type ModelOptions, State } from './state.ts';
 import { suggestionOf, typeKey } from './typing.ts';
+import { historyOf, isSameWish, type UsageWish } from './usage.ts';
 import type { Body, ViewContext } from './view.ts';
 import { viewOf } from './views.ts';
 import { describeWrite } from './writes.ts';
@@ -28,6 +30,7 @@ export class Model {
   readonly #state: State;
   /** URL of the peer that was heard last. */
   #heard: string | undefined;
+  #wish: UsageWish = { now: false, history: undefined };
   /** What is laid out is from before the last key. */
   #isOld = false;
 
@@ -42,7 +45,23 @@ export class Model {
     if (isHand && this.#isOld) this.screen(now); // M3
     this.#isOld ||= isHand;
     this.#take(input);
+    this.#wishUsage();
     return this.#state.takeEffects();
+  }
+
+  /** Only what is on the screen is asked for. */
+  #wishUsage(): void {
+    const { place, world, width } = this.#state;
+    const isTop = place.view === 'top';
+    const isAboutOne = place.view === 'describe' || (isTop && place.subject?.kind === 'Service');
+    const [selected] = hasPane(width) ? targetsOf(this.#state) : [];
+    const history = historyOf(world, isAboutOne ? place.subject : selected);
+    const node = place.view === 'describe' && place.subject?.kind === 'Node' ? place.subject.name : '';
+    const hasGpus = world.nodes.get(node)?.status.capacity.gpus !== undefined;
+    const wish: UsageWish = { now: isTop || hasGpus, history };
+    if (isSameWish(wish, this.#wish)) return;
+    this.#wish = wish;
+    this.#state.effect({ kind: 'usage', wish });
   }
 
   #take(input: Input): void {
@@ -63,9 +82,11 @@ export class Model {
         return this.#takePeer(input.event);
       case 'reset':
         world.reset(input.items, Number(input.resourceVersion));
+        this.#goOn(world.plans.rebalance.onChange(world));
         return this.#askRevisions(() => true);
       case 'changes':
         world.apply(input.changes, Number(input.resourceVersion));
+        this.#goOn(world.plans.rebalance.onChange(world));
         return this.#askRevisions((service) =>
           input.changes.some(({ object }) => object.kind === 'Service' && object.metadata.name === service),
         );
@@ -80,13 +101,33 @@ export class Model {
         return this.#takeLog(input);
       case 'revisions':
         return void state.revisions.set(input.service, input.items);
+      case 'loss':
+        return void world.plans.losses.set(input.node, input.answer);
+      case 'moves':
+        world.plans.moves = input.answer;
+        return this.#goOn(world.plans.rebalance.onPlan(input.answer));
+      case 'usage.now':
+        world.usage.now = input.answer;
+        return undefined;
+      case 'usage.service':
+        world.usage.service = input;
+        return undefined;
+      case 'usage.node':
+        world.usage.node = input;
+        return undefined;
       case 'written':
+        if (input.write.kind === 'move') world.plans.rebalance.onMoveAccepted(input.write.move);
         return state.say(`${describeWrite(input.write)}: ${input.outcome}`, 'good');
       case 'failed':
+        if (input.write?.kind === 'move') world.plans.rebalance.stop();
         return state.say(`${input.what}: ${input.error}`, 'bad');
       default:
         return unreachable(input);
     }
+  }
+
+  #goOn(outcome: Outcome | undefined): void {
+    if (outcome !== undefined) this.#state.settle(outcome);
   }
 
   /** A move to another peer is told, however quick it was. */
@@ -140,7 +181,8 @@ export class Model {
     const { body, context } = this.#body(area);
     state.layout = paintBody(canvas, area, body, context);
     paintFrame(canvas, { ...this.#frameFacts(body), banner });
-    if (state.mode.kind === 'ask') paintQuestion(canvas, state.mode.question, state.glyphs);
+    if (state.mode.kind === 'ask')
+      paintQuestion(canvas, state.mode.question, state.world.plans, state.glyphs);
     return canvas;
   }
 
@@ -162,7 +204,7 @@ export class Model {
     };
     const context: ViewContext = { ...base, width: area.width, height: area.height };
     const body = view.body(context);
-    if (body.kind !== 'table' || tableWidth(area.width) === area.width) return { body, context };
+    if (body.kind !== 'table' || !hasPane(area.width)) return { body, context };
     return { body: view.body({ ...context, width: tableWidth(area.width) }), context };
   }
 
@@ -183,9 +225,9 @@ export class Model {
         body.kind !== 'table' || layout?.kind !== 'table'
           ? undefined
           : {
-              shown: layout.table.shown.filter((one) => one.depth === 0).length,
+              shown: layout.table.count,
               all: body.rows.length,
-              marked: layout.table.shown.filter(({ row }) => place.list.marks.has(row.key)).length,
+              marked: layout.table.marked,
             },
       filter: place.list.filter?.source,
       note: this.#note(),
@@ -197,8 +239,9 @@ export class Model {
   }
 
   #note(): string | undefined {
-    const { logs } = this.#state.place;
-    if (logs === undefined) return undefined;
+    const { place, world } = this.#state;
+    const { logs } = place;
+    if (logs === undefined) return world.plans.rebalance.note;
     const how = logs.following ? 'following' : 'held';
     const end = logs.ended === undefined ? how : (logs.ended.error ?? 'ended');
     return `${logs.before === undefined ? '' : 'before its last start, '}${logs.lines.length} lines, ${end}${logs.wrapped ? ', wrapped' : ''}`;
@@ -221,7 +264,17 @@ export class Model {
         targets.length > 0 &&
         one.run(targets, state.world) !== undefined,
     );
-    return [...general, ...possible.map((one) => [one.label, one.hint] as const)];
+    const [first] = targets;
+    const urges = possible.flatMap((one) => {
+      const hint = first && one.urge?.(first, state.world);
+      return hint === undefined ? [] : [{ key: one.label, hint }];
+    });
+    const others = possible.filter((one) => urges.every(({ key }) => key !== one.label));
+    return [
+      ...general,
+      ...urges.map(({ key, hint }) => [key, hint] as const),
+      ...others.map((one) => [one.label, one.hint] as const),
+    ];
   }
 
   /** Peers by id where they are known. */

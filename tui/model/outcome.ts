@@ -2,14 +2,25 @@
 
 import type { Tone } from './cells.ts';
 import type { Effect, Write } from './messages.ts';
+import type { Plans } from './plans.ts';
 import type { Ref } from './refs.ts';
 import type { ViewId } from './view-ids.ts';
+
+export interface Text {
+  readonly text: string;
+  readonly tone: Tone;
+}
 
 /** Asked before something that cannot be taken back: what it does to whom. */
 export interface Question {
   readonly title: string;
-  readonly lines: readonly { readonly text: string; readonly tone: Tone }[];
+  readonly lines: readonly Text[];
   readonly writes: readonly Write[];
+  /** What the leader was asked for it adds to both, once it has answered. */
+  readonly planned?: (plans: Plans) => {
+    readonly lines: readonly Text[];
+    readonly writes: readonly Write[];
+  };
 }
 
 export type Outcome =
@@ -25,7 +36,7 @@ export type Outcome =
       readonly replica: number | undefined;
       readonly before: string | undefined;
     }
-  | { readonly kind: 'ask'; readonly question: Question }
+  | { readonly kind: 'ask'; readonly question: Question; readonly effects?: readonly Effect[] }
   | {
       readonly kind: 'prompt';
       readonly title: string;
@@ -33,6 +44,8 @@ export type Outcome =
       readonly onText: (text: string) => Outcome;
     }
   | { readonly kind: 'do'; readonly effects: readonly Effect[] }
+  /** No further move of a rebalance. */
+  | { readonly kind: 'halt' }
   | { readonly kind: 'sort'; readonly column: string; readonly descending: boolean }
   | { readonly kind: 'filter'; readonly text: string }
   | { readonly kind: 'say'; readonly tone: Tone; readonly text: string };

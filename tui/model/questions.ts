@@ -50,6 +50,23 @@ export function restart(world: World, names: readonly string[]): Outcome {
   );
 }
 
+export function stop(world: World, names: readonly string[]): Outcome {
+  const lines = names.map((name) => {
+    const running = world.services.get(name)?.status.running ?? 0;
+    return line(`service/${name}: ${plural(running, 'process', 'processes')} will stop until it is started`);
+  });
+  return ask(
+    'Stop',
+    lines,
+    names.map((service) => ({ kind: 'stop', service })),
+  );
+}
+
+export const start = (names: readonly string[]): Outcome => ({
+  kind: 'do',
+  effects: names.map((service) => ({ kind: 'write', write: { kind: 'start', service } })),
+});
+
 export function undo(world: World, name: string, revision: number | undefined): Outcome {
   const current = world.services.get(name)?.status.revision;
   if (revision !== undefined && revision === current) return say(`revision ${revision} is the current one`);
@@ -83,6 +100,15 @@ export function deleteServices(world: World, names: readonly string[]): Outcome 
     `Delete ${plural(names.length, 'service')}`,
     lines,
     names.map((name) => ({ kind: 'delete', collection: 'services', name })),
+  );
+}
+
+export function deleteRoutes(names: readonly string[]): Outcome {
+  const lines = names.map((name) => line(`route/${name}: clients find nothing there any more`));
+  return ask(
+    `Delete ${plural(names.length, 'route')}`,
+    lines,
+    names.map((name) => ({ kind: 'delete', collection: 'routes', name })),
   );
 }
 

@@ -87,6 +87,9 @@ export class State {
   }
 
   effect(effect: Effect): void {
+    const { plans } = this.world;
+    if (effect.kind === 'loss') plans.losses.set(effect.node, undefined);
+    if (effect.kind === 'moves') plans.moves = undefined;
     this.#effects.push(effect);
   }
 
@@ -107,6 +110,7 @@ export class State {
         return this.#openLogs(outcome);
       case 'ask':
         this.mode = { kind: 'ask', question: outcome.question };
+        for (const effect of outcome.effects ?? []) this.effect(effect);
         return;
       case 'prompt': {
         const { title, text, onText } = outcome;
@@ -122,6 +126,9 @@ export class State {
         return setFilter(this.place.list, outcome.text);
       case 'say':
         return this.say(outcome.text, outcome.tone);
+      case 'halt':
+        this.world.plans.rebalance.stop();
+        return this.say('the rebalance has ended; the cluster completes the move under way', 'warn');
       default:
         return unreachable(outcome);
     }
@@ -132,6 +139,7 @@ export class State {
     for (const place of left) this.#close(place);
     if (view === 'revisions' && subject !== undefined)
       this.effect({ kind: 'revisions', service: subject.name });
+    if (view === 'plan' && subject !== undefined) this.effect({ kind: 'loss', node: subject.name });
     this.remember();
   }
 

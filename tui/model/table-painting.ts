@@ -5,7 +5,7 @@ import { type Canvas, type Area } from './canvas.ts';
 import { cut, type Ground, type Line, lineWidth, pad, type Span, window, widthOf } from './cells.ts';
 import type { Glyphs } from './glyphs.ts';
 import { type ListState, scrolled } from './list-state.ts';
-import { arrange, selectedIndex, type Shown, type TableBody } from './table.ts';
+import { arrange, type Row, selectedIndex, type Shown, type TableBody } from './table.ts';
 
 /** Cells between two columns. */
 const gap = 2;
@@ -22,6 +22,10 @@ interface Placed {
 
 export interface TableLayout {
   readonly shown: readonly Shown[];
+  /** Of these: rows that stand below no other, and marked ones. */
+  readonly count: number;
+  readonly marked: number;
+  readonly selected: Row | undefined;
   readonly heading: number;
   readonly columns: readonly { readonly title: string; readonly x: number; readonly width: number }[];
   readonly firstRow: number;
@@ -40,7 +44,7 @@ export function paintTable(
   const height = Math.max(0, area.height - 1);
   state.top = scrolled(state.top, Math.max(0, selected), height, shown.length);
   const visible = shown.slice(state.top, state.top + height);
-  const isTree = body.rows.some((row) => row.children.length > 0);
+  const isTree = body.rows.some((row) => row.hasChildren);
   const columns = placeColumns(body, visible, state, { width: area.width, isTree });
   canvas.put({ x: area.x, y: area.y }, headingOf(columns, state, glyphs), area.width);
   for (const [offset, one] of visible.entries()) {
@@ -53,7 +57,11 @@ export function paintTable(
     canvas.put({ x: area.x, y: area.y + 1 }, [{ text: ` ${text}`, tone: 'dim' }], area.width);
   }
   const heads = columns.map(({ title, x, width }) => ({ title, x: area.x + x, width }));
-  return { shown, heading: area.y, columns: heads, firstRow: area.y + 1, height };
+  const count = shown.reduce((sum, { depth }) => sum + (depth === 0 ? 1 : 0), 0);
+  const { marks } = state;
+  const marked = marks.size === 0 ? 0 : shown.filter(({ row }) => marks.has(row.key)).length;
+  const facts = { shown, count, marked, selected: shown[selected]?.row };
+  return { ...facts, heading: area.y, columns: heads, firstRow: area.y + 1, height };
 }
 
 function groundOf({ row }: Shown, state: ListState, isSelected: boolean): Ground {
@@ -148,7 +156,7 @@ function rowLine(one: Shown, columns: readonly Placed[], width: number, style: R
 }
 
 function treeText({ row, depth, isLast, isOpen, trunks }: Shown, glyphs: Glyphs): string {
-  const sign = row.children.length === 0 ? '  ' : `${isOpen ? glyphs.open : glyphs.closed} `;
+  const sign = !row.hasChildren ? '  ' : `${isOpen ? glyphs.open : glyphs.closed} `;
   if (depth === 0) return sign;
   const above = trunks.map((goesOn) => (goesOn ? glyphs.trunk : '  ')).join(' ');
   const leaf = sign.trim() === '' ? '' : sign;

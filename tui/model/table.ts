@@ -1,7 +1,8 @@
 // Tables: columns over items of one kind, turned into rows that know nothing of that kind any more.
 // Owns: what is shown (filtered, sorted, opened) and in which order. Painting is table-painting.ts's.
 //
-// T1. Only what is asked for is computed: with thousands of rows, one column to sort by and the rows on the screen.
+// T1. Only what is asked for is computed: with thousands of rows, one column to sort by and the rows on the screen. Rows below another
+//     are made when that one is open, or filtered.
 
 import type { Line } from './cells.ts';
 import type { ListState } from './list-state.ts';
@@ -25,7 +26,8 @@ export interface Row {
   readonly key: string;
   readonly ref: Ref | undefined;
   readonly labels: Readonly<Record<string, string>>;
-  readonly children: readonly Row[];
+  readonly hasChildren: boolean;
+  readonly children: () => readonly Row[];
   /** Cells by column; or one line over all of them. */
   readonly cell: (column: number) => Line;
   readonly line: (() => Line) | undefined;
@@ -45,29 +47,83 @@ export interface TableBody {
 /** What a row is beside its cells. */
 export interface RowFacts {
   readonly key: string;
-  readonly ref?: Ref;
+  readonly ref?: Ref | undefined;
   readonly labels?: Readonly<Record<string, string>>;
-  readonly children?: readonly Row[];
+  /** Absent: nothing stands below it. */
+  readonly children?: (() => readonly Row[]) | undefined;
 }
 
 export function rowsOf<T>(
   columns: readonly Column<T>[],
   items: Iterable<T>,
-  facts: (item: T) => RowFacts,
+  facts: (item: T) => Omit<RowFacts, 'children'>,
+  /** Rows below that of `item`; absent, or undefined for an item: none. */
+  children: (item: T) => RowFacts['children'] = noChildren,
 ): readonly Row[] {
-  return Array.from(items, (item) => {
-    const { key, ref, labels = {}, children = [] } = facts(item);
-    const cell = (index: number): Line => toLine(columns[index]?.cell(item) ?? '');
-    const sortValue = (index: number): string | number => columns[index]?.sort?.(item) ?? textOf(cell(index));
-    return { key, ref, labels, children, cell, line: undefined, sortValue };
-  });
+  const table: ItemTable<T> = { columns, facts, children };
+  return Array.from(items, (item) => new ItemRow(table, item));
+}
+
+const noChildren = (): undefined => undefined;
+
+interface ItemTable<T> {
+  readonly columns: readonly Column<T>[];
+  readonly facts: (item: T) => Omit<RowFacts, 'children'>;
+  readonly children: (item: T) => RowFacts['children'];
+}
+
+/** T1: it costs next to nothing until somebody asks for a part of it. */
+class ItemRow<T> implements Row {
+  readonly #table: ItemTable<T>;
+  readonly #item: T;
+  readonly line = undefined;
+
+  constructor(table: ItemTable<T>, item: T) {
+    this.#table = table;
+    this.#item = item;
+  }
+
+  get key(): string {
+    return this.#table.facts(this.#item).key;
+  }
+
+  get ref(): Ref | undefined {
+    return this.#table.facts(this.#item).ref;
+  }
+
+  get labels(): Readonly<Record<string, string>> {
+    return this.#table.facts(this.#item).labels ?? {};
+  }
+
+  get hasChildren(): boolean {
+    return this.#table.children(this.#item) !== undefined;
+  }
+
+  children(): readonly Row[] {
+    return this.#table.children(this.#item)?.() ?? [];
+  }
+
+  cell(column: number): Line {
+    return toLine(this.#table.columns[column]?.cell(this.#item) ?? '');
+  }
+
+  sortValue(column: number): string | number {
+    return this.#table.columns[column]?.sort?.(this.#item) ?? textOf(this.cell(column));
+  }
 }
 
 /** A row below another: one line, found by its text. */
 export function lineRow(facts: RowFacts, line: () => Line): Row {
-  const { key, ref, labels = {}, children = [] } = facts;
-  return { key, ref, labels, children, cell: () => [], line, sortValue: () => key };
+  const { key, ref, labels = {}, children } = facts;
+  return { key, ref, labels, ...below(children), cell: () => [], line, sortValue: () => key };
 }
+
+const none = (): readonly Row[] => [];
+
+const below = (children: RowFacts['children']): Pick<Row, 'hasChildren' | 'children'> => ({
+  hasChildren: children !== undefined,
+  children: children ?? none,
+});
 
 const toLine = (content: Line | string): Line =>
   typeof content === 'string' ? [{ text: content, tone: 'plain' }] : content;
@@ -103,11 +159,12 @@ function place(to: Arranging, rows: readonly Row[], trunks: readonly boolean[]):
   const depth = trunks.length;
   const kept = state.filter === undefined ? rows : rows.filter((row) => isKept(body, state, row));
   const sorted = depth === 0 ? sortRows(body, state, kept) : kept;
+  const below = trunks.slice(1);
   for (const [index, row] of sorted.entries()) {
-    const isOpen = row.children.length > 0 && (body.open === true) !== state.toggled.has(row.key);
+    const isOpen = row.hasChildren && (body.open === true) !== state.toggled.has(row.key);
     const isLast = index === sorted.length - 1;
-    shown.push({ row, depth, isLast, trunks: trunks.slice(1), isOpen });
-    if (isOpen) place(to, row.children, [...trunks, !isLast]);
+    shown.push({ row, depth, isLast, trunks: below, isOpen });
+    if (isOpen) place(to, row.children(), [...trunks, !isLast]);
   }
 }
 
@@ -119,7 +176,7 @@ function isKept(body: TableBody, state: ListState, row: Row): boolean {
       ? body.columns.map((_, index) => textOf(row.cell(index))).join(' ')
       : textOf(row.line());
   if (state.filter.matches(text, row.labels)) return true;
-  return row.children.some((child) => isKept(body, state, child));
+  return row.children().some((child) => isKept(body, state, child));
 }
 
 function sortRows(body: TableBody, { sort }: ListState, rows: readonly Row[]): readonly Row[] {
@@ -138,7 +195,8 @@ function compare(a: string | number, b: string | number): number {
 
 /** Keeps the selection on its row, or on its neighbour once it is gone. Answers its index; -1 in an empty table. */
 export function selectedIndex(shown: readonly Shown[], state: ListState): number {
-  const found = shown.findIndex(({ row }) => row.key === state.selected);
+  const isThere = shown[state.index]?.row.key === state.selected; // most often
+  const found = isThere ? state.index : shown.findIndex(({ row }) => row.key === state.selected);
   state.index = found >= 0 ? found : Math.max(0, Math.min(state.index, shown.length - 1));
   state.selected = shown[state.index]?.row.key ?? state.selected;
   return shown.length === 0 ? -1 : state.index;

@@ -1,6 +1,7 @@
 // Keys while a line is being typed, or an answer is awaited.
 
 import { unreachable } from '../../src/lib/assert.ts';
+import { writesOf } from './dialog.ts';
 import { setFilter } from './list-state.ts';
 import { editorWith, typed } from './line-editor.ts';
 import { browse, type Mode } from './mode.ts';
@@ -112,8 +113,13 @@ function inPrompt(state: State, mode: Of<'prompt'>, key: string): void {
 /** Only `y` does it. Keys that may have been meant for what was there before the question answer nothing. */
 function inQuestion(state: State, { question }: Of<'ask'>, key: string): void {
   if (key === 'y' || key === 'Y') {
+    const writes = writesOf(question, state.world.plans);
+    if (writes.length === 0) return;
     state.mode = browse;
-    for (const write of question.writes) state.effect({ kind: 'write', write });
+    for (const write of writes) {
+      if (write.kind === 'move') state.world.plans.rebalance.start();
+      state.effect({ kind: 'write', write });
+    }
     state.place.list.marks.clear();
   } else if (key === 'n' || key === 'N' || key === 'escape' || key === 'ctrl-c' || key === 'q') {
     state.mode = browse;

@@ -52,6 +52,24 @@ export const verbs: readonly Verb[] = [
     run: ([name = ''], world) => onService(world, name, () => questions.restart(world, [name])),
   },
   {
+    name: 'stop',
+    usage: 'SERVICE',
+    description: 'stops every replica, and keeps their number',
+    aliases: [],
+    words: ['service'],
+    writes: true,
+    run: ([name = ''], world) => onService(world, name, () => questions.stop(world, [name])),
+  },
+  {
+    name: 'start',
+    usage: 'SERVICE',
+    description: 'runs a stopped service again',
+    aliases: [],
+    words: ['service'],
+    writes: true,
+    run: ([name = ''], world) => onService(world, name, () => questions.start([name])),
+  },
+  {
     name: 'undo',
     usage: 'SERVICE [REVISION]',
     description: 'brings a revision back',
@@ -102,12 +120,21 @@ export const verbs: readonly Verb[] = [
   },
   {
     name: 'drain',
-    usage: 'NODE',
-    description: 'moves the replicas of a node',
+    usage: 'NODE [TIME]',
+    description: 'moves the replicas of a node; stops what is left after a time such as 10m',
     aliases: [],
-    words: ['node'],
+    words: ['node', 'text'],
     writes: true,
-    run: ([name = ''], world) => onNode(world, name, () => maintenance.drain(world, [name])),
+    run: ([name = '', time], world) => onNode(world, name, () => maintenance.drain(world, [name], time)),
+  },
+  {
+    name: 'rebalance',
+    usage: '',
+    description: 'shows which replicas would move so that nodes are even, and moves them',
+    aliases: ['balance'],
+    words: [],
+    writes: true,
+    run: (_, world) => maintenance.rebalance(world),
   },
   {
     name: 'label',
@@ -195,7 +222,7 @@ export function runCommand(
 }
 
 function openView(view: View, words: readonly string[], world: World): Outcome {
-  const [text] = words;
+  const text = words.find((word) => word !== '--lose'); // `:plan --lose NODE`, as on the command line
   if (view.about === undefined) {
     return {
       kind: 'go',
@@ -204,11 +231,16 @@ function openView(view: View, words: readonly string[], world: World): Outcome {
       ...(words.length === 0 ? {} : { filter: words.join(' ') }),
     };
   }
-  if (text === undefined)
-    return say(`${view.id} of what? :${view.id} ${view.about === 'service' ? 'SERVICE' : 'KIND/NAME'}`);
+  if (text === undefined) return say(`${view.id} of what? :${view.id} ${subjects[view.about]}`);
   if (view.id === 'logs') return logsOf(world, text);
+  if (view.about === 'node') {
+    const subject = { kind: 'Node', name: text } as const;
+    return onNode(world, text, () => ({ kind: 'go', view: view.id, subject }));
+  }
   return onObject(world, text, (ref) => ({ kind: 'go', view: view.id, subject: ref }));
 }
+
+const subjects = { service: 'SERVICE', node: 'NODE', object: 'KIND/NAME' } as const;
 
 /** `hello`, or one replica: `hello/0`. */
 function logsOf(world: World, text: string): Outcome {

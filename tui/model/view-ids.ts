@@ -1,6 +1,9 @@
 // Names of the views: what places, memory and commands call them by.
 
-import { type Collection, kinds } from '../../src/protocol/kinds.ts';
+import { type Collection, firstKinds, kinds, type ObjectKind } from '../../src/protocol/kinds.ts';
+
+/** What the screen hears of. Peers of the first release know no routes. */
+export const shownKinds: readonly ObjectKind[] = [...firstKinds, 'Route'];
 
 /** Beside the lists, of which each kind of objects has one. */
 const otherIds = [
@@ -14,10 +17,12 @@ const otherIds = [
   'yaml',
   'why',
   'revisions',
+  'plan',
+  'top',
 ] as const;
 
 export type ViewId = (typeof otherIds)[number] | Collection;
 
-const viewIds: readonly ViewId[] = [...otherIds, ...Object.values(kinds).map(({ plural }) => plural)];
+const viewIds: readonly ViewId[] = [...otherIds, ...shownKinds.map((kind) => kinds[kind].plural)];
 
 export const isViewId = (text: string): text is ViewId => viewIds.some((id) => id === text);

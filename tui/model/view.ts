@@ -49,8 +49,8 @@ export interface View {
   readonly digit?: string;
   /** Other names in command mode. */
   readonly aliases: readonly string[];
-  /** What it is about: any object, or a service; absent = it shows all of a kind. */
-  readonly about?: 'object' | 'service';
+  /** What it is about: any object, a service or a node; absent = it shows all of a kind. */
+  readonly about?: 'object' | 'service' | 'node';
   /** One line for the help. */
   readonly description: string;
   readonly sort?: { readonly column: string; readonly descending: boolean };

@@ -1,9 +1,9 @@
 // All views, one table: what the keys, the commands, the help and the documentation know of.
 
 import { present } from '../../src/lib/assert.ts';
-import { kinds, objectKinds } from '../../src/protocol/kinds.ts';
+import { kinds } from '../../src/protocol/kinds.ts';
 import type { View } from './view.ts';
-import type { ViewId } from './view-ids.ts';
+import { shownKinds, type ViewId } from './view-ids.ts';
 import { assignmentsView } from './views/assignments.ts';
 import { describeView } from './views/describe.ts';
 import { eventsView } from './views/events.ts';
@@ -11,12 +11,15 @@ import { helpView } from './views/help.ts';
 import { logsView } from './views/logs.ts';
 import { nodesView } from './views/nodes.ts';
 import { plainView } from './views/plain.ts';
+import { planView } from './views/plan.ts';
 import { pulseView } from './views/pulse.ts';
 import { raftView } from './views/raft.ts';
 import { revisionsView } from './views/revisions.ts';
+import { routesView } from './views/routes.ts';
 import { servicesView } from './views/services.ts';
 import { settingsView } from './views/settings.ts';
 import { timelineView } from './views/timeline.ts';
+import { topView } from './views/top.ts';
 import { whyView } from './views/why.ts';
 import { xrayView } from './views/xray.ts';
 import { yamlView } from './views/yaml.ts';
@@ -37,12 +40,15 @@ const ownViews: readonly View[] = [
   yamlView,
   whyView,
   revisionsView,
+  planView,
+  topView,
+  routesView,
 ];
 
-/** Each kind of objects has a list, if not one of its own. */
+/** Each kind of objects that the watch tells of has a list, if not one of its own. */
 export const views: readonly View[] = [
   ...ownViews,
-  ...objectKinds
+  ...shownKinds
     .filter((kind) => ownViews.every(({ id }) => id !== kinds[kind].plural))
     .map((kind) => plainView(kind)),
 ];

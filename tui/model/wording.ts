@@ -1,9 +1,10 @@
 // Words and figures as every view writes them: states with their tones, ages, sizes, shares.
 
 import { shownNodeState, type ShownNodeState } from '../../src/protocol/node.ts';
-import type { Assignment, Condition, Node, Service } from '../../src/protocol/objects.ts';
+import type { Assignment, Node } from '../../src/protocol/objects.ts';
+import type { PlannedMove } from '../../src/protocol/rebalance.ts';
 import type { ShownState } from '../../src/protocol/replica.ts';
-import { ageOf, bytesOf } from '../../src/cli/text.ts';
+import { ageOf, bytesOf, coresOf } from '../../src/cli/text.ts';
 import type { Span, Tone } from './cells.ts';
 
 const assignmentTones: Readonly<Record<ShownState, Tone>> = {
@@ -43,6 +44,10 @@ export const grouped = (value: number): string => String(value).replaceAll(/\B(?
 export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
+/** `web/0 from pi-1 to pi-2` */
+export const moveText = ({ service, index, from, to }: PlannedMove): string =>
+  `${service}/${index} from ${from} to ${to}`;
+
 /** `34 %` */
 export const percent = (share: number): string => `${Math.round(share * 100)} %`;
 
@@ -57,12 +62,17 @@ export function duration(ms: number | null | undefined): string {
 export const age = (timestamp: string | undefined, nowMs: number): string =>
   timestamp === undefined ? '-' : ageOf(timestamp, nowMs);
 
+/** `in 8m`, or `now`, until `timestamp`. */
+export function untilText(timestamp: string, nowMs: number): string {
+  const timeMs = Date.parse(timestamp);
+  return timeMs <= nowMs ? 'now' : `in ${ageOf(new Date(nowMs).toISOString(), timeMs)}`;
+}
+
 export const ageSeconds = (timestamp: string | undefined, nowMs: number): number =>
   timestamp === undefined ? Number.MAX_SAFE_INTEGER : nowMs - Date.parse(timestamp);
 
 /** `0.5/4` */
-export const cores = (part: number, whole: number): string =>
-  `${Number(part.toFixed(2))}/${Number(whole.toFixed(2))}`;
+export const cores = (part: number, whole: number): string => `${coresOf(part)}/${coresOf(whole)}`;
 
 export const sizes = (part: number, whole: number): string => `${bytesOf(part)}/${bytesOf(whole)}`;
 
@@ -77,36 +87,3 @@ export const restartsSpan = ({ status }: Assignment): Span => ({
   text: String(status.restarts),
   tone: status.restarts > 0 ? 'warn' : 'plain',
 });
-
-/** How a service is: one word for its state, one line for what is wrong. */
-export function serviceState({ spec, status }: Service): {
-  readonly word: string;
-  readonly tone: Tone;
-  readonly why: string;
-} {
-  const wrong = firstWrong(status.conditions);
-  const completed = status.conditions.find(({ reason }) => reason === 'ReplicasCompleted');
-  if (wrong === undefined && completed !== undefined) {
-    return { word: 'completed', tone: 'good', why: completed.message };
-  }
-  const isWhole = status.ready >= status.desired && status.running <= status.desired;
-  if (isWhole && wrong === undefined)
-    return {
-      word: spec.replicas === 0 ? 'off' : 'ready',
-      tone: spec.replicas === 0 ? 'dim' : 'good',
-      why: '',
-    };
-  const why = wrong?.message.split('\n')[0] ?? '';
-  if (wrong !== undefined && status.ready === 0 && status.desired > 0)
-    return { word: wrong.reason, tone: 'bad', why };
-  return { word: wrong?.reason ?? 'rolling out', tone: 'warn', why };
-}
-
-/** The most telling condition that does not hold: no place, then what failed. */
-function firstWrong(conditions: readonly Condition[]): Condition | undefined {
-  for (const type of ['Placed', 'Progressing', 'Available']) {
-    const found = conditions.find((one) => one.type === type && one.status === 'False');
-    if (found !== undefined) return found;
-  }
-  return undefined;
-}

@@ -8,7 +8,9 @@ import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
 import type { Assignment, ObjectOf, OrionObject } from '../../src/protocol/objects.ts';
 import type { ClusterView } from '../../src/protocol/api.ts';
 import type { Stats } from '../../src/protocol/watch.ts';
+import { Plans } from './plans.ts';
 import { Ring } from './ring.ts';
+import { UsageFigures } from './usage.ts';
 
 export interface Change {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
@@ -36,8 +38,12 @@ export class World {
   readonly events = this.objects.Event;
   readonly #ofService = new Map<string, Set<string>>();
   readonly #ofNode = new Map<string, Set<string>>();
+  /** Undefined after a change. */
+  #sorted: readonly Assignment[] | undefined;
   readonly #loads = new Map<string, Load>();
   readonly total: Load = { cpu: new Ring(loadsMax), memory: new Ring(loadsMax) };
+  readonly plans = new Plans();
+  readonly usage = new UsageFigures();
   stats: Stats | undefined;
   /** As the leader sees it; as the peer does that is heard, while that has no news of a leader. */
   cluster: ClusterView | undefined;
@@ -51,6 +57,7 @@ export class World {
     for (const kind of objectKinds) this.objects[kind].clear();
     this.#ofService.clear();
     this.#ofNode.clear();
+    this.#sorted = undefined;
     for (const item of items) this.#put(item);
     this.version = version;
     this.listed = true;
@@ -94,11 +101,21 @@ export class World {
     return load;
   }
 
+  hasReplicas(service: string): boolean {
+    return this.#ofService.has(service);
+  }
+
   /** By replica index, the newest revision first. */
   assignmentsOfService(service: string): readonly Assignment[] {
     return this.#assignments(this.#ofService.get(service)).sort(
       (a, b) => a.spec.index - b.spec.index || b.spec.revision - a.spec.revision,
     );
+  }
+
+  /** All of them, by service, then as above. */
+  get sortedAssignments(): readonly Assignment[] {
+    this.#sorted ??= [...this.#ofService.keys()].sort().flatMap((name) => this.assignmentsOfService(name));
+    return this.#sorted;
   }
 
   assignmentsOfNode(node: string): readonly Assignment[] {
@@ -115,6 +132,7 @@ export class World {
     const { name } = object.metadata;
     (this.objects[object.kind] as Map<string, OrionObject>).set(name, object);
     if (object.kind !== 'Assignment') return;
+    this.#sorted = undefined;
     addTo(this.#ofService, object.spec.service, name);
     addTo(this.#ofNode, object.spec.node, name);
   }
@@ -123,6 +141,7 @@ export class World {
     const { name } = object.metadata;
     this.objects[object.kind].delete(name);
     if (object.kind !== 'Assignment') return;
+    this.#sorted = undefined;
     removeFrom(this.#ofService, object.spec.service, name);
     removeFrom(this.#ofNode, object.spec.node, name);
   }

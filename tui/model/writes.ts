@@ -2,19 +2,24 @@
 
 import { unreachable } from '../../src/lib/assert.ts';
 import type { Write } from './messages.ts';
+import { moveText } from './wording.ts';
 
 export function describeWrite(write: Write): string {
   switch (write.kind) {
     case 'scale':
       return `scale service/${write.service} to ${write.replicas}`;
     case 'restart':
-      return `restart service/${write.service}`;
+    case 'stop':
+    case 'start':
+      return `${write.kind} service/${write.service}`;
     case 'undo':
       return `undo service/${write.service}`;
     case 'rollout':
       return `${write.action} the rollout of service/${write.service}`;
     case 'delete':
       return `delete ${write.collection.replace(/s$/, '')}/${write.name}`;
+    case 'move':
+      return `move ${moveText(write.move)}`;
     case 'cordon':
     case 'uncordon':
     case 'drain':

@@ -6,6 +6,7 @@ const members: readonly Route[] = [
   {
     method: 'get',
     path: '/api/cluster',
+    access: 'readonly',
     tag: 'cluster',
     summary: 'What this peer knows of the cluster',
     description: 'Answered without asking anyone, also without a leader.',
@@ -15,6 +16,7 @@ const members: readonly Route[] = [
   {
     method: 'get',
     path: '/api/cluster/stats',
+    access: 'readonly',
     tag: 'cluster',
     summary: 'What the leader knows of peers and nodes',
     description: 'Disks, lag, load and builds: what a watch with stats=true tells each second.',
@@ -24,6 +26,7 @@ const members: readonly Route[] = [
   {
     method: 'post',
     path: '/api/cluster/peers',
+    access: 'admin',
     tag: 'cluster',
     summary: 'Add a peer',
     description: 'It joins as a learner, and is promoted once it has caught up unless it shall stay one.',
@@ -34,6 +37,7 @@ const members: readonly Route[] = [
   {
     method: 'delete',
     path: '/api/cluster/peers/{id}',
+    access: 'admin',
     tag: 'cluster',
     summary: 'Remove a peer, for good',
     answers: { 200: jsonAnswer('MembersAnswer', 'it is removed') },
@@ -42,6 +46,7 @@ const members: readonly Route[] = [
   {
     method: 'post',
     path: '/api/cluster/peers/{id}/promote',
+    access: 'admin',
     tag: 'cluster',
     summary: 'Make a voter of a learner',
     body: { schema: 'PromoteBody', required: false },
@@ -51,6 +56,7 @@ const members: readonly Route[] = [
   {
     method: 'post',
     path: '/api/cluster/transfer',
+    access: 'admin',
     tag: 'cluster',
     summary: 'Hand leadership over',
     body: { schema: 'TransferBody', required: false },
@@ -62,6 +68,7 @@ const members: readonly Route[] = [
 const live = (path: string): Route => ({
   method: 'get',
   path,
+  access: 'public',
   tag: 'health',
   summary: 'Whether this process lives',
   answers: { 200: jsonAnswer('LiveAnswer', 'it does') },
@@ -72,6 +79,7 @@ const live = (path: string): Route => ({
 const ready = (path: string): Route => ({
   method: 'get',
   path,
+  access: 'public',
   tag: 'health',
   summary: 'Whether this peer can serve',
   answers: { 200: jsonAnswer('ReadyAnswer', 'it can'), 503: jsonAnswer('ReadyAnswer', 'not yet, and why') },
@@ -87,6 +95,7 @@ const health: readonly Route[] = [
   {
     method: 'get',
     path: '/metrics',
+    access: 'readonly',
     tag: 'health',
     summary: "This peer's figures, for Prometheus",
     answers: {
@@ -102,6 +111,7 @@ const health: readonly Route[] = [
 const backup: Route = {
   method: 'get',
   path: '/api/backup',
+  access: 'admin',
   tag: 'cluster',
   summary: 'The whole state, as one file',
   description: 'As of one index, in the form that orion restore reads. One at a time on a peer.',
@@ -119,6 +129,7 @@ const described: readonly Route[] = [
   {
     method: 'get',
     path: '/api/openapi.json',
+    access: 'readonly',
     tag: 'documents',
     summary: 'This document',
     answers: {
@@ -129,6 +140,7 @@ const described: readonly Route[] = [
   {
     method: 'get',
     path: '/api/docs',
+    access: 'readonly',
     tag: 'documents',
     summary: 'This document, as a page',
     answers: { 200: { description: 'HTML', content: { type: 'text/html', schema: { type: 'string' } } } },

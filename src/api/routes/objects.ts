@@ -2,7 +2,9 @@
 
 import { limits } from '../../lib/limits.ts';
 import type { SchemaName } from '../../protocol/json-schemas.ts';
+import { logLevels } from '../../protocol/log-level.ts';
 import { collectionOf, objectKinds, type ObjectKind } from '../../protocol/kinds.ts';
+import { deletion } from './object-writes.ts';
 import {
   at,
   consistency,
@@ -17,14 +19,37 @@ import {
   knownTag,
   labelSelector,
   listAnswer,
-  nothing,
   objectAnswer,
   paging,
+  type Parameter,
   type Route,
   submitting,
   unavailable,
   unchangedAnswer,
 } from './route.ts';
+
+const selectingLines: readonly Parameter[] = [
+  {
+    name: 'since',
+    description: 'lines from then on: how long ago, as 10m, or a time (RFC 3339)',
+    schema: { type: 'string' },
+  },
+  { name: 'until', description: 'lines up to then; not with "follow"', schema: { type: 'string' } },
+  {
+    name: 'grep',
+    description: 'lines with this text, or that match an expression between slashes',
+    schema: { type: 'string', minLength: 1, maxLength: limits.logGrepChars },
+  },
+  flagParameter('ignoreCase', 'with "grep": upper and lower case are the same'),
+  {
+    name: 'level',
+    description: 'JSON lines at least as serious, and lines that name no level',
+    schema: { type: 'string', enum: logLevels },
+  },
+];
+
+const readersOf = (kind: ObjectKind): Route['access'] =>
+  kind === 'Token' ? 'admin' : kind === 'Secret' ? 'developer' : 'readonly';
 
 /** A list of them, and one of them. */
 function reads(kind: ObjectKind): readonly Route[] {
@@ -35,6 +60,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path,
+      access: readersOf(kind),
       tag: collection,
       summary: `List ${collection}`,
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
@@ -48,6 +74,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path: `${path}/{name}`,
+      access: readersOf(kind),
       tag: collection,
       summary: `Read one of the ${collection}`,
       query: [consistency, at],
@@ -62,19 +89,14 @@ function reads(kind: ObjectKind): readonly Route[] {
 }
 
 const services: readonly Route[] = [
-  {
-    method: 'delete',
-    path: '/api/services/{name}',
-    tag: 'services',
+  deletion('Service', {
     summary: 'Delete a service',
     description: 'Its replicas are asked to stop in the same step.',
-    headers: [ifMatch, idempotencyKey],
-    answers: { 204: nothing('it is deleted') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
-  },
+  }),
   {
     method: 'post',
     path: '/api/services/{name}/scale',
+    access: 'developer',
     tag: 'services',
     summary: 'Set the number of replicas',
     headers: [ifMatch, idempotencyKey],
@@ -85,6 +107,7 @@ const services: readonly Route[] = [
   {
     method: 'post',
     path: '/api/services/{name}/move',
+    access: 'developer',
     tag: 'services',
     summary: 'Move a replica to another node',
     description: 'Its replacement starts first. The replica stops once that is healthy.',
@@ -96,6 +119,7 @@ const services: readonly Route[] = [
   {
     method: 'get',
     path: '/api/services/{name}/revisions',
+    access: 'readonly',
     tag: 'services',
     summary: 'List the revisions of a service',
     description: `The last ${limits.revisionsMax}, newest first.`,
@@ -106,6 +130,7 @@ const services: readonly Route[] = [
   {
     method: 'post',
     path: '/api/services/{name}/undo',
+    access: 'developer',
     tag: 'services',
     summary: 'Go back to an earlier revision',
     description: 'It is run again as a new revision; how many replicas there are stays as it is.',
@@ -117,6 +142,7 @@ const services: readonly Route[] = [
   {
     method: 'post',
     path: '/api/services/{name}/restart',
+    access: 'developer',
     tag: 'services',
     summary: 'Replace every replica by a new one',
     description: 'The same spec as a new revision, rolled out as any other.',
@@ -127,7 +153,31 @@ const services: readonly Route[] = [
   },
   {
     method: 'post',
+    path: '/api/services/{name}/stop',
+    access: 'developer',
+    tag: 'services',
+    summary: 'Stop every replica',
+    description: 'How many there are stays as it is, also through an apply, until the service is started.',
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'StopBody', required: false },
+    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
+  {
+    method: 'post',
+    path: '/api/services/{name}/start',
+    access: 'developer',
+    tag: 'services',
+    summary: 'Run the replicas of a stopped service again',
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'StartBody', required: false },
+    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
+  {
+    method: 'post',
     path: '/api/services/{name}/rollout',
+    access: 'developer',
     tag: 'services',
     summary: 'Promote, abort, pause or resume a rollout',
     description: 'Refused with CONFLICT while no rollout is under way.',
@@ -139,6 +189,7 @@ const services: readonly Route[] = [
   {
     method: 'get',
     path: '/api/services/{name}/logs',
+    access: 'readonly',
     tag: 'services',
     summary: 'Read what the replicas write',
     description:
@@ -149,12 +200,14 @@ const services: readonly Route[] = [
         'previous',
         'what earlier runs and replaced replicas wrote, also of a service that was deleted, as far as nodes keep it',
       ),
+      flagParameter('access', 'what proxies answered for the service, in place of its output'),
       countParameter(
         'tail',
-        `lines before the end to begin with, of each replica; absent: ${limits.logTailLines}`,
+        `lines before the end to begin with, of each replica; absent: ${limits.logTailLines}, or ${limits.logTailLinesMax} if lines are selected`,
         limits.logTailLinesMax,
       ),
       countParameter('replica', 'only the replica of that index', limits.replicasMax),
+      ...selectingLines,
     ],
     answers: {
       200: {
@@ -162,7 +215,30 @@ const services: readonly Route[] = [
         content: { type: 'text/plain', schema: { type: 'string' } },
       },
     },
-    errors: ['NOT_FOUND', ...unavailable],
+    errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+  },
+  {
+    method: 'get',
+    path: '/api/services/{name}/tunnel',
+    access: 'developer',
+    tag: 'tunnels',
+    summary: 'Run a program in a replica, copy its files, or connect with its ports',
+    description: [
+      'A WebSocket. Its first message is text: {kind: "exec", command, terminal?: {columns, rows, term}}, {kind: "forward", port},',
+      '{kind: "read", path} or {kind: "write", path}. All others are binary; their first byte says what follows. To the node: 0 input',
+      '(empty: its end), 3 the new size of the terminal, 4 a signal. From there: 1 output, 2 standard error, and last 5 the exit code or',
+      '6 why there is none. docs/http-api.md says more.',
+    ].join(' '),
+    query: [
+      countParameter('replica', 'the replica of that index; absent: any that is ready', limits.replicasMax),
+    ],
+    answers: {
+      200: {
+        description: 'never: the answer is 101, and the WebSocket is open',
+        content: { type: 'text/plain', schema: { type: 'string' } },
+      },
+    },
+    errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
 ];
 
@@ -170,6 +246,7 @@ const settings: readonly Route[] = [
   {
     method: 'put',
     path: '/api/settings/{name}',
+    access: 'developer',
     tag: 'settings',
     summary: 'Write a setting',
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
@@ -181,30 +258,15 @@ const settings: readonly Route[] = [
     // NOT_FOUND: a repeat of a request whose setting is gone since.
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
-    method: 'delete',
-    path: '/api/settings/{name}',
-    tag: 'settings',
-    summary: 'Delete a setting',
-    headers: [ifMatch, idempotencyKey],
-    answers: { 204: nothing('it is deleted') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
-  },
+  deletion('Setting', { summary: 'Delete a setting' }),
 ];
 
 const nodes: readonly Route[] = [
-  {
-    method: 'delete',
-    path: '/api/nodes/{name}',
-    tag: 'nodes',
-    summary: 'Forget a node that is down',
-    headers: [ifMatch, idempotencyKey],
-    answers: { 204: nothing('it is forgotten') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
-  },
+  deletion('Node', { summary: 'Forget a node that is down' }, { access: 'admin', answer: 'it is forgotten' }),
   {
     method: 'get',
     path: '/api/nodes/{name}/loss',
+    access: 'readonly',
     tag: 'nodes',
     summary: 'Plan the loss of a node',
     description: 'Where its replicas would be placed without it. Nothing is changed.',
@@ -217,6 +279,7 @@ const nodes: readonly Route[] = [
   {
     method: 'get',
     path: '/api/rebalance',
+    access: 'readonly',
     tag: 'nodes',
     summary: 'Plan moves of replicas that make nodes even',
     description: 'Nothing is changed. Make the first move, wait for its end, and plan anew.',
@@ -250,6 +313,7 @@ function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' 
   return {
     method: 'post',
     path: `/api/nodes/{name}/${verb}`,
+    access: 'admin',
     tag: 'nodes',
     ...about,
     headers: [ifMatch, idempotencyKey],
@@ -262,6 +326,7 @@ const manifests: readonly Route[] = [
   {
     method: 'post',
     path: '/api/apply',
+    access: 'developer',
     tag: 'manifests',
     summary: 'Have the cluster want what manifests say',
     description:
@@ -276,7 +341,7 @@ const manifests: readonly Route[] = [
       200: jsonAnswer('ApplyAnswer', 'what it would do (dryRun)'),
       202: jsonAnswer('ApplyAnswer', 'it is committed; what runs follows'),
     },
-    errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
+    errors: ['INVALID', 'PRECONDITION_FAILED', 'MISSING_ARCHIVE', ...submitting],
   },
 ];
 
@@ -284,6 +349,7 @@ const operations: readonly Route[] = [
   {
     method: 'get',
     path: '/api/operations/{id}',
+    access: 'readonly',
     tag: 'operations',
     summary: 'Ask how a write ended',
     description: 'After a 504 of it; the last 100,000 writes are remembered.',
@@ -294,6 +360,7 @@ const operations: readonly Route[] = [
   {
     method: 'get',
     path: '/api/audit',
+    access: 'developer',
     tag: 'operations',
     summary: 'List the last writes of users',
     description: 'Applied and refused, newest first.',
@@ -311,11 +378,14 @@ const operations: readonly Route[] = [
   },
 ];
 
+const routes: readonly Route[] = [deletion('Route', { summary: 'Delete a route' })];
+
 /** Beside the reads, which every kind has. */
 const others: Partial<Readonly<Record<ObjectKind, readonly Route[]>>> = {
   Service: services,
   Node: nodes,
   Setting: settings,
+  Route: routes,
 };
 
 export const routesOfObjects: readonly Route[] = [

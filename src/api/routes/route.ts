@@ -6,12 +6,15 @@
 import type { ErrorCode } from '../../lib/errors.ts';
 import { servingLimits } from '../../lib/limits.ts';
 import type { JsonSchema, SchemaName } from '../../protocol/json-schemas.ts';
+import type { Access } from '../../protocol/roles.ts';
 
 export interface Route {
   readonly method: 'get' | 'put' | 'post' | 'delete';
   /** As OpenAPI writes it: `{name}` is a parameter. */
   readonly path: string;
   readonly tag: string;
+  /** Who may call it in a locked cluster. */
+  readonly access: Access;
   /** What it does, in a few words. */
   readonly summary: string;
   /** More of it, in sentences. */
@@ -19,6 +22,8 @@ export interface Route {
   readonly query?: readonly Parameter[];
   readonly headers?: readonly Parameter[];
   readonly body?: { readonly schema: SchemaName; readonly required: boolean };
+  /** Type of a body that is no text. */
+  readonly binaryBody?: string;
   /** By status. */
   readonly answers: Readonly<Record<number, Answer>>;
   /** Beside those that every route has: see {@link errorsOf}. */
@@ -43,7 +48,8 @@ export interface Answer {
 /** Every code that the route may answer with. */
 export function errorsOf(route: Route): readonly ErrorCode[] {
   const codes = [
-    'FORBIDDEN',
+    ...(['FORBIDDEN', 'LOCKED'] as const),
+    ...(route.access === 'public' ? [] : (['UNAUTHENTICATED'] as const)),
     ...(['TIMEOUT', 'HEADERS_TOO_LARGE', 'RATE_LIMITED'] as const),
     // Of a peer that is full of connections, or stops.
     ...(['BUSY', 'NO_LEADER'] as const),

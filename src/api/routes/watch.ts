@@ -1,6 +1,6 @@
 // The route of watches.
 
-import { firstKinds } from '../watch-request.ts';
+import { firstKinds } from '../../protocol/kinds.ts';
 import type { Parameter, Route } from './route.ts';
 import { fieldSelector, labelSelector, unavailable } from './route.ts';
 
@@ -14,6 +14,7 @@ export const routesOfWatches: readonly Route[] = [
   {
     method: 'get',
     path: '/api/watch',
+    access: 'readonly',
     tag: 'watch',
     summary: 'Hear of every change',
     description: [

@@ -1,6 +1,6 @@
 // The folder of an `orion dev`: made once, found again by every later start with its ports and its data.
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { loadCluster, type ClusterConfig } from '../../config/cluster.ts';
@@ -43,6 +43,7 @@ export async function openDevFolder(path: string, peerCount: number | undefined)
   }
   const configFile = join(folder, 'cluster.toml');
   if (existsSync(configFile)) {
+    keepFromGit(folder);
     const config = loadCluster(configFile);
     await assertFits(path, config, peerCount);
     return { path: folder, configFile, config };
@@ -51,10 +52,20 @@ export async function openDevFolder(path: string, peerCount: number | undefined)
   makeFolder(folder);
   try {
     writeFileSync(configFile, text);
+    keepFromGit(folder);
   } catch (error) {
     throw unusable(path, error);
   }
   return { path: folder, configFile, config: loadCluster(configFile) };
+}
+
+/** What the folder of a dev holds. */
+const ownNames = /^(?:cluster\.toml|dev\.json|logs|(?:peer|node)-\d+)$/;
+
+/** The data of a cluster is no part of the program beside it: neither for git, nor for a service with `source: .`. */
+function keepFromGit(folder: string): void {
+  if (readdirSync(folder).every((name) => ownNames.test(name)))
+    writeFileSync(join(folder, '.gitignore'), '*\n');
 }
 
 /** With its missing parents; one that exists is fine. Throws `USAGE`. */

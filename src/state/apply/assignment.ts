@@ -9,19 +9,20 @@
 // A6. From level 2 on, an assignment says whether it is ready, and since when by the clock of the leader.
 // A7. A replica gives its room up to a service of higher priority alone.
 // A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision. So even a
-//     crashed replica, which its agent may have started again, stays until its end is reported.
+//     crashed replica, which its agent may have started again, stays until it is reported as stopped.
 
 import { isAskedFor } from '../../protocol/every-node.ts';
 import { misfit, roomOf } from '../../protocol/fit.ts';
 import type { AssignmentReport, CommandResult } from '../../protocol/command.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
-import { workloadWith } from '../../protocol/references.ts';
+import type { Placement } from '../../protocol/placement-schema.ts';
 import { isRecreated, mustEndFirst } from '../../protocol/recreate.ts';
 import { holdsSlot, isLive, isReady, isReserving, priorityOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
 import { succeed, withdrawn } from './succession.ts';
+import { workloadNow } from './uses.ts';
 
 type Create = CommandOf<'assignment.create'>;
 
@@ -43,9 +44,11 @@ export function createAssignment(overlay: Overlay, command: Create): CommandResu
       index: command.index,
       node: command.node,
       desired: 'running',
-      workload: workloadWith(spec, (setting) => overlay.get('setting', setting)?.spec.data, overlay.level),
+      workload: workloadNow(overlay, spec),
       ...careOf(spec),
+      ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(command.replaces !== undefined && { replaces: command.replaces }),
+      ...gpusFor(overlay, command.node, spec.placement),
       ...(overlay.level >= 2 && { fence: overlay.index }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
@@ -54,6 +57,13 @@ export function createAssignment(overlay: Overlay, command: Create): CommandResu
   succeed(overlay, assignment);
   overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
   return { kind: 'object', created: true, object: assignment };
+}
+
+/** The first that are free. */
+function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assignment['spec'], 'gpus'> {
+  const node = overlay.get('node', name);
+  if (gpus === undefined || node === undefined) return {};
+  return { gpus: roomOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
 }
 
 /** A user's wish, held to the same rules as a plan of the controllers. */
@@ -183,8 +193,7 @@ export function askToStop(overlay: Overlay, assignment: Assignment): void {
   const { state } = assignment.status;
   const alone = withdrawn(overlay, assignment);
   const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
-  const mayRun = isReserving(assignment) && isRecreated(overlay.get('service', assignment.spec.service)); // A8
-  if (hasStopped && !mayRun) overlay.delete(assignment);
+  if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
   else {
     const { readySince: _readySince, ...status } = assignment.status;
     overlay.put('assignment', {
@@ -194,6 +203,10 @@ export function askToStop(overlay: Overlay, assignment: Assignment): void {
     });
   }
 }
+
+/** A8. Its agent may have started it since its last report. */
+export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
+  isReserving(assignment) && isRecreated(overlay.get('service', assignment.spec.service));
 
 /** What agents have to know beside the workload. */
 const careOf = ({
@@ -219,12 +232,14 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (assignment === undefined || assignment.spec.node !== command.node) continue;
     if (assignment.status.state === 'lost') continue; // A4
     if (report.sequence <= assignment.status.sequence) continue; // A2
+    const reported = withReport(assignment, report, overlay);
     const isOver = report.state === 'exited' || report.state === 'failed';
-    if (isOver && (assignment.spec.desired === 'stopped' || hasNeverRun(assignment, report))) {
-      overlay.delete(assignment);
-    } else {
-      overlay.put('assignment', withReport(assignment, report, overlay));
-    }
+    // A8: a crash may be on its way here when the replica is asked to stop.
+    const isStopped =
+      assignment.spec.desired === 'stopped' &&
+      (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
+    if (isOver && (isStopped || hasNeverRun(assignment, report))) overlay.delete(assignment);
+    else overlay.put('assignment', reported);
   }
   return { kind: 'done' };
 }

@@ -4,22 +4,26 @@
 // M2. A repeated manifest changes nothing, whatever the order of its keys. It only ends the notice of a failed rollout (R6 of
 //     revision.ts).
 // M3. Only owners named in the request are pruned.
-// M4. Every setting that a service uses is there, and fits.
+// M4. Every setting and every secret that a service uses is there, and fits.
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../protocol/command.ts';
 import type { Service } from '../../protocol/objects.ts';
-import { settingIssues } from '../../protocol/references.ts';
 import { workloadOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { type CommandOf, refused, unmetPrecondition } from './judge.ts';
+import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
+import { portIssues } from './ports.ts';
 import { acceptRevert, beginRevision, keepAsked } from './revision.ts';
+import { applyRoute, refusedRoutes } from './route.ts';
+import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
-import { settingFacts } from './uses.ts';
+import { keepStopped } from './stopping.ts';
+import { useIssues } from './uses.ts';
 
 export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult {
   const { manifests, prune } = command;
@@ -35,6 +39,7 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   if (unmet !== undefined) return unmet;
   const unusable = findUnusable(overlay, manifests);
   if (unusable.length > 0) {
+    // Stored with the operation, so a change of these words needs a level; the issues name secrets.
     const message = 'A service could not run with the settings that there are: mend what is listed.';
     return refused('INVALID', message, unusable);
   }
@@ -42,15 +47,35 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   if (unstartable.length > 0) {
     return refused('INVALID', 'A service would wait for ever: mend what is listed.', unstartable);
   }
+  const unreachable = unreachableIn(overlay, command);
+  if (unreachable !== undefined) return unreachable;
   const changes: ObjectChange[] = [];
   for (const { owner, services } of manifests) {
     for (const wanted of services) {
       changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, owner, wanted) });
     }
   }
+  for (const { owner, routes = [] } of manifests) {
+    for (const route of routes) changes.push(applyRoute(overlay, owner, route));
+  }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
   return { kind: 'applied', changes };
 }
+
+/** What clients could not reach: most requests say nothing of that, and are not compared with all other services. */
+function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
+  if (!command.manifests.some(asksForPlaces)) return undefined;
+  const outcome = outcomeOf(overlay, command);
+  const closed = portIssues(outcome);
+  if (closed.length === 0) return refusedRoutes(overlay, outcome);
+  return refused('INVALID', 'A port is taken on every node: mend what is listed.', closed);
+}
+
+const asksForPlaces = ({ services, routes }: Manifest): boolean =>
+  routes !== undefined ||
+  services.some(
+    ({ spec }) => spec.publish !== undefined || spec.ports.some(({ port }) => port !== undefined),
+  );
 
 function findListedTwice(manifests: readonly Manifest[]): Issue[] {
   const seen = new Set<string>();
@@ -67,11 +92,6 @@ function findListedTwice(manifests: readonly Manifest[]): Issue[] {
     }
   }
   return issues;
-}
-
-/** Several manifests are told apart by their numbers. */
-function rootOf(manifests: readonly Manifest[], number: number): string {
-  return manifests.length === 1 ? '' : `[${number}].`;
 }
 
 /** M1. */
@@ -94,7 +114,8 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
 function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
   const [only, ...others] = command.manifests.flatMap(({ services }) => services);
-  if (only === undefined || others.length > 0 || command.prune) {
+  const hasRoutes = command.manifests.some(({ routes }) => routes !== undefined);
+  if (only === undefined || others.length > 0 || hasRoutes || command.prune) {
     return refused('INVALID', 'If-Match and If-None-Match go with one service, and without prune.');
   }
   return unmetPrecondition(command, overlay.get('service', only.name));
@@ -102,11 +123,11 @@ function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): Co
 
 /** M4. */
 function findUnusable(overlay: Overlay, manifests: readonly Manifest[]): Issue[] {
-  const facts = settingFacts(overlay);
+  const issuesOf = useIssues(overlay);
   const issues: Issue[] = [];
   for (const [number, { services }] of manifests.entries()) {
     for (const [position, { spec }] of services.entries()) {
-      for (const { path, message } of settingIssues(spec, facts)) {
+      for (const { path, message } of issuesOf(spec)) {
         const field = path === '' ? '' : `.${path}`;
         issues.push({ path: `${rootOf(manifests, number)}spec.services[${position}]${field}`, message });
       }
@@ -116,8 +137,10 @@ function findUnusable(overlay: Overlay, manifests: readonly Manifest[]): Issue[]
   return issues;
 }
 
-function applyService(overlay: Overlay, owner: string, wanted: ManifestService): ObjectChange['action'] {
-  const existing = overlay.get('service', wanted.name);
+function applyService(overlay: Overlay, owner: string, written: ManifestService): ObjectChange['action'] {
+  const existing = overlay.get('service', written.name);
+  const kept = keepScale(written.spec, existing?.spec.replicas);
+  const wanted = { ...written, spec: keepStopped(kept, existing?.spec) };
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1 });
     return 'created';
@@ -132,7 +155,8 @@ function applyService(overlay: Overlay, owner: string, wanted: ManifestService):
     metadata: { ...existing.metadata, labels: wanted.labels },
     spec: wanted.spec,
   };
-  if (same(workloadOf(existing.spec), workloadOf(wanted.spec))) {
+  const keepsGpus = existing.spec.placement.gpus === wanted.spec.placement.gpus;
+  if (keepsGpus && same(workloadOf(existing.spec), workloadOf(wanted.spec))) {
     overlay.put('service', asked);
     keepAsked(overlay, asked);
     const { health, onIsolation } = wanted.spec;
@@ -163,14 +187,10 @@ function newService(overlay: Overlay, owner: string, { name, labels, spec }: Man
 
 /** M3. */
 function pruneOwners(overlay: Overlay, manifests: readonly Manifest[]): ObjectChange[] {
-  const owners = new Set(manifests.map(({ owner }) => owner));
-  const listed = new Set(manifests.flatMap(({ services }) => services.map(({ name }) => name)));
-  const changes: ObjectChange[] = [];
-  for (const service of overlay.services()) {
-    const { name, owner } = service.metadata;
-    if (owner === undefined || !owners.has(owner) || listed.has(name)) continue;
-    removeService(overlay, service);
-    changes.push({ kind: 'Service', name, action: 'deleted' });
-  }
-  return changes;
+  return prunedBy(overlay, manifests).map((one) => {
+    const { kind, metadata } = one;
+    if (kind === 'Service') removeService(overlay, one);
+    else overlay.delete(one);
+    return { kind, name: metadata.name, action: 'deleted' };
+  });
 }

@@ -6,20 +6,26 @@
 // N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node returns without it:
 //     another one would run it again. Its agent is told to stop it, and answers how it ended.
 // N5. Cordon, drain and labels of a node (maintenance.ts) stay when its agent registers again.
+// N6. The architecture of a node is its label `arch`, unless its agent or a person gives it another one.
+// N7. What should stop is gone if the node registers without it. Its agent may be starting it, however: where two must not run at once (A8
+//     of assignment.ts), it stays until the agent answers.
 
 import { unreachable } from '../../lib/assert.ts';
 import type { CommandResult } from '../../protocol/command.ts';
 import { isAskedFor } from '../../protocol/every-node.ts';
+import type { MachineFacts } from '../../protocol/machine-facts.ts';
 import type { Assignment, Node, NodeState } from '../../protocol/objects.ts';
 import { isEnded, isUnknown } from '../../protocol/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
-import { slotHolder } from './assignment.ts';
+import { mayRunAgain, slotHolder } from './assignment.ts';
+import { expelMachine } from './security.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
 import { withdrawn } from './succession.ts';
 
 export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
-  const { node: name, labels, address, capacity } = command;
+  const { node: name, address, capacity, capabilities, facts } = command;
+  const labels = facts === undefined ? command.labels : { arch: facts.arch, ...command.labels }; // N6
   const existing = overlay.get('node', name);
   const conditions = withConditions(
     existing?.status.conditions ?? [],
@@ -27,6 +33,8 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     overlay.time,
   );
   const isPlain = overlay.level < 2;
+  // It goes on without its agent, which tells of changes.
+  const proxy = capabilities?.includes('network') === true ? existing?.status.proxy : undefined;
   const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
   const allLabels = { ...labels, ...spec.labels };
   const node: Node = {
@@ -38,10 +46,12 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     status: {
       state: 'ready',
       address,
-      capacity,
+      capacity: { ...capacity, ...(facts !== undefined && facts.gpus.length > 0 && { gpus: facts.gpus }) },
       allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
       runtimes: [...command.runtimes],
-      ...(!isPlain && { labels }),
+      ...(facts !== undefined && statusOfMachine(facts)),
+      ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
+      ...(proxy !== undefined && { proxy }),
       conditions,
     },
   };
@@ -57,11 +67,22 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
       } else overlay.delete(assignment);
     } else if (assignment.spec.desired === 'stopped' && !stillRuns) {
-      overlay.delete(assignment);
+      if (mayRunAgain(overlay, assignment)) overlay.put('assignment', beforeNews(assignment)); // N7
+      else overlay.delete(assignment);
     }
   }
   return { kind: 'object', created: existing === undefined, object: node };
 }
+
+const statusOfMachine = ({
+  arch,
+  disks,
+  runtimes,
+}: MachineFacts): Pick<Node['status'], 'arch' | 'disks' | 'runtimeVersions'> => ({
+  arch,
+  runtimeVersions: runtimes,
+  ...(disks.length > 0 && { disks }),
+});
 
 /** A replica of an older revision is wanted as long as no other, of any revision, stands in for it. */
 function isWanted(overlay: Overlay, { spec }: Assignment): boolean {
@@ -82,8 +103,13 @@ function revive(overlay: Overlay, assignment: Assignment): void {
     readySince: _since,
     ...status
   } = assignment.status;
-  overlay.put('assignment', { ...assignment, status: { ...status, state: 'starting', sequence: 0 } });
+  overlay.put('assignment', beforeNews({ ...assignment, status: { ...status, state: 'starting' } }));
 }
+
+const beforeNews = (assignment: Assignment): Assignment => ({
+  ...assignment,
+  status: { ...assignment.status, sequence: 0 },
+});
 
 export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>): CommandResult {
   const { state, reason } = command;
@@ -110,13 +136,19 @@ function lose(overlay: Overlay, assignment: Assignment): void {
 
 export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): CommandResult {
   const node = overlay.get('node', command.name);
-  if (node === undefined) return notFound('Node', command.name);
+  if (node === undefined) {
+    // Its agent may have joined, and never connected.
+    return expelMachine(overlay, 'agent', command.name)
+      ? { kind: 'deleted' }
+      : notFound('Node', command.name);
+  }
   const unmet = unmetPrecondition(command, node);
   if (unmet !== undefined) return unmet;
   if (node.status.state !== 'down') {
     return refused('CONFLICT', isInUse(command.name, node.status.state, overlay.level));
   }
   overlay.delete(node);
+  expelMachine(overlay, 'agent', command.name);
   for (const assignment of overlay.assignmentsOfNode(command.name)) {
     if (assignment.status.state !== 'lost') continue;
     if (overlay.level < 2 || !isUnknown(assignment)) overlay.delete(assignment);

@@ -10,11 +10,12 @@
 // R6. A revision that a failed rollout brought back says so until a user asks for what it is, or changes it.
 
 import { limits } from '../../lib/limits.ts';
-import type { Service } from '../../protocol/objects.ts';
+import type { Service, ServiceSpec } from '../../protocol/objects.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
 import { progressingType, resultOf, rollingOut } from '../../protocol/progress.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { settleRevision } from './hooks.ts';
 
 /**
  * Puts `service` as its revision `revision`, which begins here. `repeats`: the earlier one whose workload it runs again. `reverts`: the
@@ -45,12 +46,17 @@ export function beginRevision(
     index: overlay.index,
     time: overlay.time,
     actor: overlay.actor,
-    spec,
+    spec: lasting(spec),
     labels: metadata.labels,
     result: 'progressing',
     ...(repeats !== undefined && { repeats }),
     ...(reverts !== undefined && { reverts }),
   });
+}
+
+/** `spec` without what an undo leaves as it is anyway (S1 of stopping.ts). */
+function lasting({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
+  return spec;
 }
 
 /** R2, R5: there is room for one more afterwards. */
@@ -81,7 +87,8 @@ function originOf(overlay: Overlay, service: Service): number {
 /** R4; `service` as it was put. */
 export function keepAsked(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
-  if (row !== undefined) overlay.putRevision({ ...row, spec: service.spec, labels: service.metadata.labels });
+  if (row !== undefined)
+    overlay.putRevision({ ...row, spec: lasting(service.spec), labels: service.metadata.labels });
   acceptRevert(overlay, service);
 }
 
@@ -107,7 +114,10 @@ export function keepResult(overlay: Overlay, service: Service): void {
   const { message: _message, ...rest } = row;
   const said = service.status.conditions.find(({ type }) => type === progressingType);
   const message = overlay.level >= 2 && result === 'failed' && said !== undefined && said.message;
-  overlay.putRevision({ ...rest, result, ...(message !== false && { message }) });
+  const after = { ...rest, result, ...(message !== false && { message }) };
+  if (result === row.result) return overlay.putRevision(after);
+  const asking = settleRevision(overlay, service, after);
+  if (asking !== service) overlay.put('service', asking);
 }
 
 /** R2. */

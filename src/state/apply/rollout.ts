@@ -10,7 +10,6 @@ import type { CommandResult, RolloutAction } from '../../protocol/command.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
 import { revertOf } from '../../protocol/progress.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
-import { workloadWith } from '../../protocol/references.ts';
 import { holdsSlot, isLive, isReady } from '../../protocol/replica.ts';
 import { revertTarget } from '../../protocol/revert.ts';
 import { rolloutRules } from '../../protocol/rollout-policy.ts';
@@ -18,8 +17,12 @@ import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
+import { settleRevision } from './hooks.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { withPublished } from './ports.ts';
 import { beginRevision, currentOf } from './revision.ts';
+import { keepStopped } from './stopping.ts';
+import { workloadNow } from './uses.ts';
 
 export function askOfRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
   const { name, action } = command;
@@ -112,8 +115,8 @@ function plannedFor(
 }
 
 function targetOf(overlay: Overlay, service: Service): RevisionRow | string {
-  return revertTarget(service, overlay.revisionsOf(service.metadata.name), (setting) => {
-    const version = overlay.get('setting', setting)?.metadata.resourceVersion;
+  return revertTarget(service, overlay.revisionsOf(service.metadata.name), (table, name) => {
+    const version = overlay.get(table, name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });
 }
@@ -124,13 +127,19 @@ function revert(
   { target, message }: { readonly target: RevisionRow; readonly message: string },
 ): CommandResult {
   const failed = currentOf(overlay, service);
-  if (failed !== undefined) overlay.putRevision({ ...failed, result: 'failed', message });
+  const asking =
+    failed === undefined
+      ? service
+      : settleRevision(overlay, service, { ...failed, result: 'failed', message });
   const reverts = service.status.revision;
   const revision = reverts + 1;
   const before: Service = {
-    ...service,
+    ...asking,
     metadata: { ...service.metadata, labels: target.labels },
-    spec: { ...target.spec, replicas: service.spec.replicas },
+    spec: keepStopped(
+      { ...withPublished(overlay, service, target.spec), replicas: service.spec.replicas },
+      service.spec,
+    ),
   };
   beginRevision(overlay, before, { revision, repeats: target.repeats ?? target.revision, reverts });
   const begun = overlay.get('service', service.metadata.name) ?? before;
@@ -146,12 +155,12 @@ function revert(
 
 /** L1, L2. */
 function takeOver(overlay: Overlay, { metadata, spec, status }: Service): void {
-  const workload = workloadWith(spec, (name) => overlay.get('setting', name)?.spec.data, overlay.level);
+  const workload = workloadNow(overlay, spec);
   const chosen = new Map<number, readonly Assignment[]>();
   for (const row of overlay.assignmentsOfService(metadata.name)) {
     const { serviceUid, index } = row.spec;
     if (serviceUid !== metadata.uid || !isLive(row) || !holdsSlot(row)) continue;
-    if (!same(row.spec.workload, workload)) continue;
+    if (!same(row.spec.workload, workload) || row.spec.gpus?.length !== spec.placement.gpus) continue;
     const line = lineOf(overlay, row);
     const other = chosen.get(index);
     if (other === undefined || (line.some(isReady) && !other.some(isReady))) chosen.set(index, line);

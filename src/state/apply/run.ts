@@ -10,15 +10,42 @@ import {
   reportAssignments,
   stopAssignment,
 } from './assignment.ts';
+import {
+  deleteCertificate,
+  forgetCertificate,
+  putCertificate,
+  reportCertificate,
+  wantCertificate,
+} from './certificate.ts';
 import { recordEvents } from './event.ts';
+import { endHook, giveHook, loseHook } from './hooks.ts';
 import { stale } from './judge.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
+import { setProxy } from './proxy.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState } from './node.ts';
+import { deleteRoute } from './route.ts';
 import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
+import {
+  admitMachine,
+  createInvite,
+  forgetAuthorities,
+  foundSecurity,
+  joinMachines,
+  lockCluster,
+  progressPeer,
+  removeMachine,
+  renewMachine,
+  replaceAuthority,
+  restorePeer,
+} from './security.ts';
+import { autoscaleService } from './scaling.ts';
 import { deleteService, restartService, scaleService, setServiceConditions, undoService } from './service.ts';
+import { startService, stopService } from './stopping.ts';
 import { deleteSetting, putSetting } from './setting.ts';
+import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
+import { createToken, deleteToken } from './token.ts';
 
 /** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
 export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {
@@ -36,12 +63,20 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return undoService(overlay, command);
     case 'service.restart':
       return restartService(overlay, command);
+    case 'service.stop':
+      return stopService(overlay, command);
+    case 'service.start':
+      return startService(overlay, command);
     case 'service.rollout':
       return askOfRollout(overlay, command);
     case 'service.delete':
       return deleteService(overlay, command);
+    case 'route.delete':
+      return deleteRoute(overlay, command);
     case 'service.conditions':
       return setServiceConditions(overlay, command);
+    case 'service.autoscale':
+      return autoscaleService(overlay, command);
     case 'rollout.promote':
       return promoteRollout(overlay, command);
     case 'rollout.revert':
@@ -50,6 +85,28 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return putSetting(overlay, command);
     case 'setting.delete':
       return deleteSetting(overlay, command);
+    case 'secret.put':
+      return putSecret(overlay, command);
+    case 'secret.delete':
+      return deleteSecret(overlay, command);
+    case 'secret.reseal':
+      return resealSecrets(overlay, command);
+    case 'secret.keep':
+      return keepSecret(overlay, command);
+    case 'certificate.put':
+      return putCertificate(overlay, command);
+    case 'certificate.delete':
+      return deleteCertificate(overlay, command);
+    case 'certificate.want':
+      return wantCertificate(overlay, command);
+    case 'certificate.report':
+      return reportCertificate(overlay, command);
+    case 'certificate.forget':
+      return forgetCertificate(overlay, command);
+    case 'token.create':
+      return createToken(overlay, command);
+    case 'token.delete':
+      return deleteToken(overlay, command);
     case 'event.record':
       return recordEvents(overlay, command);
     case 'level.raise':
@@ -68,6 +125,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return labelNode(overlay, command);
     case 'node.evict':
       return evictReplicas(overlay, command);
+    case 'node.proxy':
+      return setProxy(overlay, command);
     case 'node.drained':
       return setDrained(overlay, command);
     case 'assignment.create':
@@ -80,6 +139,34 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return preemptAssignment(overlay, command);
     case 'assignment.report':
       return reportAssignments(overlay, command);
+    case 'security.found':
+      return foundSecurity(overlay, command);
+    case 'security.lock':
+      return lockCluster(overlay);
+    case 'security.rotate':
+      return replaceAuthority(overlay, command);
+    case 'security.forget':
+      return forgetAuthorities(overlay);
+    case 'invite.create':
+      return createInvite(overlay, command);
+    case 'machine.join':
+      return joinMachines(overlay, command);
+    case 'machine.admit':
+      return admitMachine(overlay, command);
+    case 'machine.restore':
+      return restorePeer(overlay, command);
+    case 'machine.renew':
+      return renewMachine(overlay, command);
+    case 'machine.progress':
+      return progressPeer(overlay, command);
+    case 'machine.remove':
+      return removeMachine(overlay, command);
+    case 'hook.give':
+      return giveHook(overlay, command);
+    case 'hook.lose':
+      return loseHook(overlay, command);
+    case 'hook.end':
+      return endHook(overlay, command);
     default:
       return unreachable(command);
   }

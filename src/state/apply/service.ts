@@ -3,11 +3,12 @@
 import type { CommandResult } from '../../protocol/command.ts';
 import type { Service } from '../../protocol/objects.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
-import { settingIssues } from '../../protocol/references.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { askToStop } from './assignment.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { outcomeWith } from './outcome.ts';
+import { portIssues, withPublished } from './ports.ts';
 import {
   beginRevision,
   dropRevisions,
@@ -16,13 +17,19 @@ import {
   repeatRevision,
   revisionBefore,
 } from './revision.ts';
-import { settingFacts } from './uses.ts';
+import { keepScale } from './scaling.ts';
+import { keepStopped } from './stopping.ts';
+import { useIssues } from './uses.ts';
 
 export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): CommandResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
+  if (service.spec.scale !== undefined) {
+    const message = `The load decides how many replicas the service "${command.name}" has: change min and max of its \`scale\`, or remove that.`;
+    return refused('CONFLICT', message);
+  }
   if (service.spec.everyNode === true) {
     const message = `The service "${command.name}" runs once on every node: to scale it, replace everyNode by replicas in its manifest.`;
     return refused('CONFLICT', message);
@@ -51,13 +58,19 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
       `The service "${command.name}" is at revision ${revision}: restart it instead.`,
     );
   }
-  const { everyNode: _everyNode, ...earlier } = target.spec;
+  const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
   const { replicas, everyNode } = service.spec;
-  const spec = { ...earlier, replicas, ...(everyNode !== undefined && { everyNode }) };
-  const issues = settingIssues(spec, settingFacts(overlay));
+  const kept = keepScale({ ...earlier, replicas, ...(everyNode !== undefined && { everyNode }) });
+  const spec = keepStopped(kept, service.spec);
+  const issues = useIssues(overlay)(spec);
   if (issues.length > 0) {
     const message = `Revision ${target.revision} could not run with the settings that there are now.`;
     return refused('INVALID', message, issues);
+  }
+  const closed = portIssues(outcomeWith(overlay, service.metadata.name, spec));
+  if (closed.length > 0) {
+    const message = `Revision ${target.revision} has a port on which every node listens by now.`;
+    return refused('INVALID', message, closed);
   }
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
   const repeats = target.repeats ?? target.revision;
@@ -80,6 +93,9 @@ export function restartService(overlay: Overlay, command: CommandOf<'service.res
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
+  if (service.spec.stopped === true) {
+    return refused('CONFLICT', `The service "${command.name}" is stopped: start it instead.`);
+  }
   repeatRevision(overlay, service);
   return { kind: 'object', created: false, object: service };
 }

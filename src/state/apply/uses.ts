@@ -1,10 +1,14 @@
-// What a command must know of the settings that services use. Each is measured once for a command.
+// What a command must know of the settings and secrets that services use. Each setting is measured once for a command.
 
-import { factsOf, type SettingFacts } from '../../protocol/references.ts';
+import type { Issue } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Service, ServiceSpec, Workload } from '../../protocol/objects.ts';
+import { factsOf, type SettingFacts, settingIssues, workloadWith } from '../../protocol/references.ts';
+import { type SecretFacts, secretIssues } from '../../protocol/secret-references.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** Facts of a setting as the command leaves it; undefined when there is none of that name. */
-export function settingFacts(overlay: Overlay): (setting: string) => SettingFacts | undefined {
+function settingFacts(overlay: Overlay): (setting: string) => SettingFacts | undefined {
   const known = new Map<string, SettingFacts | undefined>();
   return (name) => {
     if (!known.has(name)) {
@@ -14,3 +18,32 @@ export function settingFacts(overlay: Overlay): (setting: string) => SettingFact
     return known.get(name);
   };
 }
+
+const secretFacts =
+  (overlay: Overlay): SecretFacts =>
+  (name) =>
+    overlay.get('secret', name)?.spec;
+
+/** Why replicas of a service could not run with the settings and secrets that there are. Paths start at the service. */
+export function useIssues(overlay: Overlay): (spec: ServiceSpec) => readonly Issue[] {
+  const facts = settingFacts(overlay);
+  return (spec) => [...settingIssues(spec, facts), ...secretIssues(spec, secretFacts(overlay))];
+}
+
+/** Why `users` of a setting or secret could not run with the data that it has now. */
+export function userIssues(overlay: Overlay, users: readonly Service[]): readonly Issue[] {
+  const issuesOf = useIssues(overlay);
+  const issues: Issue[] = [];
+  for (const { metadata, spec } of users) {
+    for (const { path, message } of issuesOf(spec)) {
+      const where = path === '' ? '' : `, ${path}`;
+      issues.push({ path: 'data', message: `service "${metadata.name}"${where}: ${message}` });
+    }
+    if (issues.length >= limits.issuesMax) break;
+  }
+  return issues.slice(0, limits.issuesMax);
+}
+
+/** What a replica of `spec` runs, as of this entry. */
+export const workloadNow = (overlay: Overlay, spec: ServiceSpec): Workload =>
+  workloadWith(spec, (name) => overlay.get('setting', name)?.spec.data, overlay.level, secretFacts(overlay));

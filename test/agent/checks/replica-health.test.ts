@@ -11,8 +11,8 @@ const fresh: KnownHealth = { ready: false, hasLived: false };
 function rig(
   health: Health | undefined,
   options: { known?: KnownHealth; ageMs?: number; ports?: boolean; canAsk?: boolean } = {},
+  clock = new FakeClock(),
 ) {
-  const clock = new FakeClock();
   const startMs = clock.monotonicMs();
   const probe = new ScriptedProbe(clock, broken);
   const port = new ScriptedProbe(clock, broken);
@@ -127,6 +127,19 @@ test('a replica that never becomes ready is reported when its time for the start
     [10, false, false],
     [20, false, true],
   ]);
+});
+
+/** Node's timers may be a fraction of a millisecond early. */
+class EarlyClock extends FakeClock {
+  override after(delayMs: number, callback: () => void): () => void {
+    return super.after(delayMs > 1 ? delayMs - 0.5 : delayMs, callback);
+  }
+}
+
+test('it is reported also if the timer of the agent is early', () => {
+  const { clock, reports } = rig({ ready: http, startSeconds: 20 }, {}, new EarlyClock());
+  clock.advance(100_000);
+  expect(reports.at(-1)).toEqual([20, false, expect.any(String), true]);
 });
 
 test('another reason is reported, but an unchanged one never again', () => {

@@ -98,8 +98,8 @@ export const diskMutations: readonly Mutation[] = [
     file: 'raft/member-changes.ts',
     edits: [
       {
-        find: 'isCaughtUp: (storeId) => isFit(storeId) && ',
-        replace: 'isCaughtUp: (storeId) => ',
+        find: 'isFit(storeId) &&\n        this.#replication.holds',
+        replace: 'this.#replication.holds',
       },
     ],
   },

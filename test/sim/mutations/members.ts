@@ -149,8 +149,8 @@ export const memberMutations: readonly Mutation[] = [
     file: memberChanges,
     edits: [
       {
-        find: 'isCaughtUp: (storeId) => isFit(storeId) && this.#replication.holds(storeId, this.#beatCommit)',
-        replace: 'isCaughtUp: (storeId) => this.#replication.has(storeId)',
+        find: 'isFit(storeId) &&\n        this.#replication.holds(storeId, this.#beatCommit)',
+        replace: 'this.#replication.has(storeId)',
       },
     ],
   },

@@ -1,143 +1,216 @@
-// A simulated agent: keeps a session with whichever peer may control, runs what it is assigned, and says what it runs.
-// Owns: what runs on its node, which outlives every session and every peer. Does not own: who leads, what is assigned.
-// A1. One look after the other; a session is one process of one peer in one term, and begins with all that runs.
+// A simulated node: its box, and the agent that runs there from start to end. Owns: whether the agent runs, what it reaches. Does not own:
+// when it is struck, what must hold.
+//
+// A1. What runs on the box outlives the agent; so does all that the agent has written down.
+// A2. An agent that cannot reach the leader is connected with it by a peer that can (src/gateway/relay.ts).
 
-import type { AssignmentReport } from '../../../src/protocol/command.ts';
-import type { Assignment } from '../../../src/protocol/objects.ts';
-import { isOrionError } from '../../../src/lib/errors.ts';
-import type { Peer } from '../../../src/peer/peer.ts';
-import type { Control } from '../../../src/control/control.ts';
+import type { Replica } from '../../../src/protocol/agent-directory.ts';
+import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent.ts';
+import { announcedCapabilities, parseCapabilities } from '../../../src/protocol/capabilities.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import type { Prng } from '../../../src/lib/prng.ts';
+import { DesiredSet } from '../../../agent/desired.ts';
+import { createSequence } from '../../../agent/status.ts';
 import type { VirtualTime } from '../virtual-time.ts';
+import { AgentSession, type Dial, nowhere } from './agent-session.ts';
+import type { SimBox } from './box.ts';
+import type { SimLinks } from './links.ts';
+import type { Situations } from './situations.ts';
+import { SimSupervisor } from './supervisor.ts';
+import { Wire } from './wire.ts';
 import type { WholePeer } from './whole-peer.ts';
 
-const lookMs = 300;
-const expectedCodes = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
-
-interface Session {
-  readonly peer: Peer;
-  readonly term: number;
-}
+const wallStartMs = 1_700_000_000_000;
+const capabilities = parseCapabilities(announcedCapabilities);
 
 export interface SimAgentOptions {
-  readonly name: string;
+  readonly box: SimBox;
   readonly time: VirtualTime;
+  readonly prng: Prng;
   readonly peers: readonly WholePeer[];
-  readonly onBroken: (error: unknown) => void;
+  readonly links: Pick<SimLinks, 'isCut'>;
+  readonly situations: Situations;
+  readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
+}
+
+interface Running {
+  readonly session: AgentSession;
+  readonly supervisor: SimSupervisor;
 }
 
 export class SimAgent {
-  readonly name: string;
+  readonly box: SimBox;
   readonly #options: SimAgentOptions;
-  /** By assignment: the sequence of its last report. */
-  readonly #running = new Map<string, number>();
-  #session: Session | undefined;
-  #silentUntilMs = 0;
+  /** In memory, as if its disk had it: this agent never loses what it accepted. */
+  readonly #desired = new DesiredSet(nowhere, undefined);
+  #records: readonly Replica[] = [];
+  #run: Running | undefined;
+  #starts = 0;
+  /** Names of peers that it does not reach. */
+  readonly #cut = new Set<string>();
+  #isLeaving = false;
+  /** A leader knows that the machine shuts down. */
+  #isTold = false;
 
   constructor(options: SimAgentOptions) {
-    this.name = options.name;
     this.#options = options;
-    this.#lookLater();
+    this.box = options.box;
+    this.start();
   }
 
-  /** How many assignments run on this node. */
-  get count(): number {
-    return this.#running.size;
+  get isDown(): boolean {
+    return this.#run === undefined;
   }
 
-  get isSilent(): boolean {
-    return this.#options.time.now < this.#silentUntilMs;
+  /** It has a session with a leader. */
+  get isHeard(): boolean {
+    return this.#run?.session.isLive === true && !this.#isLeaving;
   }
 
-  runs(assignmentId: string): boolean {
-    return this.#running.has(assignmentId);
-  }
-
-  /** Its node is cut off from every peer for `ms`; what runs on it runs on. */
-  silence(ms: number): void {
-    this.#silentUntilMs = this.#options.time.now + ms;
-    this.#session = undefined;
-  }
-
-  #lookLater(): void {
-    this.#options.time.after(lookMs, () => {
-      if (!this.isSilent) this.#look();
-      this.#lookLater();
+  start(): void {
+    if (this.#run !== undefined) return;
+    const { time, prng, peers, note } = this.#options;
+    this.#starts += 1;
+    note('agent', this.box.name, this.#starts);
+    const supervisor = new SimSupervisor(
+      {
+        box: this.box,
+        time,
+        prng,
+        nextSequence: createSequence(this.#starts),
+        onStatus: (status) => this.#run?.session.send(status),
+        wallTime: () => new Date(wallStartMs + Math.floor(time.now)).toISOString(),
+      },
+      this.#records,
+      this.#desired.unsaved,
+    );
+    const session = new AgentSession({
+      time,
+      prng,
+      peers: peers.filter(({ isFounder }) => isFounder).map(({ api }) => api),
+      dial: this.#dial,
+      hello: () => this.#hello(),
+      onWelcome: () => {
+        if (this.#isLeaving) session.send({ type: 'shutdown' });
+        for (const status of supervisor.statuses) session.send(status);
+      },
+      onAssignments: (message) => {
+        const refusal = this.#desired.accept(message);
+        if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
+        return refusal;
+      },
+      onShutdown: () => (this.#isTold = true),
+      onHeard: (sentMs) => (this.box.heardMs = Math.max(this.box.heardMs, sentMs)),
     });
+    this.#run = { session, supervisor };
   }
 
-  #look(): void {
-    const { peers, onBroken } = this.#options;
-    const target = peers.find(({ peer }) => peer?.controlTerm() !== undefined);
-    target?.enter(() => {
-      const { peer, control } = target;
-      const term = peer?.controlTerm();
-      if (peer === undefined || control === undefined || term === undefined) return;
-      // A node that was given up has no session any more: it says anew what it still runs.
-      const isGivenUp = peer.view.nodes.get(this.name)?.status.state === 'down';
-      const isSame = this.#session?.peer === peer && this.#session.term === term && !isGivenUp;
-      // Sessions end when a peer may not control for a while, although its term goes on.
-      const act =
-        isSame && control.liveNodes.has(this.name)
-          ? this.#serve({ peer, term }, control)
-          : this.#register({ peer, term }, control);
-      act.catch((error: unknown) => {
-        this.#session = undefined;
-        if (!isOrionError(error, ...expectedCodes)) onBroken(error);
-      });
+  /** Its process ends; what runs on the box goes on (A1). */
+  kill(): void {
+    this.#end('process');
+  }
+
+  losePower(): void {
+    this.#end('power');
+    this.box.losePower();
+  }
+
+  /** The machine shuts down, as `orion agent stop --services` does it; `onOff` is called when it is off. */
+  shutDown(onOff: () => void): void {
+    const run = this.#run;
+    if (run === undefined || this.#isLeaving) return onOff();
+    const { time, note } = this.#options;
+    note('shut down', this.box.name);
+    this.#isLeaving = true;
+    this.#isTold = false;
+    run.session.send({ type: 'shutdown' });
+    run.supervisor.stopAll();
+    time.after(limits.agentShutdownMs, () => {
+      if (this.#run === run) this.#isTold = true; // it waits no longer
     });
+    const look = (): void => {
+      if (this.#run !== run) return onOff();
+      if (!run.supervisor.isIdle || !this.#isTold) return time.after(50, look);
+      run.session.send({ type: 'goodbye' });
+      this.#end('process');
+      this.box.losePower();
+      onOff();
+    };
+    time.after(50, look);
   }
 
-  async #register(session: Session, control: Control): Promise<void> {
-    const { peer, term } = session;
-    const { result } = await peer.proposeAsLeader(term, {
-      kind: 'node.register',
-      fence: { term },
-      node: this.name,
+  /** It reaches none of these peers until {@link mend}. */
+  cut(names: readonly string[]): void {
+    for (const name of names) this.#cut.add(name);
+  }
+
+  mend(): void {
+    this.#cut.clear();
+  }
+
+  /** The process of some peer has ended. */
+  onProcessEnd(): void {
+    this.#run?.session.onProcessEnd();
+  }
+
+  #end(how: 'process' | 'power'): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    this.#options.note('agent ends', this.box.name, how);
+    this.#records = run.supervisor.records;
+    this.#run = undefined;
+    this.#isLeaving = false;
+    run.supervisor.close();
+    run.session.stop(how);
+  }
+
+  #hello(): AgentUp {
+    const statuses = this.#run?.supervisor.statuses ?? [];
+    return {
+      type: 'hello',
+      protocol: agentProtocolVersion,
+      agentId: `agent-of-${this.box.name}`,
+      nodeId: this.box.name,
+      name: this.box.name,
       address: '127.0.0.1',
       labels: {},
       capacity: { cpu: 4, memory: 1_000_000 },
       runtimes: ['command'],
-      running: [...this.#running.keys()],
+      running: statuses.flatMap(({ assignmentId, pid, startedAt }) =>
+        pid === undefined || startedAt === undefined ? [] : [{ assignmentId, pid, startedAt }],
+      ),
+    };
+  }
+
+  readonly #dial: Dial = ({ url, relay }, { agent, onOpen, onRefused }) => {
+    const { time, peers, links, situations } = this.#options;
+    const target = peers.find(({ api }) => api === url);
+    time.after(1, () => {
+      if (target === undefined || this.#cut.has(target.name)) return;
+      if (target.isDown) return onRefused();
+      target.enter(() => {
+        const leaderApi =
+          relay && target.peer?.controlTerm() === undefined ? target.peer?.leaderApi() : undefined;
+        const leader = peers.find(({ api }) => api === leaderApi);
+        const isBetween = leader !== undefined && !leader.isDown && !links.isCut(target.name, leader.name);
+        const end = isBetween ? leader : target; // A2
+        if (isBetween) situations.add('sessions through another peer');
+        const isCut = (): boolean =>
+          this.#cut.has(target.name) ||
+          (end !== target && (target.isDown || links.isCut(target.name, end.name)));
+        end.enter(() => {
+          const { gateway, process } = end.run ?? {};
+          if (gateway === undefined || process === undefined) return onRefused();
+          const wire = new Wire({ time, process, isCut, agent });
+          gateway.accept(wire.socket, {
+            capabilities,
+            build: {},
+            address: this.box.name,
+            node: undefined,
+          });
+          wire.toAgent(() => onOpen(wire));
+        });
+      });
     });
-    if (result.kind === 'refused' || peer.controlTerm() !== term) return;
-    this.#session = session;
-    control.sessionOpened(this.name);
-  }
-
-  async #serve({ peer, term }: Session, control: Control): Promise<void> {
-    control.heartbeat(this.name);
-    const assignments = peer.view.assignmentsOfNode(this.name);
-    this.#follow(assignments);
-    const reports = assignments.map((one) => this.#reportOf(one)).filter((report) => report !== undefined);
-    if (reports.length === 0) return;
-    await peer.proposeAsLeader(term, {
-      kind: 'assignment.report',
-      fence: { term },
-      node: this.name,
-      reports,
-    });
-  }
-
-  /** What is wanted runs, what is not ends. */
-  #follow(assignments: readonly Assignment[]): void {
-    const wanted = new Set(
-      assignments.filter(({ spec }) => spec.desired === 'running').map(({ metadata }) => metadata.name),
-    );
-    for (const assignmentId of this.#running.keys()) {
-      if (!wanted.has(assignmentId)) this.#running.delete(assignmentId);
-    }
-    for (const assignmentId of wanted) {
-      if (!this.#running.has(assignmentId)) this.#running.set(assignmentId, 0);
-    }
-  }
-
-  /** Absent when the state has it already. */
-  #reportOf({ metadata, spec, status }: Assignment): AssignmentReport | undefined {
-    const assignmentId = metadata.name;
-    const state = spec.desired === 'running' ? 'running' : 'exited';
-    if (status.state === state) return undefined;
-    const sequence = Math.max(this.#running.get(assignmentId) ?? 0, status.sequence) + 1;
-    if (this.#running.has(assignmentId)) this.#running.set(assignmentId, sequence);
-    return { assignmentId, sequence, state, ports: {}, restarts: 0 };
-  }
+  };
 }

@@ -6,6 +6,7 @@ Object.assign(limits, {
   diskLookMs: 200,
   flushMs: 400,
   flushRetryMs: 100,
+  rolloutGraceMs: 5_000,
   snapshotKeepMs: 1_000,
   snapshotSilenceMs: 1_500,
   stateHashEvery: 40,

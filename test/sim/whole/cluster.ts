@@ -10,7 +10,9 @@ import { Violation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { SimAgent } from './agent.ts';
+import { SimBox } from './box.ts';
 import { WholeClient } from './client.ts';
+import { Copies } from './copies.ts';
 import { WholeJudge } from './judge.ts';
 import { type LinkWatch, SimLinks } from './links.ts';
 import { MessageSituations } from './message-situations.ts';
@@ -19,6 +21,7 @@ import type { WholePlan } from './plan.ts';
 import { Numbers } from './numbers.ts';
 import { Registers } from './registers.ts';
 import { Situations } from './situations.ts';
+import { User } from './user.ts';
 import { checkSlots } from './workload.ts';
 import { WholePeer } from './whole-peer.ts';
 import type { Listed } from './whole-peer-options.ts';
@@ -49,8 +52,10 @@ export class WholeCluster {
   readonly peers: readonly WholePeer[];
   readonly agents: readonly SimAgent[];
   readonly clients: readonly WholeClient[];
+  readonly user: User;
   readonly #options: WholeClusterOptions;
   readonly #messageSituations: MessageSituations;
+  readonly #copies: Copies;
   #numbers = 0;
   #drives = 0;
   /** Messages delivered. */
@@ -82,10 +87,15 @@ export class WholeCluster {
       situations: this.situations,
       registers: this.registers,
     });
-    this.agents = ['node-1', 'node-2', 'node-3'].map(
-      (name) => new SimAgent({ name, time, peers: this.peers, onBroken: this.onBroken }),
-    );
     this.clients = Array.from({ length: plan.clients }, () => this.#makeClient(fork()));
+    const boxes = ['node-1', 'node-2', 'node-3'].map((name) => this.#makeBox(name, fork()));
+    this.#copies = new Copies(boxes);
+    const { peers, links, situations, note, onBroken } = this;
+    this.agents = boxes.map(
+      (box) => new SimAgent({ box, time, prng: fork(), peers, links, situations, note }),
+    );
+    const nodes = boxes.map(({ name }) => name);
+    this.user = new User({ time, prng: fork(), peers, nodes, situations, note, onBroken });
   }
 
   get founders(): readonly WholePeer[] {
@@ -113,6 +123,7 @@ export class WholeCluster {
     this.links.heal(calmNetwork);
     for (const peer of this.peers) peer.heal();
     for (const client of this.clients) client.stop();
+    this.user.stop();
   }
 
   #linkWatch(): LinkWatch {
@@ -177,9 +188,15 @@ export class WholeCluster {
       },
       observe: (observation) => this.judge.observe(observation),
       onRun: (storeId, incarnation) => this.judge.guard(() => this.numbers.began(storeId, incarnation)),
-      onCrash: (storeId) => this.#messageSituations.crashed(storeId),
+      onCrash: (storeId) => {
+        this.#messageSituations.crashed(storeId);
+        time.after(1, () => {
+          for (const agent of this.agents) agent.onProcessEnd();
+        });
+      },
       onChanges: (view, index, changes) => {
         this.judge.changed(index, changes);
+        this.#copies.changed(index, changes);
         this.judge.guard(() => checkSlots(view, self.peerId));
       },
       onReset: (view, index) => {
@@ -190,6 +207,19 @@ export class WholeCluster {
       onBroken,
     });
     return peer;
+  }
+
+  #makeBox(name: string, prng: Prng): SimBox {
+    const { time, note } = this;
+    return new SimBox({
+      name,
+      time,
+      prng,
+      onStart: (box, program) => {
+        note('starts', name, program.assigned.assignmentId);
+        this.judge.guard(() => this.#copies.started(box, program));
+      },
+    });
   }
 
   #makeClient(prng: Prng): WholeClient {

@@ -4,6 +4,7 @@ import { Control } from '../../../src/control/control.ts';
 import { LevelRaise } from '../../../src/control/level-raise.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Peer } from '../../../src/peer/peer.ts';
+import { Decisions } from './decisions.ts';
 import type { SimProcess } from './process.ts';
 
 export function runControllers(options: {
@@ -12,13 +13,23 @@ export function runControllers(options: {
   /** Hears the term in which the peer may control, and undefined when it may not. */
   readonly onTerm: (term: number | undefined) => void;
   readonly onError: (error: unknown) => void;
+  readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
   /** The highest level that this build supports. */
   readonly level: number;
 }): Control {
-  const { peer, process, onTerm, onError, level } = options;
+  const { peer, process, onTerm, onError, level, note } = options;
+  const decisions = new Decisions(peer.view);
   const control = new Control({
     view: peer.view,
-    propose: (term, body) => peer.proposeAsLeader(term, body),
+    propose: async (term, body) => {
+      note('decides', JSON.stringify(body));
+      const settled = decisions.proposed(body);
+      try {
+        return await peer.proposeAsLeader(term, body);
+      } finally {
+        settled();
+      }
+    },
     nowMs: () => process.clock.monotonicMs(),
     wallMs: () => process.clock.wallMs(),
     soon: (callback) => process.clock.soon(callback),

@@ -12,10 +12,12 @@ import { seenBy } from './client.ts';
 import type { WholeCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 import type { WholePeer } from './whole-peer.ts';
-import { isSettled } from './workload.ts';
+import { unsettled } from './workload.ts';
 
 /** Between two attempts in the healed cluster, in virtual milliseconds. */
 const retryMs = 200;
+/** Between two looks at all services, in virtual milliseconds. */
+const lookMs = 100;
 /** After it an attempt that was not answered is made again, in virtual milliseconds. */
 const patienceMs = 4_000;
 
@@ -35,7 +37,7 @@ export async function converge(
   cluster.situations.add('clusters founded');
   await need('every lost disk is replaced, and every change comes to its end', () => operator.isWell());
   // What was asked for before may still come true: who is a member is looked up again and again.
-  for (const kind of ['scale', 'write', 'read'] as const) {
+  for (const kind of ['write', 'read'] as const) {
     const asked = new Set<WholePeer>();
     const served = new Set<WholePeer>();
     await need(`every member serves a ${kind}`, () => {
@@ -47,9 +49,18 @@ export async function converge(
       return members.every((member) => served.has(member));
     });
   }
-  await need('every replica that is asked for runs, and no other', () =>
-    membersOfCluster(cluster).every(({ peer }) => peer !== undefined && isSettled(peer.view, cluster.agents)),
-  );
+  let obstacle: string | undefined;
+  let lookedMs = 0;
+  const isSettled = (): boolean => {
+    if (cluster.time.now < lookedMs + lookMs) return obstacle === undefined && lookedMs > 0;
+    lookedMs = cluster.time.now;
+    for (const { name, peer } of membersOfCluster(cluster)) {
+      obstacle = peer === undefined ? `${name} is down` : unsettled(peer.view, cluster.agents);
+      if (obstacle !== undefined) return false;
+    }
+    return true;
+  };
+  if (!(await reach(isSettled))) throw new Violation(`services: ${obstacle}`);
   await need('all states agree', () => statesAgree(cluster, membersOfCluster(cluster)));
 }
 
@@ -71,7 +82,7 @@ function membersOfCluster({ peers, judge }: WholeCluster): readonly WholePeer[] 
 function askUntilServed(
   cluster: WholeCluster,
   target: WholePeer,
-  kind: 'scale' | 'write' | 'read',
+  kind: 'write' | 'read',
   onServed: () => void,
 ): void {
   const client = present(cluster.clients[0], 'a cluster has clients');
@@ -84,8 +95,7 @@ function askUntilServed(
   if (target.peer === undefined) return again();
   cluster.time.after(patienceMs, again);
   target.enter(() => {
-    const asked = kind === 'scale' ? client.scale(target, 5) : client[kind](target);
-    asked.then((served) => {
+    client[kind](target).then((served) => {
       if (!served) return again();
       isOver = true;
       onServed();

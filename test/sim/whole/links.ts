@@ -122,6 +122,10 @@ export class SimLinks {
     for (const { to, message } of held) this.#carry(link, to, message);
   }
 
+  isCut(a: string, b: string): boolean {
+    return this.#cut.has(pairOf(a, b));
+  }
+
   heal(faults: NetworkFaults): void {
     this.#faults = faults;
     for (const pair of this.#cut) this.mend(...namesOf(pair));

@@ -15,6 +15,7 @@ const quick = wholeMutations.filter(({ name }) =>
   [
     'what a later try says counts, though the outcome of one before is unknown',
     'a read does not wait until its index is applied',
+    'replicas that are apart share a node',
   ].includes(name),
 );
 

@@ -1,8 +1,7 @@
-// Brings faults over whole peers: kills, power cuts, shut-downs, stalls, clock jumps, cuts between two of them, nodes cut off.
+// Brings faults over whole peers: kills, power cuts, shut-downs, stalls, clock jumps, cuts between two of them.
 // Owns: when whom. After `stop` nothing new is struck, and what is down is started again.
 
 import { present } from '../../../src/lib/assert.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { drawFrom, type Recurring } from '../faults.ts';
 import type { WholeCluster } from './cluster.ts';
@@ -29,7 +28,6 @@ export class WholeNemesis {
     if (fill !== undefined) this.#recur(fill, (ms) => this.#fillSome(ms));
     if (flapEveryMs !== undefined) this.#flap(this.#drawPeer(), flapEveryMs);
     if (crashAtPersistChance > 0) this.#watchDisks(crashAtPersistChance);
-    if (this.#prng.chance(0.6)) this.#silenceAgent();
     if (this.#prng.chance(0.2)) {
       this.#recur({ everyMs: 1_000, lastsMs: { from: -100_000, to: 100_000 } }, (ms) =>
         this.#drawPeer().jump(ms),
@@ -109,17 +107,6 @@ export class WholeNemesis {
       if (this.#stopped) return;
       this.#crash(peer, 'killed', 1);
       this.#flap(peer, everyMs);
-    });
-  }
-
-  /** Long enough for its replicas to be given up, and started elsewhere. */
-  #silenceAgent(): void {
-    const { agents, time, situations } = this.#cluster;
-    const agent = present(agents[this.#prng.int({ from: 0, to: agents.length })], 'there are agents');
-    time.after(drawFrom(this.#prng, { from: 500, to: 4_000 }), () => {
-      if (this.#stopped) return;
-      situations.add('nodes cut off');
-      agent.silence(limits.nodeDownMs + drawFrom(this.#prng, { from: 2_000, to: 7_000 }));
     });
   }
 

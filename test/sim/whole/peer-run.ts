@@ -4,6 +4,7 @@
 import { raftDefaults } from '../../../raft/config.ts';
 import { asIndex } from '../../../raft/types.ts';
 import type { Control } from '../../../src/control/control.ts';
+import { createGateway, type Gateway } from '../../../src/gateway/gateway.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { Peer } from '../../../src/peer/peer.ts';
 import type { SeenRuns } from '../../../src/peer/seen-runs.ts';
@@ -12,6 +13,7 @@ import { firstLevel } from '../../../src/protocol/level.ts';
 import { emptyStateHash } from '../../../src/state/state-hash.ts';
 import { createCommandCodec } from '../../../src/storage/codec.ts';
 import type { Disk } from '../../../src/storage/disk.ts';
+import { noPlaces } from '../../peer/no-places.ts';
 import { runControllers } from './controllers.ts';
 import type { Drive } from './drive.ts';
 import { hashNumber } from './judge.ts';
@@ -40,6 +42,8 @@ export class Run {
   /** Absent while it starts. */
   peer: Peer | undefined;
   control: Control | undefined;
+  /** Of its agents. */
+  gateway: Gateway | undefined;
   /** As its disk says now. */
   identity: () => StoreIdentity | undefined = () => undefined;
   logBase: () => number | undefined = () => undefined;
@@ -108,6 +112,7 @@ export class Run {
       compaction: plan.cuts,
       log: parts.log(log),
       seenRuns,
+      savedPlaces: noPlaces,
       mismatchFlag,
       stateStore: parts.stateStore(state),
       codec: this.#codec(),
@@ -126,6 +131,7 @@ export class Run {
     this.logBase = () => log.base;
     this.seenRuns = seenRuns;
     this.control = this.#runControllers(peer);
+    this.gateway = this.#runGateway(peer, this.control);
     await peer.start();
   }
 
@@ -158,6 +164,19 @@ export class Run {
       },
       onError: onBroken,
       level,
+      note,
+    });
+  }
+
+  #runGateway(peer: Peer, control: Control): Gateway {
+    const { process, note } = this.#options;
+    return createGateway({
+      controlPlane: peer,
+      liveness: control,
+      onEvent: () => {},
+      lookup: (host, _options, callback) => callback(new Error(`${host} is not looked up`), '', 4),
+      clock: process.clock,
+      log: (fields, message) => note('gateway', message, JSON.stringify(fields)),
     });
   }
 

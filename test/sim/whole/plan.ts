@@ -27,8 +27,10 @@ export interface WholePlan extends FaultPlan {
   readonly wipeEveryMs: number | undefined;
   /** Within so long the operations of one client's burst begin. */
   readonly spreadMs: number;
-  /** Some peers run an older build, and are upgraded when they are started again. Otherwise all stay at the first level. */
-  readonly mixesBuilds: boolean;
+  /** `mixed`: some peers run the older build, and are upgraded when they are started again. */
+  readonly builds: 'old' | 'mixed' | 'new';
+  /** Peers are mostly left alone, so that users, nodes and rollouts are busy for longer. */
+  readonly forServices: boolean;
   /** Whole peers are led into one course of events, step by step (courses/). */
   readonly course: CourseName | undefined;
 }
@@ -68,7 +70,8 @@ function drawPlan(prng: Prng): WholePlan {
     spreadMs: prng.chance(0.6) ? drawFrom(prng, { from: 1, to: 40 }) : 0,
     course: undefined,
     noRoomChance: prng.chance(0.4) ? prng.fraction() * 0.1 : 0,
-    mixesBuilds: false,
+    builds: 'old',
+    forServices: false,
   };
 }
 
@@ -80,7 +83,26 @@ export function drawWholePlan(prng: Prng): WholePlan {
   if (drawn < 0.11) return { ...calm(plan, 64), course: 'heldFlush', cuts: shortest, peers: 3 };
   if (drawn < 0.14) return { ...calm(plan, 64), course: 'cutShort', cuts: shortest, peers: 3 };
   if (drawn < 0.165) return { ...calm(plan, 64), course: 'lostDisk', peers: 3 };
-  return { ...plan, mixesBuilds: prng.chance(0.4) };
+  if (drawn < 0.5) return quiet(plan, prng);
+  return { ...plan, builds: prng.chance(0.3) ? 'mixed' : prng.chance(0.8) ? 'new' : 'old' };
+}
+
+/** Leaders change now and then, and that is all. */
+function quiet(plan: WholePlan, prng: Prng): WholePlan {
+  const { crash: _crash, cut: _cut, ...rest } = calm(plan, 64);
+  const everyMs = drawFrom(prng, { from: 2_000, to: 10_000 });
+  const timeouts = { tickMs: 20, heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 800 };
+  return {
+    ...rest,
+    peers: 3,
+    tickMs: 20,
+    raft: { ...rest.raft, ...timeouts },
+    crash: { everyMs, lastsMs: { from: 100, to: 3_000 } },
+    cut: prng.chance(0.5) ? { everyMs, lastsMs: { from: 100, to: 3_000 } } : undefined,
+    transferEveryMs: 2 * everyMs,
+    builds: 'new',
+    forServices: true,
+  };
 }
 
 /** Whoever was away for a moment needs a snapshot. */

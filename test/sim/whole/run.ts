@@ -5,9 +5,10 @@ import { setImmediate } from 'node:timers/promises';
 import { unreachable } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { drawFrom } from '../faults.ts';
+import { drawFrom, type Span } from '../faults.ts';
 import { Violation } from '../observation.ts';
 import { Trace } from '../trace.ts';
+import { AgentNemesis } from './agent-nemesis.ts';
 import { WholeCluster } from './cluster.ts';
 import { CutShort } from './courses/cut-short.ts';
 import { HeldFlush } from './courses/held-flush.ts';
@@ -19,7 +20,7 @@ import { DiskNemesis } from './disk-nemesis.ts';
 import { soundWholeParts, type WholeParts } from './machine.ts';
 import { WholeNemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
-import { type CourseName, drawWholePlan } from './plan.ts';
+import { type CourseName, drawWholePlan, type WholePlan } from './plan.ts';
 import { wholeRegressionSeeds } from './regressions.ts';
 import type { Situations } from './situations.ts';
 import type { Course } from './stage.ts';
@@ -27,6 +28,8 @@ import { Survivors } from './survivors.ts';
 
 /** How long faults last, in virtual milliseconds. */
 const safetyMs = { from: 4_000, to: 12_000 };
+/** Of a run for services: long enough for nodes to be given up, and to return. */
+const servicesMs = { from: 15_000, to: 35_000 };
 /** A course needs no longer. */
 const courseMs = { from: 4_000, to: 4_500 };
 /** What a healed cluster has to get well: stalls and hanging syncs, lost links, then elections. */
@@ -48,7 +51,7 @@ export async function runWhole(
   const prng = new Prng(seed);
   const drawn = drawWholePlan(new Prng(prng.next()));
   // What these found was found when all peers ran one build.
-  const plan = wholeRegressionSeeds.includes(seed) ? { ...drawn, mixesBuilds: false } : drawn;
+  const plan = wholeRegressionSeeds.includes(seed) ? { ...drawn, builds: 'old' as const } : drawn;
   const trace = new Trace(options.print);
   options.print?.(`plan ${JSON.stringify(plan)}`);
   const cluster = new WholeCluster({ prng, plan, trace, parts: options.parts ?? soundWholeParts });
@@ -56,6 +59,7 @@ export async function runWhole(
   const survivors = new Survivors(cluster);
   const operator = new Operator({ cluster, survivors, plan, prng: new Prng(prng.next()) });
   const diskNemesis = new DiskNemesis({ cluster, survivors, plan, prng: new Prng(prng.next()) });
+  const agentNemesis = new AgentNemesis(cluster, new Prng(prng.next()));
   const course = courseOf(plan.course, { cluster, operator, prng: new Prng(prng.next()) });
   let failure: string | undefined;
   try {
@@ -63,12 +67,14 @@ export async function runWhole(
     nemesis.start();
     operator.start();
     diskNemesis.start();
+    agentNemesis.start();
     course?.start();
-    await runUntil(cluster, drawFrom(prng, plan.course === undefined ? safetyMs : courseMs), () => false);
+    await runUntil(cluster, drawFrom(prng, lengthOf(plan)), () => false);
     course?.stop();
     cluster.heal();
     nemesis.stop();
     diskNemesis.stop();
+    agentNemesis.stop();
     operator.stop();
     const withinMs = livenessMs(plan.raft.electionMaxMs);
     await converge(cluster, operator, (isDone) => runUntil(cluster, withinMs, isDone));
@@ -77,6 +83,11 @@ export async function runWhole(
     failure = `at ${cluster.time.now.toFixed(3)} ms: ${detail}`;
   }
   return { seed, failure, messages: cluster.messages, traceHash: trace.hash, situations: cluster.situations };
+}
+
+function lengthOf({ course, forServices }: WholePlan): Span {
+  if (course !== undefined) return courseMs;
+  return forServices ? servicesMs : safetyMs;
 }
 
 function courseOf(

@@ -49,7 +49,8 @@ export class WholePeer {
     this.raft = self.raft;
     this.isFounder = founders.some(({ peerId }) => peerId === self.peerId);
     this.#joins = !this.isFounder;
-    this.#level = plan.mixesBuilds && (!this.isFounder || prng.chance(0.5)) ? supportedLevel : firstLevel;
+    const isNew = plan.builds === 'mixed' ? !this.isFounder || prng.chance(0.5) : plan.builds === 'new';
+    this.#level = isNew ? supportedLevel : firstLevel;
     this.#drive = this.#makeDrive();
     this.#diskFaults = plan.disk;
     this.#syncErrorChance = plan.syncErrorChance;
@@ -110,7 +111,7 @@ export class WholePeer {
       isHeld: (path) => this.#drive.holds('slow', path),
     };
     this.#runs += 1;
-    if (plan.mixesBuilds && this.#level < supportedLevel && prng.chance(0.3)) this.#upgrade();
+    if (plan.builds === 'mixed' && this.#level < supportedLevel && prng.chance(0.3)) this.#upgrade();
     const run = new Run({
       ...this.#options,
       process,
@@ -249,7 +250,7 @@ export class WholePeer {
   }
 
   heal(): void {
-    if (this.#options.plan.mixesBuilds && this.#level < supportedLevel) {
+    if (this.#options.plan.builds === 'mixed' && this.#level < supportedLevel) {
       this.#upgrade();
       this.crash('killed'); // and is started with all others that are down
     }

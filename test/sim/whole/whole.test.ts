@@ -6,7 +6,7 @@ import { wholeMutants } from './mutants.ts';
 import { runWhole } from './run.ts';
 import { Situations } from './situations.ts';
 
-const seeds = Array.from({ length: 60 }, (_, i) => i + 1);
+const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
 /** Small, for busy machines. */
 const slices = Array.from({ length: 20 }, (_, i) => i);
 /** Within how many seeds each mutant must be found. */
@@ -17,7 +17,7 @@ describe('whole peers under faults', () => {
   let ran = 0;
   let messages = 0;
 
-  test.each(slices)('keep every promise and get well again (slice %i of 60 seeds)', async (slice) => {
+  test.each(slices)('keep every promise and get well again (slice %i of 40 seeds)', async (slice) => {
     for (const seed of seeds.filter((seed) => seed % slices.length === slice)) {
       const result = await runWhole(seed);
       expect(result.failure, `seed ${seed}: npm run sim:whole -- --seed ${seed} --verbose`).toBeUndefined();

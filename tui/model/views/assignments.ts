@@ -4,6 +4,7 @@ import type { Assignment } from '../../../src/protocol/objects.ts';
 import { shownState } from '../../../src/protocol/replica.ts';
 import { span } from '../cells.ts';
 import { refOf } from '../refs.ts';
+import { reasonText } from '../service-state.ts';
 import { type Column, rowsOf } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
 import { age, ageSeconds, pairs, restartsSpan, stateSpan } from '../wording.ts';
@@ -29,12 +30,7 @@ export const assignmentsView: View = {
 function itemsOf({ world, subject }: ViewContext): readonly Assignment[] {
   if (subject?.kind === 'Service') return world.assignmentsOfService(subject.name);
   if (subject?.kind === 'Node') return world.assignmentsOfNode(subject.name);
-  return [...world.assignments.values()].sort(byReplica);
-}
-
-function byReplica(a: Assignment, b: Assignment): number {
-  if (a.spec.service !== b.spec.service) return a.spec.service < b.spec.service ? -1 : 1;
-  return a.spec.index - b.spec.index || b.spec.revision - a.spec.revision;
+  return world.sortedAssignments;
 }
 
 function columnsFor({ now }: ViewContext): readonly Column<Assignment>[] {
@@ -47,19 +43,22 @@ function columnsFor({ now }: ViewContext): readonly Column<Assignment>[] {
       cell: (one) => String(one.spec.revision),
       sort: (one) => one.spec.revision,
       align: 'right',
+      from: 60,
     },
-    { title: 'PORTS', cell: (one) => pairs(one.status.ports), max: 24 },
+    { title: 'PORTS', cell: (one) => pairs(one.status.ports), max: 24, from: 70 },
     {
       title: 'RESTARTS',
       cell: (one) => [restartsSpan(one)],
       sort: (one) => one.status.restarts,
       align: 'right',
+      from: 60,
     },
     {
       title: 'AGE',
       cell: (one) => age(one.status.startedAt, now.wallMs),
       sort: (one) => ageSeconds(one.status.startedAt, now.wallMs),
       align: 'right',
+      from: 60,
     },
     {
       title: 'PID',
@@ -71,7 +70,7 @@ function columnsFor({ now }: ViewContext): readonly Column<Assignment>[] {
     { title: 'ID', cell: (one) => [span(one.metadata.name, 'dim')], from: 130 },
     {
       title: 'REASON',
-      cell: (one) => [span(one.status.reason ?? '', one.status.state === 'failed' ? 'bad' : 'warn')],
+      cell: (one) => [span(reasonText(one), one.status.state === 'failed' ? 'bad' : 'warn')],
     },
   ];
 }

@@ -12,29 +12,27 @@ import type {
   Setting,
 } from '../../../src/protocol/objects.ts';
 import { placementText } from '../../../src/protocol/placement.ts';
+import { limitsText } from '../../../src/protocol/resource-limits.ts';
 import { messageOfReplica, shownState } from '../../../src/protocol/replica.ts';
+import { rolloutOf } from '../../../src/protocol/rollout.ts';
+import { runtimesText } from '../../../src/protocol/runtime-versions.ts';
+import { everyNodeText, requestsOf } from '../../../src/protocol/service-text.ts';
+import { gpuLoads } from '../../../src/cli/gpu-text.ts';
 import { bytesOf } from '../../../src/cli/text.ts';
 import type { PeerView } from '../../../src/protocol/api.ts';
-import { type Line, type Span, span } from '../cells.ts';
+import { valueOf } from '../answer.ts';
+import { type Line, type Span, span, type Tone } from '../cells.ts';
+import { drainText } from '../drain-text.ts';
 import { objectOf, type Ref, refText } from '../refs.ts';
+import { reasonText, serviceState } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
-import {
-  age,
-  cores,
-  duration,
-  grouped,
-  nodeSpan,
-  pairs,
-  plural,
-  serviceState,
-  sizes,
-  stateSpan,
-} from '../wording.ts';
+import { age, cores, duration, grouped, nodeSpan, pairs, plural, sizes, stateSpan } from '../wording.ts';
 import { replicaName } from '../world.ts';
 import { yamlLines } from '../yaml-text.ts';
 import { eventsOf, latestFirst } from './events.ts';
 import { rolloutBar } from './services.ts';
 import { usersOf } from './settings.ts';
+import { assignmentUsageLines, nodeUsageLines, serviceUsageLines } from './usage-lines.ts';
 
 const eventsShown = 8;
 
@@ -102,6 +100,7 @@ function serviceLines(service: Service, context: Context): readonly Line[] {
   const { spec, status, metadata } = service;
   const { word, tone } = serviceState(service);
   const replicas = context.world.assignmentsOfService(metadata.name);
+  const everyNode = everyNodeText(service);
   return [
     field('Service', span(metadata.name, 'strong'), '  ', span(word, tone)),
     field(
@@ -109,10 +108,9 @@ function serviceLines(service: Service, context: Context): readonly Line[] {
       ...rolloutBar(service, context.glyphs),
       ` ${status.ready} ready, ${status.running} running, ${status.desired} wanted`,
     ),
-    field(
-      'Revision',
-      `${status.revision}${status.observedGeneration < metadata.generation ? ', a newer one was asked for' : ''}`,
-    ),
+    ...(everyNode === undefined ? [] : [field('Nodes', everyNode)]),
+    ...rolloutLines(service, replicas),
+    ...serviceUsageLines(metadata.name, context),
     ...workloadLines(spec),
     ...healthLines(spec.health),
     field(
@@ -120,11 +118,36 @@ function serviceLines(service: Service, context: Context): readonly Line[] {
       placementText(spec.placement),
       span(Object.keys(spec.placement.labels).length === 0 ? '' : `  on ${pairs(spec.placement.labels)}`),
     ),
+    ...requestsOf(spec).map(({ title, text }) =>
+      title === 'Depends on' ? field(title, ...dependencySpans(service, context)) : field(title, text),
+    ),
     ...metadataLines(service, context),
     ...conditionLines(status.conditions, context),
     ...heading('Replicas'),
     ...replicas.map((one) => replicaSummary(one, context)),
   ];
+}
+
+/** The current revision, and while it replaces another, how far that is. */
+function rolloutLines(service: Service, replicas: readonly Assignment[]): readonly Line[] {
+  const { state, revision, updated, desired, old, message } = rolloutOf(service, replicas);
+  if (state === 'complete') return [field('Revision', String(revision))];
+  const left = old === 0 ? '' : `; ${plural(old, 'older replica')} left`;
+  const tone: Tone = state === 'failed' ? 'bad' : 'warn';
+  return [
+    field('Revision', `${revision}, on ${updated} of ${plural(desired, 'replica')}${left}`),
+    field('', span(message, tone)),
+  ];
+}
+
+/** `db, cache (not ready)` */
+function dependencySpans({ spec }: Service, { world }: Context): readonly Span[] {
+  return (spec.dependsOn ?? []).flatMap((name, index) => {
+    const dependency = world.services.get(name);
+    const { word, tone } =
+      dependency === undefined ? ({ word: 'missing', tone: 'bad' } as const) : serviceState(dependency);
+    return [span(`${index === 0 ? '' : ', '}${name}`), span(word === 'ready' ? '' : ` (${word})`, tone)];
+  });
 }
 
 function workloadLines(spec: Service['spec'] | Assignment['spec']['workload']): readonly Line[] {
@@ -146,6 +169,7 @@ function workloadLines(spec: Service['spec'] | Assignment['spec']['workload']): 
         ]),
     ...(spec.files ?? []).map(({ setting, path }) => field('File', `${path} from setting/${setting}`)),
     field('Reserves', reserved.join(', ') || 'nothing'),
+    ...(spec.resources.limits === undefined ? [] : [field('Limits', limitsText(spec.resources.limits))]),
     field('Restart', `${spec.restart}; stops with ${spec.stop.signal}, ${spec.stop.graceSeconds} s`),
   ];
 }
@@ -184,9 +208,11 @@ function conditionLines(conditions: readonly Condition[], { now }: Context): rea
 function assignmentLines(one: Assignment, context: Context): readonly Line[] {
   const { spec, status, metadata } = one;
   const ended = status.exitCode === undefined ? [] : [field('Exit code', String(status.exitCode))];
-  const message = messageOfReplica(one)
+  const wrote = messageOfReplica(one)
     .split('\n')
+    .slice(1)
     .filter((line) => line !== '');
+  const reason = reasonText(one);
   return [
     field(
       'Replica',
@@ -194,6 +220,7 @@ function assignmentLines(one: Assignment, context: Context): readonly Line[] {
       '  ',
       stateSpan(shownState(one)),
       spec.desired === 'stopped' ? '  to be stopped' : '',
+      spec.successor === undefined ? '' : `  until ${spec.successor} replaces it`,
     ),
     field('Id', metadata.name),
     field('Node', spec.node),
@@ -205,15 +232,16 @@ function assignmentLines(one: Assignment, context: Context): readonly Line[] {
         : `pid ${status.pid}, for ${age(status.startedAt, context.now.wallMs)}`,
     ),
     field('Restarts', String(status.restarts)),
+    ...assignmentUsageLines(one, context),
     ...ended,
-    ...(status.reason === undefined ? [] : [field('Reason', span(status.reason, 'warn'))]),
+    ...(reason === '' ? [] : [field(status.state === 'running' ? 'Check' : 'Reason', span(reason, 'warn'))]),
     ...(Object.keys(status.ports).length === 0 ? [] : [field('Ports', pairs(status.ports))]),
     ...workloadLines(spec.workload),
     ...healthLines(spec.health),
     ...metadataLines(one, context),
-    ...(message.length === 0
+    ...(wrote.length === 0
       ? []
-      : [...heading('Its last words'), ...message.map((line) => [span(`  ${line}`)])]),
+      : [...heading('Its last words'), ...wrote.map((line) => [span(`  ${line}`)])]),
   ];
 }
 
@@ -226,13 +254,16 @@ function nodeLines(node: Node, context: Context): readonly Line[] {
       : `cpu ${cores(figures.cpu, status.capacity.cpu)}, memory ${sizes(figures.memory, status.capacity.memory)}`;
   return [
     field('Node', span(metadata.name, 'strong'), '  ', nodeSpan(node)),
+    ...drainLines(node, context),
     field('Address', status.address),
     field(
       'Reserved',
       `cpu ${cores(status.allocated.cpu, status.capacity.cpu)}, memory ${sizes(status.allocated.memory, status.capacity.memory)}`,
     ),
     field('Used', used),
-    field('Runtimes', status.runtimes.join(', ')),
+    ...nodeUsageLines(node, context),
+    field('Runtimes', runtimesText(status)),
+    ...gpuLines(node, context),
     ...metadataLines(node, context),
     ...conditionLines(status.conditions, context),
     ...heading('Replicas'),
@@ -244,6 +275,25 @@ function nodeLines(node: Node, context: Context): readonly Line[] {
         span(` r${one.spec.revision}`, 'dim'),
       ];
     }),
+  ];
+}
+
+/** One line for each, with what it does if that is known. */
+function gpuLines({ metadata, status }: Node, { world }: Context): readonly Line[] {
+  const usage = valueOf(world.usage.now)?.nodes.find(({ node }) => node === metadata.name)?.gpus;
+  return (status.capacity.gpus ?? []).map((gpu, at) => {
+    const load = gpuLoads([gpu], usage);
+    return field(at === 0 ? 'GPUs' : '', gpu.model, span(load === '' ? '' : `  ${load}`, 'dim'));
+  });
+}
+
+function drainLines(node: Node, { now }: Context): readonly Line[] {
+  const drain = drainText(node, now.wallMs);
+  if (drain === undefined) return [];
+  const { left, obstacles, deadline } = drain;
+  return [
+    field('Drain', left, span(deadline === '' ? '' : `; ${deadline}`, 'warn')),
+    ...obstacles.map((text) => field('', span(text, 'bad'))),
   ];
 }
 

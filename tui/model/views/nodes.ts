@@ -4,6 +4,7 @@ import type { Node } from '../../../src/protocol/objects.ts';
 import { isReserving } from '../../../src/protocol/replica.ts';
 import { bytesOf } from '../../../src/cli/text.ts';
 import { type Line, span } from '../cells.ts';
+import { drainText } from '../drain-text.ts';
 import { bar, loadTone, sparkline } from '../glyphs.ts';
 import { refOf } from '../refs.ts';
 import { type Column, rowsOf } from '../table.ts';
@@ -37,12 +38,19 @@ function columnsFor(context: ViewContext): readonly Column<Node>[] {
   const { now, world } = context;
   const replicas = (one: Node): number =>
     world.assignmentsOfNode(one.metadata.name).filter(isReserving).length;
+  const isDraining = [...world.nodes.values()].some(({ spec }) => spec.drain !== undefined);
   return [
     { title: 'NAME', cell: (one) => one.metadata.name, max: 32 },
     { title: 'STATE', rigid: true, cell: (one) => [nodeSpan(one)] },
     { title: 'REPL', cell: (one) => String(replicas(one)), sort: replicas, align: 'right' },
-    { title: 'CPU', rigid: true, cell: (one) => cpuCell(one, context), sort: cpuShare },
-    { title: 'MEMORY', rigid: true, cell: (one) => memoryCell(one, context), sort: memoryShare },
+    { title: 'CPU', rigid: true, cell: (one) => cpuCell(one, context), sort: cpuShare, from: 60 },
+    {
+      title: 'MEMORY',
+      rigid: true,
+      cell: (one) => memoryCell(one, context),
+      sort: memoryShare,
+      from: isDraining ? 100 : 76, // the room is the drain's
+    },
     {
       title: 'CPU USED',
       rigid: true,
@@ -65,8 +73,21 @@ function columnsFor(context: ViewContext): readonly Column<Node>[] {
     },
     { title: 'RUNTIMES', cell: (one) => one.status.runtimes.join(','), from: 130 },
     { title: 'ADDRESS', cell: (one) => one.status.address, from: 120 },
-    { title: 'LABELS', cell: (one) => [span(pairs(one.metadata.labels), 'dim')] },
+    ...(isDraining ? [{ title: 'DRAIN', cell: (one: Node) => drainCell(one, now.wallMs) }] : []),
+    {
+      title: 'LABELS',
+      cell: (one) => [span(pairs(one.metadata.labels), 'dim')],
+      from: isDraining ? 130 : 60,
+    },
   ];
+}
+
+/** Of a drain that waits for something, that; otherwise what is left. */
+function drainCell(one: Node, wallMs: number): Line {
+  const drain = drainText(one, wallMs);
+  if (drain === undefined) return [];
+  const [obstacle] = drain.obstacles;
+  return [obstacle === undefined ? span(drain.left) : span(obstacle, 'bad')];
 }
 
 const cpuShare = ({ status }: Node): number =>

@@ -1,10 +1,13 @@
 // Pulse: the whole cluster at a glance. What is wrong stands before what is well.
 
+import { type ShownNodeState, shownNodeState } from '../../../src/protocol/node.ts';
 import { type Line, lineWidth, type Span, span, window } from '../cells.ts';
+import { drainText } from '../drain-text.ts';
 import { bar, type Glyphs, loadTone } from '../glyphs.ts';
 import type { Ring } from '../ring.ts';
+import { serviceState, whyOfService } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
-import { age, duration, grouped, nodeSpan, percent, plural, serviceState } from '../wording.ts';
+import { age, duration, grouped, nodeSpan, percent, plural } from '../wording.ts';
 import type { World } from '../world.ts';
 import { latestFirst, regardingText } from './events.ts';
 
@@ -38,8 +41,9 @@ const field = (name: string, ...content: readonly Span[]): Line => [
 
 function summaryLines({ world, glyphs }: ViewContext): readonly Line[] {
   const nodes = [...world.nodes.values()];
-  const inState = (state: string): number => nodes.filter((one) => one.status.state === state).length;
-  const [ready, unknown, down] = [inState('ready'), inState('unknown'), inState('down')];
+  const states = nodes.map(shownNodeState);
+  const inState = (state: ShownNodeState): number => states.filter((one) => one === state).length;
+  const ready = inState('ready');
   const services = [...world.services.values()];
   const tones = services.map((one) => serviceState(one).tone);
   const failing = tones.filter((tone) => tone === 'bad').length;
@@ -52,8 +56,9 @@ function summaryLines({ world, glyphs }: ViewContext): readonly Line[] {
       'Nodes',
       ...bar(glyphs, ready, nodes.length, barWidth, ready < nodes.length ? 'warn' : 'good'),
       span(`  ${ready} ready`),
-      count(unknown, 'unknown', 'warn'),
-      count(down, 'down', 'bad'),
+      ...maintained.map((state) => count(inState(state), state, 'warn')),
+      count(inState('unknown'), 'unknown', 'warn'),
+      count(inState('down'), 'down', 'bad'),
     ),
     field(
       'Services',
@@ -75,6 +80,8 @@ function summaryLines({ world, glyphs }: ViewContext): readonly Line[] {
     ),
   ];
 }
+
+const maintained = ['cordoned', 'draining', 'drained', 'leaving'] as const;
 
 const count = (value: number, word: string, tone: 'warn' | 'bad'): Span =>
   value === 0 ? span('') : span(`, ${value} ${word}`, tone);
@@ -125,17 +132,24 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
 }
 
 function wrongLines({ world, now, glyphs }: ViewContext): readonly Line[] {
-  const nodes = [...world.nodes.values()]
-    .filter((one) => one.status.state !== 'ready')
-    .map((one): Line => [
-      span(`  ${glyphs.dot} `, 'bad'),
-      span(`node/${one.metadata.name} `),
-      nodeSpan(one),
-      span(`  changed ${age(one.metadata.updatedAt, now.wallMs)} ago`, 'dim'),
-    ]);
+  const nodes = [...world.nodes.values()].flatMap((one): Line[] => {
+    const isReady = one.status.state === 'ready';
+    const [obstacle] = drainText(one, now.wallMs)?.obstacles ?? [];
+    if (isReady && obstacle === undefined) return [];
+    const why = isReady ? `${obstacle}` : `changed ${age(one.metadata.updatedAt, now.wallMs)} ago`;
+    return [
+      [
+        span(`  ${glyphs.dot} `, isReady ? 'warn' : 'bad'),
+        span(`node/${one.metadata.name} `),
+        nodeSpan(one),
+        span(`  ${why}`, 'dim'),
+      ],
+    ];
+  });
   const services = [...world.services.values()].flatMap((one): Line[] => {
-    const { word, tone, why } = serviceState(one);
+    const { word, tone } = serviceState(one);
     if (tone !== 'bad' && tone !== 'warn') return [];
+    const why = whyOfService(one, world);
     const { ready, desired } = one.status;
     return [
       [

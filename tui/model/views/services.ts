@@ -6,9 +6,10 @@ import type { Line, Span } from '../cells.ts';
 import { span } from '../cells.ts';
 import { bar, type Glyphs } from '../glyphs.ts';
 import { refOf } from '../refs.ts';
+import { reasonText, serviceState, whyOfService } from '../service-state.ts';
 import { type Column, lineRow, type Row, rowsOf } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
-import { age, ageSeconds, pairs, serviceState, stateSpan } from '../wording.ts';
+import { age, ageSeconds, pairs, stateSpan } from '../wording.ts';
 
 const barWidth = 10;
 
@@ -21,14 +22,18 @@ export const servicesView: View = {
   body: (context) => {
     const columns = columnsFor(context);
     const items = [...context.world.services.values()].sort(byName);
-    const rows = rowsOf(columns, items, (one) => ({
-      key: one.metadata.name,
-      ref: refOf(one),
-      labels: one.metadata.labels,
-      children: context.world
-        .assignmentsOfService(one.metadata.name)
-        .map((replica) => replicaRow(replica, context)),
-    }));
+    const rows = rowsOf(
+      columns,
+      items,
+      (one) => ({ key: one.metadata.name, ref: refOf(one), labels: one.metadata.labels }),
+      (one) =>
+        context.world.hasReplicas(one.metadata.name)
+          ? () =>
+              context.world
+                .assignmentsOfService(one.metadata.name)
+                .map((replica) => replicaRow(replica, context))
+          : undefined,
+    );
     return { kind: 'table', columns, rows, empty: 'no services: orion apply -f orion.yaml' };
   },
 };
@@ -49,6 +54,7 @@ function columnsFor({ glyphs, now, world }: ViewContext): readonly Column<Servic
       cell: (one) => rolloutBar(one, glyphs),
       sort: readyShare,
       max: barWidth,
+      from: 60,
     },
     { title: 'STATE', cell: (one) => [span(serviceState(one).word, serviceState(one).tone)], max: 22 },
     {
@@ -56,6 +62,7 @@ function columnsFor({ glyphs, now, world }: ViewContext): readonly Column<Servic
       cell: (one) => String(one.status.revision),
       sort: (one) => one.status.revision,
       align: 'right',
+      from: 90,
     },
     {
       title: 'RESTARTS',
@@ -68,10 +75,11 @@ function columnsFor({ glyphs, now, world }: ViewContext): readonly Column<Servic
       cell: (one) => age(one.metadata.createdAt, now.wallMs),
       sort: (one) => ageSeconds(one.metadata.createdAt, now.wallMs),
       align: 'right',
+      from: 90,
     },
     { title: 'RUNTIME', cell: (one) => one.spec.runtime, from: 120 },
     { title: 'OWNER', cell: (one) => one.metadata.owner ?? '-', from: 140 },
-    { title: 'WHY', cell: (one) => [span(serviceState(one).why, 'dim')] },
+    { title: 'WHY', cell: (one) => [span(whyOfService(one, world), 'dim')] },
   ];
 }
 
@@ -110,7 +118,8 @@ function replicaRow(replica: Assignment, context: ViewContext): Row {
 function replicaLine(replica: Assignment, { now, glyphs }: ViewContext): Line {
   const { spec, status } = replica;
   const restarted: Span[] = status.restarts > 0 ? [span(`  ${status.restarts} restarts`, 'warn')] : [];
-  const why = status.reason === undefined ? [] : [span(`  ${status.reason}`, 'warn')];
+  const reason = reasonText(replica);
+  const why = reason === '' ? [] : [span(`  ${reason}`, 'warn')];
   const state = stateSpan(shownState(replica));
   return [
     span(`${spec.service}/${spec.index}`.padEnd(16)),

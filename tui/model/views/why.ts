@@ -6,8 +6,9 @@ import { placementText } from '../../../src/protocol/placement.ts';
 import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/protocol/why.ts';
 import { type Line, span } from '../cells.ts';
 import { objectOf, type Ref, refText } from '../refs.ts';
+import { serviceState, whyOfService } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
-import { plural, serviceState, stateSpan } from '../wording.ts';
+import { plural, stateSpan } from '../wording.ts';
 import { replicaName } from '../world.ts';
 
 export const whyView: View = {
@@ -33,7 +34,8 @@ function whyLines(subject: Ref, context: ViewContext): readonly Line[] {
 function serviceLines(service: Service, context: ViewContext): readonly Line[] {
   const { name } = service.metadata;
   const missing = missingReplicas(service, context.world.assignmentsOfService(name));
-  const { word, tone, why } = serviceState(service);
+  const { word, tone } = serviceState(service);
+  const why = whyOfService(service, context.world);
   const verdicts = judgePlaces(service, factsOf(context));
   return [
     [span(` service/${name} `, 'strong'), span(`is ${word}`, tone), span(why === '' ? '' : `: ${why}`)],
@@ -94,10 +96,13 @@ function verdictLines(
     ],
     ...verdicts.flatMap(({ node, fits, filters }): Line[] => [
       [span(`  ${fits ? glyphs.mark : 'x'} ${node}`, fits ? 'good' : 'bad')],
-      ...filters.map((filter): Line => [
-        span(`      ${filter.passed ? glyphs.mark : 'x'} `, filter.passed ? 'good' : 'bad'),
-        span(`${filter.filter.padEnd(10)} `),
-        span(filter.detail, filter.passed ? 'dim' : 'warn'),
+      ...filters.flatMap((filter): Line[] => [
+        [
+          span(`      ${filter.passed ? glyphs.mark : 'x'} `, filter.passed ? 'good' : 'bad'),
+          span(`${filter.filter.padEnd(10)} `),
+          span(filter.detail, filter.passed ? 'dim' : 'warn'),
+        ],
+        ...(filter.remedy === undefined ? [] : [[span(`${' '.repeat(19)}${filter.remedy}`)]]),
       ]),
     ]),
   ];

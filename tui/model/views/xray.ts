@@ -4,10 +4,14 @@ import type { Assignment, Service } from '../../../src/protocol/objects.ts';
 import { shownState } from '../../../src/protocol/replica.ts';
 import { type Line, span } from '../cells.ts';
 import { refOf } from '../refs.ts';
+import { serviceState, whyOfService } from '../service-state.ts';
 import { lineRow, type Row } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
-import { nodeSpan, percent, plural, serviceState, stateSpan } from '../wording.ts';
+import { nodeSpan, percent, plural, stateSpan } from '../wording.ts';
 import { replicaName } from '../world.ts';
+
+/** With more replicas than this, services are closed at first. */
+const openMax = 500;
 
 export const xrayView: View = {
   id: 'xray',
@@ -22,15 +26,18 @@ export const xrayView: View = {
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
     const rows = services.map((one) => serviceRow(one, context));
     const columns = [{ title: 'SERVICE / REPLICA / NODE' }];
-    return { kind: 'table', columns, rows, open: true, empty: 'no services' };
+    const open = subject !== undefined || world.assignments.size <= openMax;
+    return { kind: 'table', columns, rows, open, empty: 'no services' };
   },
 };
 
 function serviceRow(service: Service, context: ViewContext): Row {
   const { name, labels } = service.metadata;
-  const children = context.world.assignmentsOfService(name).map((one) => replicaRow(one, context));
+  const replicas = context.world.assignmentsOfService(name);
+  const children = replicas.length === 0 ? undefined : () => replicas.map((one) => replicaRow(one, context));
   return lineRow({ key: `service/${name}`, ref: refOf(service), labels, children }, (): Line => {
-    const { word, tone, why } = serviceState(service);
+    const { word, tone } = serviceState(service);
+    const why = whyOfService(service, context.world);
     const { ready, desired } = service.status;
     return [
       span(name, 'strong'),
@@ -43,7 +50,7 @@ function serviceRow(service: Service, context: ViewContext): Row {
 
 function replicaRow(replica: Assignment, context: ViewContext): Row {
   const { name, labels } = replica.metadata;
-  const children = [nodeRow(replica, context)];
+  const children = (): readonly Row[] => [nodeRow(replica, context)];
   return lineRow({ key: `replica/${name}`, ref: refOf(replica), labels, children }, () => [
     span(replicaName(replica)),
     span('  '),

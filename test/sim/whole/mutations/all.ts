@@ -1,6 +1,7 @@
 // Every known bug that the simulation of whole peers must find.
 
 import type { Mutation } from '../../mutations/mutation.ts';
+import { controlMutations } from './control.ts';
 import { memberMutations } from './members.ts';
 import { peerMutations } from './peer.ts';
 import { snapshotMutations } from './snapshots.ts';
@@ -11,4 +12,5 @@ export const wholeMutations: readonly Mutation[] = [
   ...storageMutations,
   ...memberMutations,
   ...snapshotMutations,
+  ...controlMutations,
 ];

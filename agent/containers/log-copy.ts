@@ -1,0 +1,105 @@
+// Copies what a container writes from the engine to the log of its replica, all of it once and in order.
+//
+// L1. While it runs, the engine sends its output as it comes. After its end, the agent asks once more: then the log is complete.
+// L2. The engine keeps only so much (container-body.ts): of a container that writes more while no agent runs, the oldest output is lost.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isStatus, type Engine } from './engine.ts';
+import { type Batch, entriesOfFile, entriesOfStream, type Entry } from './log-entries.ts';
+import { type LogPosition, LogPositionFile } from './log-position.ts';
+
+/** Between two tries to reach the engine, in milliseconds. */
+const retryMs = 500;
+
+export interface LogCopyOptions {
+  readonly engine: Engine;
+  /** Its id. */
+  readonly container: string;
+  /** Of podman's own file with its output, if the agent may read that (log-entries.ts). */
+  readonly logPath: string | undefined;
+  readonly logFile: string;
+  /** See log-position.ts. */
+  readonly positionFile: string;
+}
+
+export class LogCopy {
+  readonly #options: LogCopyOptions;
+  readonly #file: LogPositionFile;
+  readonly #following = new AbortController();
+  #followed: Promise<void> = Promise.resolve();
+
+  constructor(options: LogCopyOptions) {
+    this.#options = options;
+    this.#file = new LogPositionFile(options.positionFile);
+  }
+
+  /** L1. */
+  follow(): void {
+    this.#followed = this.#follow();
+  }
+
+  /** Nobody needs the log any more. */
+  stop(): void {
+    this.#following.abort();
+  }
+
+  /** The container has ended: resolves when its log is complete. Throws if the engine cannot tell, or the log cannot be written. */
+  async complete(): Promise<void> {
+    this.#following.abort();
+    await this.#followed;
+    await this.#read(false);
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#following;
+    while (!signal.aborted) {
+      try {
+        await this.#read(true);
+      } catch (error) {
+        if (isStatus(error, 404)) return; // Somebody removed it.
+      }
+      // It has ended, or the engine has, or the disk is full.
+      if (!signal.aborted) await sleep(retryMs, undefined, { signal, ref: false }).catch(() => {});
+    }
+  }
+
+  async #read(follow: boolean): Promise<void> {
+    const { position, arrived } = this.#file.read(this.#options.logFile);
+    await this.#take(await this.#entriesFrom(position, follow), position, arrived);
+  }
+
+  async #entriesFrom({ second, place }: LogPosition, follow: boolean): Promise<AsyncIterable<Batch>> {
+    const { engine, container, logPath } = this.#options;
+    const { signal } = this.#following;
+    if (logPath !== undefined) return entriesOfFile(logPath, place, follow ? signal : undefined);
+    const query = `stdout=1&stderr=1&timestamps=1&since=${second}${follow ? '&follow=1' : ''}`;
+    const path = `/containers/${container}/logs?${query}`;
+    return entriesOfStream(await engine.open({ path, isBackground: follow, ...(follow && { signal }) }));
+  }
+
+  /** `arrived`: P2 of log-position.ts. */
+  async #take(source: AsyncIterable<Batch>, start: LogPosition, arrived: number): Promise<void> {
+    let position = start;
+    let known = this.#options.logPath === undefined ? start.entries : 0;
+    let coming = arrived;
+    for await (const { entries: all, place } of source) {
+      const entries = all.filter(({ second }) => !(known > 0 && second === start.second && known-- > 0));
+      if (entries.length === 0) continue;
+      const taken = this.#file.read(this.#options.logFile).position;
+      const missing = entries.slice(Math.max(0, taken.total - position.total));
+      const next = { ...entries.reduce(positionAfter, position), place };
+      if (missing.length > 0) {
+        const data = Buffer.concat(missing.map(({ text }) => text));
+        this.#file.append(this.#options.logFile, data.subarray(coming), taken, next);
+        coming = Math.max(0, coming - data.length);
+      }
+      position = next;
+    }
+  }
+}
+
+/** Entries of two streams may come late by a moment: older ones do not change the second of the position. */
+function positionAfter({ second, entries, total }: LogPosition, entry: Entry): LogPosition {
+  if (entry.second > second) return { second: entry.second, entries: 1, total: total + 1 };
+  return { second, entries: entries + (entry.second === second ? 1 : 0), total: total + 1 };
+}

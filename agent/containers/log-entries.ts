@@ -1,0 +1,111 @@
+// Entries of what a container writes: lines, or parts of long ones, each with its time. They come from the engine, or from the file that podman
+// keeps them in.
+//
+// Why not always from the engine: podman loses what it has not sent yet when it begins a new file, so a program that writes much would have
+// gaps in its log.
+
+import { statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Frames } from './frames.ts';
+
+export interface Entry {
+  /** Since 1970. */
+  readonly second: number;
+  readonly text: Buffer;
+}
+
+/** Where in a file entries end. */
+export interface FilePlace {
+  readonly inode: number;
+  readonly offset: number;
+}
+
+export interface Batch {
+  readonly entries: readonly Entry[];
+  /** Of those from a file. */
+  readonly place?: FilePlace;
+}
+
+const secondOf = (time: string): number => Math.floor(Date.parse(time) / 1_000) || 0;
+
+/** Each is a frame: `2026-12-22T12:20:47.411532077Z TEXT`. */
+export async function* entriesOfStream(stream: Readable): AsyncGenerator<Batch> {
+  const frames = new Frames();
+  for await (const piece of stream) {
+    const entries = frames.push(piece as Buffer).map(({ data }) => {
+      const end = data.indexOf(' ');
+      return { second: secondOf(data.toString('latin1', 0, end)), text: data.subarray(end + 1) };
+    });
+    yield { entries };
+  }
+}
+
+/** Between two looks at a file, in milliseconds. */
+const lookMs = 200;
+/** What is read at once: more while much is there, since podman soon begins a new file. */
+const pieceBytes = { few: 16 * 1_024, many: 4 * 1_024 ** 2 };
+
+/**
+ * Those behind `start`, or all if that was in an older file. Without `signal`, as many as there are now; with it, until it is aborted, also from
+ * files that replace this one.
+ */
+export async function* entriesOfFile(
+  path: string,
+  start: FilePlace | undefined,
+  signal?: AbortSignal,
+): AsyncGenerator<Batch> {
+  for (;;) {
+    const file = await open(path);
+    try {
+      const { ino: inode } = await file.stat();
+      const few = Buffer.allocUnsafe(pieceBytes.few);
+      let piece = few;
+      let offset = start?.inode === inode ? start.offset : 0;
+      let isReplaced = false;
+      for (;;) {
+        const { bytesRead } = await file.read(piece, 0, piece.length, offset);
+        const end = piece.subarray(0, bytesRead).lastIndexOf('\n') + 1;
+        if (end > 0) {
+          offset += end;
+          yield { entries: parseLines(piece.subarray(0, end)), place: { inode, offset } };
+        }
+        const isFull = bytesRead === piece.length;
+        piece = isFull ? Buffer.allocUnsafe(pieceBytes.many) : few;
+        if (end > 0 || isFull) continue;
+        if (signal === undefined || signal.aborted) return;
+        if (isReplaced) break; // All of the old file was read after the new one had come.
+        isReplaced = statSync(path).ino !== inode;
+        if (!isReplaced) await sleep(lookMs, undefined, { signal, ref: false });
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+/** Of a time, as `2026-12-22T12:20:47`. */
+const secondChars = 19;
+
+/** `TIME STREAM F TEXT`: a whole line, or the end of one; with P instead of F, more of the line follows. */
+function parseLines(bytes: Buffer): readonly Entry[] {
+  const entries: Entry[] = [];
+  let secondAt = 0;
+  let second = secondOf(bytes.toString('latin1', 0, bytes.indexOf(' ')));
+  for (let at = 0; at < bytes.length;) {
+    const end = bytes.indexOf('\n', at) + 1;
+    const timeEnd = bytes.indexOf(' ', at);
+    const kindAt = bytes.indexOf(' ', timeEnd + 1) + 1;
+    const isWhole = bytes[kindAt] === 'F'.charCodeAt(0);
+    const text = bytes.subarray(kindAt + 2, isWhole ? end : end - 1);
+    // Neighbours mostly have the same second, and parsing takes most of the time.
+    if (bytes.compare(bytes, at, at + secondChars, secondAt, secondAt + secondChars) !== 0) {
+      second = secondOf(bytes.toString('latin1', at, timeEnd));
+      secondAt = at;
+    }
+    entries.push({ second, text });
+    at = end;
+  }
+  return entries;
+}

@@ -1,0 +1,89 @@
+// The graphics processors of a machine, and what they do: those from NVIDIA by nvidia-smi, others by /sys.
+//
+// G1. Order and ids stay as they are while nobody changes the machine: replicas are given processors by them.
+// G2. If nvidia-smi fails once, its last answer still counts.
+
+import { execFile } from 'node:child_process';
+import { isErrno } from '../files.ts';
+import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
+import { findRenderers } from './renderers.ts';
+
+/** A driver that has to be woken up takes seconds. */
+const answerMs = 20_000;
+const mebibyte = 2 ** 20;
+
+const query = ['uuid', 'name', 'memory.total', 'utilization.gpu', 'memory.used', 'temperature.gpu'];
+
+export class Gpus {
+  readonly #root: string;
+  #nvidia: readonly MeasuredGpu[] = [];
+  #others: readonly MeasuredGpu[] = [];
+  #look: Promise<void> | undefined;
+
+  /** `root`: where /sys is. */
+  constructor(root = '/') {
+    this.#root = root;
+  }
+
+  get all(): readonly MeasuredGpu[] {
+    return [...this.#nvidia, ...this.#others];
+  }
+
+  async look(): Promise<void> {
+    this.#look ??= this.#lookAtAll().finally(() => (this.#look = undefined));
+    return this.#look;
+  }
+
+  async #lookAtAll(): Promise<void> {
+    [this.#nvidia, this.#others] = await Promise.all([this.#askDriver(), findRenderers(this.#root)]);
+  }
+
+  #askDriver(): Promise<readonly MeasuredGpu[]> {
+    const options = [`--query-gpu=${query.join(',')}`, '--format=csv,noheader,nounits'];
+    return new Promise((settle) => {
+      execFile('nvidia-smi', options, { timeout: answerMs }, (error, output) => {
+        if (error === null) settle(output.split('\n').flatMap(gpuOf));
+        else settle(isErrno(error, 'ENOENT') ? [] : this.#nvidia); // G2
+      });
+    });
+  }
+}
+
+/** From a line as `GPU-5f2…, NVIDIA A100, 40960, 12, 300, 41`, with `[N/A]` for unknown figures. */
+function gpuOf(line: string): readonly MeasuredGpu[] {
+  const [id = '', model = '', ...figures] = line.split(', ').map((text) => text.trim());
+  if (!id.startsWith('GPU-')) return [];
+  const [total = 0, load, used, celsius] = figures.map((text) =>
+    /^\d+$/.test(text) ? Number(text) : undefined,
+  );
+  const gpu = {
+    id: id.slice(0, 128),
+    vendor: 'nvidia' as const,
+    model: model.slice(0, 128),
+    memory: total * mebibyte,
+  };
+  return [{ gpu, usage: usageOf(id, { load, memory: used && used * mebibyte, celsius }) }];
+}
+
+/** Variables that show a program only the processors `ids`, of `all` that the machine has. */
+export function gpuVariables(
+  ids: readonly string[],
+  all: readonly MeasuredGpu[],
+): Readonly<Record<string, string>> {
+  const variables: Record<string, string> = { ORION_GPUS: ids.join(',') };
+  const nvidia = ids.filter((id) => id.startsWith('GPU-'));
+  if (nvidia.length > 0) {
+    variables['CUDA_VISIBLE_DEVICES'] = nvidia.join(',');
+    variables['NVIDIA_VISIBLE_DEVICES'] = nvidia.join(','); // For containers that it starts.
+  }
+  for (const [vendor, variable] of [
+    ['amd', 'ROCR_VISIBLE_DEVICES'],
+    ['intel', 'ZE_AFFINITY_MASK'],
+  ] as const) {
+    const numbers = all
+      .filter(({ gpu }) => gpu.vendor === vendor)
+      .flatMap(({ gpu }, at) => (ids.includes(gpu.id) ? [at] : []));
+    if (numbers.length > 0) variables[variable] = numbers.join(',');
+  }
+  return variables;
+}

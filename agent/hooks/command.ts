@@ -1,0 +1,115 @@
+// A command of a hook: a program beside a replica, with an end of its own.
+//
+// C1. Its output goes through a pipe to the log of the replica, and never through the agent: a hook that writes without end costs the
+//     agent nothing. The relay keeps the last bytes, and outlives the program by a signal.
+// C2. It belongs to no replica: a crash or a stop of that one leaves it alone. So its environment does not name the assignment.
+// C3. Its whole process group ends with it: what it left in the background, too.
+
+import { spawn, type ChildProcess } from 'node:child_process';
+import * as fs from 'node:fs';
+import type { Readable } from 'node:stream';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+
+export interface Answer {
+  readonly hasPassed: boolean;
+  /** Follows the name of the action: `exited with code 1`. */
+  readonly words: string;
+  /** The end of what it wrote, or answered; empty if there is nothing to tell. */
+  readonly output: string;
+}
+
+export const failed = (words: string): Answer => ({ hasPassed: false, words, output: '' });
+
+/** Between the request to end and the kill, in milliseconds. */
+const graceMs = 3_000;
+/** For what the program left behind to end by itself, in milliseconds. */
+const leftoverMs = 500;
+const statusDescriptor = 3;
+
+/** `$0` is the log, the others are program and arguments. The status is told apart from the output. */
+const script = `trap : TERM
+{ (exec ${statusDescriptor}>&-; exec "$@") 2>&1; echo "$?" >&${statusDescriptor}; } |
+(trap '' TERM; exec ${statusDescriptor}>&-; tee -a "$0" | tail -c ${limits.hookReportChars})`;
+
+/** Resolves when nothing of it is left. `signal` ends it: then it has not passed, whatever its exit code. */
+export function runCommand(
+  argv: readonly string[],
+  options: {
+    readonly cwd: string;
+    readonly environment: Readonly<Record<string, string>>;
+    readonly logFile: string;
+  },
+  signal: AbortSignal,
+): Promise<Answer> {
+  const { cwd, environment, logFile } = options;
+  if (signal.aborted) return Promise.resolve(failed('was ended'));
+  if (!fs.existsSync(cwd)) {
+    return Promise.resolve(failed(`could not run: the working directory ${cwd} does not exist on this node`));
+  }
+  return new Promise((resolve) => {
+    let child: ChildProcess;
+    try {
+      child = spawn('/bin/sh', ['-c', script, logFile, ...argv], {
+        cwd,
+        env: environment,
+        stdio: ['ignore', 'pipe', 'ignore', 'pipe'],
+        detached: true,
+      });
+    } catch (error) {
+      return resolve(failed(`could not run: ${messageOf(error)}`)); // An argument holds a NUL, for example.
+    }
+    const timers: NodeJS.Timeout[] = [];
+    const end = (): void => {
+      signalGroup(child, 'SIGTERM');
+      timers.push(setTimeout(() => signalGroup(child, 'SIGKILL'), graceMs));
+    };
+    let isCut = false;
+    const cut = (): void => {
+      isCut = status() === '';
+      end();
+    };
+    const settle = (answer: Answer): void => {
+      signal.removeEventListener('abort', cut);
+      for (const timer of timers) clearTimeout(timer);
+      resolve(answer);
+    };
+    const output = collect(child.stdout);
+    const status = collect(child.stdio[statusDescriptor] as Readable, () =>
+      timers.push(setTimeout(end, leftoverMs)),
+    );
+    signal.addEventListener('abort', cut);
+    child.once('error', (error) => settle(failed(`could not run: ${messageOf(error)}`)));
+    child.once('exit', () => signalGroup(child, 'SIGKILL')); // C3
+    child.once('close', () => {
+      const code = isCut ? '' : status().trim();
+      const words = code === '' ? 'was ended' : `exited with code ${code}`;
+      settle({
+        hasPassed: code === '0',
+        words,
+        output: output()
+          .replace(/^\ufffd+/, '')
+          .trimEnd(),
+      });
+    });
+  });
+}
+
+/** What `stream` gives, so far; it is short. */
+function collect(stream: Readable | null, onData: () => void = () => {}): () => string {
+  const pieces: Buffer[] = [];
+  stream?.on('data', (data: Buffer) => {
+    pieces.push(data);
+    onData();
+  });
+  return () => Buffer.concat(pieces).toString();
+}
+
+function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
+  if (pid === undefined) return;
+  try {
+    process.kill(-pid, signal);
+  } catch {
+    // Nothing of it is left.
+  }
+}

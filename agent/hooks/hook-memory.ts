@@ -1,0 +1,67 @@
+// Which runs of hooks this agent has started, and how they ended: durable, so that none is started twice.
+
+import { join } from 'node:path';
+import { limits } from '../../src/lib/limits.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { hookMemorySchema } from '../../src/protocol/agent-directory.ts';
+import type { HookEnd } from '../../src/protocol/hooks.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import type { AgentLog } from '../log.ts';
+
+const cutOff: HookEnd = {
+  kind: 'unknown',
+  words: 'the agent ended while it ran; see the log of the replica',
+};
+
+export class HookMemory {
+  readonly #path: string;
+  readonly #log: AgentLog;
+  /** By id; undefined while it runs. The oldest comes first. */
+  readonly #runs = new Map<string, HookEnd | undefined>();
+
+  /** Throws CONFIG_INVALID when the file is damaged. */
+  constructor(agentDirectory: string, log: AgentLog) {
+    this.#path = join(agentDirectory, 'hooks.json');
+    this.#log = log;
+    const known = readWhole(this.#path, hookMemorySchema)?.runs ?? [];
+    for (const { id, end = cutOff } of known) this.#runs.set(id, end);
+  }
+
+  has(id: string): boolean {
+    return this.#runs.has(id);
+  }
+
+  /** Undefined for one that runs. */
+  endOf(id: string): HookEnd | undefined {
+    return this.#runs.get(id);
+  }
+
+  /** Durable when it returns. Throws what the disk has to say: then the run must not start. */
+  begin(id: string): void {
+    this.#runs.set(id, undefined);
+    try {
+      this.#save();
+    } catch (error) {
+      this.#runs.delete(id);
+      throw error;
+    }
+  }
+
+  end(id: string, end: HookEnd): void {
+    this.#runs.set(id, end);
+    for (const [old, known] of this.#runs) {
+      if (this.#runs.size <= limits.hookEndsMax) break;
+      if (known !== undefined) this.#runs.delete(old);
+    }
+    try {
+      this.#save();
+    } catch (error) {
+      this.#log({ run: id, error: messageOf(error) }, 'the end of a hook cannot be saved');
+    }
+  }
+
+  #save(): void {
+    const runs = [...this.#runs].map(([id, end]) => ({ id, end }));
+    writeWhole(this.#path, { format: 1, runs });
+  }
+}

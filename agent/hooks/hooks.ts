@@ -1,0 +1,217 @@
+// Hooks of the services of this node: `beforeStart` for its own replicas, the others when the leader asks for them.
+//
+// K1. A run of the leader is started at most once: it is in the memory first. Its end is told whenever the leader asks again.
+// K2. No hook waits for another one, or for the agent. Each runs by itself, for a limited time.
+// K3. Hooks end with the agent.
+
+import { messageOf } from '../../src/lib/errors.ts';
+import type { LookupFunction } from '../../src/lib/sockets.ts';
+import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent.ts';
+import type { HookAction, HookEnd, HookName } from '../../src/protocol/hooks.ts';
+import type { AgentLog } from '../log.ts';
+import type { Logs } from '../logs.ts';
+import { assignmentVariable } from '../process-table.ts';
+import type { Machine } from '../machine.ts';
+import { environmentOf } from '../process.ts';
+import type { Runtimes } from '../runtimes.ts';
+import type { SecretOpening } from '../secrets/opening.ts';
+import { type Ended, runActions } from './actions.ts';
+import { runCommand } from './command.ts';
+import { HookMemory } from './hook-memory.ts';
+import { endLeft, hookVariable } from './left-programs.ts';
+import { sendRequest, subjectOf } from './request.ts';
+
+type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
+type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
+
+/** A replica, as hooks find it. */
+export interface Place {
+  readonly assigned: Assigned;
+  readonly ports: Readonly<Record<string, number>>;
+}
+
+export interface HooksOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly agentId: string;
+  readonly nodeId: string;
+  readonly logs: Pick<Logs, 'get' | 'note' | 'pathOf'>;
+  readonly lookup: LookupFunction;
+  /** Undefined for a replica that is not here any more. */
+  readonly placeOf: (assignmentId: string) => Place | undefined;
+  /** False: there is no leader that takes it. */
+  readonly send: (message: EndMessage) => boolean;
+  readonly fraction: () => number;
+  readonly secrets: SecretOpening;
+  readonly runtimes: Runtimes;
+  readonly machine: Machine;
+  readonly log: AgentLog;
+}
+
+/** What a hook is told, beside the environment of its replica. */
+interface Occasion {
+  readonly hook: HookName;
+  readonly revision: number;
+  readonly reason?: string | undefined;
+}
+
+/** Between two looks whether a replica is still wanted while its hook runs, in milliseconds. */
+const wantedMs = 100;
+/** Ends of `beforeStart` that wait for a leader; a further one is only in the log of its replica. */
+const waitingMax = 100;
+
+export class Hooks {
+  readonly #options: HooksOptions;
+  readonly #memory: HookMemory;
+  /** K3. */
+  readonly #closing = new AbortController();
+  #waiting: EndMessage[] = [];
+
+  constructor(options: HooksOptions) {
+    this.#options = options;
+    this.#memory = new HookMemory(options.directory, options.log);
+    endLeft(options.agentId, `${hookVariable}=`);
+  }
+
+  /** Why the replica must not start, with the last lines that its hook wrote; undefined if it may. */
+  async beforeStart(place: Place, isWanted: () => boolean): Promise<string | undefined> {
+    const { assigned } = place;
+    const actions = assigned.hooks?.beforeStart;
+    if (actions === undefined) return undefined;
+    const unwanted = new AbortController();
+    const look = setInterval(() => {
+      if (!isWanted()) unwanted.abort();
+    }, wantedMs);
+    const occasion = { hook: 'beforeStart', revision: assigned.revision } as const;
+    const end = await this.#run(place, occasion, actions, unwanted.signal).finally(() => clearInterval(look));
+    if (!unwanted.signal.aborted) this.#tellStart(assigned, end);
+    if (end.hasPassed) return undefined;
+    return `beforeStart failed: ${end.words}${end.output === '' ? '' : `; it wrote last:\n${end.output}`}`;
+  }
+
+  // K1
+  onRun({ service, assignmentId, run }: RunMessage): void {
+    const { id, hook, revision, reason, actions, isUnknown } = run;
+    const tell = (end: HookEnd): void =>
+      void this.#options.send({ type: 'hook.end', service, assignmentId, run: id, end });
+    if (this.#memory.has(id)) {
+      const end = this.#memory.endOf(id);
+      if (end !== undefined) tell(end);
+      return;
+    }
+    const place = isUnknown === true ? undefined : this.#options.placeOf(assignmentId);
+    if (place === undefined) return tell({ kind: 'notStarted' });
+    try {
+      this.#memory.begin(id);
+    } catch (error) {
+      const words = `it was not started, because the agent cannot note it: ${messageOf(error)}`;
+      return tell({ kind: 'ended', hasPassed: false, words, output: '', seconds: 0 });
+    }
+    void this.#run(place, { hook, revision, reason }, actions).then((end) => {
+      if (this.#closing.signal.aborted) return; // The next agent says that nobody saw its end.
+      this.#memory.end(id, end);
+      tell(end);
+    });
+  }
+
+  /** A leader listens. */
+  onWelcome(): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const message of waiting) this.#options.send(message);
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  #tellStart({ service, assignmentId }: Assigned, end: HookEnd): void {
+    const message = { type: 'hook.end', service, assignmentId, end } as const;
+    if (!this.#options.send(message) && this.#waiting.length < waitingMax) this.#waiting.push(message);
+  }
+
+  async #run(
+    { assigned, ports }: Place,
+    occasion: Occasion,
+    actions: readonly HookAction[],
+    unwanted?: AbortSignal,
+  ): Promise<Ended> {
+    const { lookup, logs, fraction, secrets } = this.#options;
+    const { assignmentId, workload } = assigned;
+    const variables = this.#variablesOf({ assigned, ports }, occasion);
+    // A replica that is gone has no log of its own any more.
+    const hasLog = (): boolean => logs.get(assignmentId) !== undefined;
+    const note = (text: string): void =>
+      void (hasLog() && logs.note(assignmentId, `${occasion.hook} ${text}`));
+    note('begins');
+    const signal = this.#closing.signal;
+    const end = await runActions(actions, {
+      nameOf: ({ command: [program = ''] = [], http }) => (http === undefined ? program : subjectOf(http)),
+      run: ({ command, http }, limit) => {
+        if (http !== undefined) {
+          const facts = factsOf(assigned, this.#options.nodeId, occasion);
+          return sendRequest(http, { variables, facts, lookup }, limit);
+        }
+        const logFile = hasLog() ? logs.pathOf(assignmentId) : '/dev/null';
+        const runtime = this.#options.runtimes[workload.runtime];
+        if (runtime.runHook !== undefined) {
+          const hook = { assigned, ports, argv: command ?? [], variables: variablesFor(occasion), logFile };
+          return runtime.runHook(hook, limit);
+        }
+        const opening = secrets.prefix(assigned, occasion.hook === 'beforeStart' ? 'start' : 'again');
+        return runCommand(
+          [...opening, ...(command ?? [])],
+          { cwd: workload.path, environment: variables, logFile },
+          limit,
+        );
+      },
+      signal: unwanted === undefined ? signal : AbortSignal.any([signal, unwanted]),
+      fraction,
+    });
+    note(`${end.hasPassed ? 'passed' : 'failed'} after ${end.seconds} s: ${end.words}`);
+    return end;
+  }
+
+  #variablesOf({ assigned, ports }: Place, occasion: Occasion): Record<string, string> {
+    const { agentId, nodeId, machine } = this.#options;
+    const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
+    const asked = { ...assigned, workload: { ...assigned.workload, ports: known } };
+    const { [assignmentVariable]: _assignment, ...environment } = environmentOf({
+      assigned: asked,
+      ports,
+      agentId,
+      nodeId,
+      machine,
+    });
+    return { ...environment, ...variablesFor(occasion) };
+  }
+}
+
+/** Beside those of the replica. */
+const variablesFor = ({ hook, revision, reason }: Occasion): Record<string, string> => ({
+  [hookVariable]: hook,
+  ORION_REVISION: String(revision),
+  ...(reason !== undefined && { ORION_REASON: reason }),
+});
+
+/** The body of a request that has none of its own. `text` is what chat programs show. */
+function factsOf(
+  { service, index }: Assigned,
+  node: string,
+  { hook, revision, reason }: Occasion,
+): Readonly<Record<string, unknown>> {
+  const texts: Readonly<Record<HookName, string>> = {
+    beforeStart: `${service}: replica ${index} starts on ${node}`,
+    afterDeploy: `${service}: revision ${revision} is deployed`,
+    onFailure: `${service}: the rollout of revision ${revision} failed: ${reason}`,
+  };
+  return {
+    text: texts[hook],
+    hook,
+    service,
+    revision,
+    replica: index,
+    node,
+    ...(reason !== undefined && { reason }),
+  };
+}

@@ -1,0 +1,65 @@
+// Programs that the agent runs beside replicas, hooks and builds, and that an earlier agent left when it was killed: nobody limits their
+// time any more, so the next agent ends them. They are known by their environment, which names the agent and the program, and no
+// assignment (command.ts, C2).
+
+import * as fs from 'node:fs';
+import { agentVariable, assignmentVariable, identify, isAlive } from '../process-table.ts';
+
+/** Set for hooks alone. */
+export const hookVariable = 'ORION_HOOK';
+
+/** Names the version of files that a build makes (sources/building.ts). */
+export const buildVariable = 'ORION_BUILD';
+
+/** Passes over the process table, while these programs still start others. */
+const passesMax = 10;
+
+/** Kills all whose environment has a variable that begins with `start`, as `ORION_HOOK=`. */
+export function endLeft(agentId: string, start: string): void {
+  endLeftIf(agentId, (variables) => {
+    const has = (beginning: string): boolean => variables.some((variable) => variable.startsWith(beginning));
+    return has(start) && !has(`${assignmentVariable}=`);
+  });
+}
+
+type Judge = (variables: readonly string[], pid: number) => boolean;
+
+/** Kills all processes of this agent that `judge` says, by their variables (`NAME=value`) and pid. */
+export function endLeftIf(agentId: string, judge: Judge): void {
+  const isLeft = (pid: number): boolean => {
+    const variables = variablesOf(pid);
+    return variables.includes(`${agentVariable}=${agentId}`) && judge(variables, pid);
+  };
+  for (let pass = 0; pass < passesMax; pass += 1) {
+    let hasFound = false;
+    for (const name of namesOfProcesses()) {
+      const pid = Number(name);
+      if (!Number.isInteger(pid)) continue;
+      const process_ = isLeft(pid) ? identify(pid) : undefined;
+      if (process_ === undefined || !isLeft(pid) || !isAlive(process_)) continue;
+      hasFound = true;
+      try {
+        process.kill(pid, 'SIGKILL');
+      } catch {
+        // It ended meanwhile.
+      }
+    }
+    if (!hasFound) return;
+  }
+}
+
+function variablesOf(pid: number): readonly string[] {
+  try {
+    return fs.readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
+  } catch {
+    return []; // It ended, or is another user's.
+  }
+}
+
+function namesOfProcesses(): readonly string[] {
+  try {
+    return fs.readdirSync('/proc');
+  } catch {
+    return []; // Not Linux.
+  }
+}

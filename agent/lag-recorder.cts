@@ -1,0 +1,48 @@
+// Node loads this file before the program of a service. Once a second it looks how late a timer is, which is how long a request would
+// have waited, and writes the longest delay of the last seconds to a file in memory (event-loops.ts).
+//
+// The program does not notice it: the timer keeps no process alive, nothing that fails here is told, and threads and processes that
+// the program starts have none of it.
+//
+// It is plain JavaScript, so that Node can load its source, too.
+
+{
+  const { openSync, writeSync } = require('node:fs');
+  const { isMainThread } = require('node:worker_threads');
+  const { ORION_LAG_FILE: path } = process.env;
+  delete process.env['ORION_LAG_FILE'];
+  const at = process.execArgv.indexOf(__filename);
+  if (at > 0) process.execArgv.splice(at - 1, 2); // Otherwise processes that the program forks inherit it.
+  const periodMs = 1_000;
+  const lagsMax = 10;
+  const tellAgain = 600; // Periods: files that nobody writes any more are removed.
+
+  if (path !== undefined && isMainThread) {
+    try {
+      const file = openSync(path, 'r+'); // Now: the program may give up its rights.
+      const lags = [0];
+      let last = performance.now();
+      let told = -1;
+      let left = 0;
+      const look = () => {
+        const now = performance.now();
+        lags.push(now - last - periodMs);
+        last = now;
+        if (lags.length > lagsMax) lags.shift();
+        const longest = Math.max(0, Math.round(Math.max(...lags)));
+        left -= 1;
+        if (longest === told && left > 0) return;
+        told = longest;
+        left = tellAgain;
+        try {
+          writeSync(file, `${longest}\n`.padStart(12), 0);
+        } catch {
+          // Nobody misses it.
+        }
+      };
+      setInterval(look, periodMs).unref();
+    } catch {
+      // The same.
+    }
+  }
+}

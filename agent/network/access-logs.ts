@@ -1,0 +1,68 @@
+// The access logs that the proxy writes into the agent's directory (src/proxy/access-log.ts): kept small, and read like logs of replicas.
+
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { accessLogFolder, accessLogOf } from '../../src/protocol/access-logs.ts';
+import { LogFile } from '../log-file.ts';
+import type { AgentLog } from '../log.ts';
+
+/** Between two looks at all files, in milliseconds. */
+const lookMs = 5_000;
+
+export class AccessLogs {
+  readonly #directory: string;
+  readonly #log: AgentLog;
+  readonly #files = new Map<string, LogFile>();
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, log: AgentLog) {
+    this.#directory = directory;
+    this.#log = log;
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => this.#look(), lookMs);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** With the newest lines; it may not be there yet. */
+  of(service: string): LogFile {
+    const file =
+      this.#files.get(service) ?? new LogFile(accessLogOf(this.#directory, service), limits.logFileBytesMax);
+    this.#files.set(service, file);
+    file.poll(Date.now());
+    return file;
+  }
+
+  #look(): void {
+    try {
+      const folder = join(this.#directory, accessLogFolder);
+      for (const name of namesIn(folder)) {
+        const service = /^(.+)\.log$/.exec(name)?.[1];
+        if (service === undefined) continue;
+        const path = join(folder, name);
+        if (Date.now() - statSync(path).mtimeMs <= limits.logPreviousMs) this.of(service);
+        else {
+          this.#files.delete(service);
+          for (const file of [path, `${path}.times`]) rmSync(file, { force: true });
+        }
+      }
+    } catch (error) {
+      this.#log({ error: messageOf(error) }, 'access logs cannot be kept small');
+    }
+  }
+}
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return []; // No proxy has written one yet.
+  }
+}

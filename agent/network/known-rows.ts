@@ -1,0 +1,112 @@
+// The rows that this agent has for the proxy of its machine (protocol/network.ts), as a leader told them last.
+//
+// W1. They are kept on disk, so that the proxy serves after a reboot before any peer answers. Which replicas are ready changes often, and proxies
+//     find it out by themselves: for that alone the file is seldom written.
+// W2. A file that cannot be read or written costs only that.
+
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { AgentDown, SetVersion } from '../../src/protocol/agent.ts';
+import { knownRowsSchema } from '../../src/protocol/agent-directory.ts';
+import type { NetworkRowOf, NetworkRows } from '../../src/protocol/network.ts';
+import { digestOfRows } from '../../src/protocol/network-digest.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import type { AgentLog } from '../log.ts';
+
+type Row = NonNullable<NetworkRows[string]>;
+type RowsMessage = Extract<AgentDown, { type: 'network' }>;
+
+/** Until a change is in the file, in milliseconds. W1 */
+const saveMs = limits.flushMs;
+const saveReplicasMs = 600_000;
+
+export class KnownRows {
+  readonly #path: string;
+  readonly #log: AgentLog;
+  readonly #rows = new Map<string, Row>();
+  #version: SetVersion | undefined;
+  #save: { readonly timer: NodeJS.Timeout; readonly atMs: number } | undefined;
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, log: AgentLog) {
+    this.#path = join(directory, 'network.json');
+    this.#log = log;
+    try {
+      const known = readWhole(this.#path, knownRowsSchema);
+      this.#version = known?.version;
+      this.#change(known?.rows ?? {});
+    } catch (error) {
+      log({ error: messageOf(error) }, 'the rows for the proxy are read from the next leader'); // W2
+    }
+  }
+
+  /** Undefined: no leader has told any. */
+  get version(): SetVersion | undefined {
+    return this.#version;
+  }
+
+  get all(): NetworkRows {
+    return Object.fromEntries(this.#rows);
+  }
+
+  /** Whether a proxy has something to do. */
+  get needProxy(): boolean {
+    return [...this.#rows.keys()].some((key) => key.startsWith('service/') || key.startsWith('route/'));
+  }
+
+  /** By which the leader knows them. */
+  get digest(): string | undefined {
+    if (this.#version === undefined) return undefined;
+    return digestOfRows(new Map([...this.#rows].map(([key, row]) => [key, JSON.stringify(row)])));
+  }
+
+  service(name: string): NetworkRowOf['service'] | undefined {
+    return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
+  }
+
+  onMessage({ version, complete, rows }: RowsMessage): void {
+    this.#version = version;
+    const isOfReplicas =
+      !complete && Object.entries(rows).every(([key, row]) => this.#hasSamePorts(key, row));
+    if (complete) this.#rows.clear();
+    this.#change(rows);
+    if (complete || Object.keys(rows).length > 0) this.#saveWithin(isOfReplicas ? saveReplicasMs : saveMs);
+  }
+
+  /** Writes what is not in the file yet. */
+  close(): void {
+    if (this.#save !== undefined) this.#write();
+  }
+
+  #change(rows: NetworkRows): void {
+    for (const [key, row] of Object.entries(rows)) {
+      if (row === null) this.#rows.delete(key);
+      else this.#rows.set(key, row);
+    }
+  }
+
+  #hasSamePorts(key: string, row: NetworkRows[string]): boolean {
+    const before = this.#rows.get(key);
+    if (before === undefined || row === null || !('replicas' in before) || !('replicas' in row)) return false;
+    return JSON.stringify(before.ports) === JSON.stringify(row.ports);
+  }
+
+  #saveWithin(delayMs: number): void {
+    const atMs = performance.now() + delayMs;
+    if (this.#save !== undefined && this.#save.atMs <= atMs) return;
+    clearTimeout(this.#save?.timer);
+    this.#save = { timer: setTimeout(() => this.#write(), delayMs), atMs };
+  }
+
+  #write(): void {
+    clearTimeout(this.#save?.timer);
+    this.#save = undefined;
+    if (this.#version === undefined) return;
+    try {
+      writeWhole(this.#path, { format: 1, version: this.#version, rows: this.all });
+    } catch (error) {
+      this.#log({ error: messageOf(error) }, 'the rows for the proxy cannot be saved'); // W2
+    }
+  }
+}

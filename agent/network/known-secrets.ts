@@ -1,0 +1,52 @@
+// The secrets of the proxy of this machine: private keys of certificates, and passwords of routes. The agent has them sealed, in memory and on disk.
+//
+// Each session seals them anew. Only other versions of them, or another key of this agent, change the file.
+
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent.ts';
+import { knownSecretsSchema } from '../../src/protocol/agent-directory.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import type { AgentLog } from '../log.ts';
+
+type Secrets = Readonly<Record<string, DeliveredSecret>>;
+
+export class KnownSecrets {
+  readonly #path: string;
+  readonly #log: AgentLog;
+  #box = '';
+  #secrets: Secrets = {};
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, log: AgentLog) {
+    this.#path = join(directory, 'network-secrets.json');
+    this.#log = log;
+    try {
+      const known = readWhole(this.#path, knownSecretsSchema);
+      this.#box = known?.box ?? '';
+      this.#secrets = known?.secrets ?? {};
+    } catch (error) {
+      log({ error: messageOf(error) }, 'the secrets of the proxy come from the next leader');
+    }
+  }
+
+  get all(): Secrets {
+    return this.#secrets;
+  }
+
+  /** `box`: the agent's public key, to which they are sealed. Answers whether anything has changed. */
+  replace(secrets: Secrets, box: string): boolean {
+    if (box === this.#box && versionsOf(secrets) === versionsOf(this.#secrets)) return false;
+    this.#box = box;
+    this.#secrets = secrets;
+    try {
+      writeWhole(this.#path, { format: 1, box, secrets });
+    } catch (error) {
+      this.#log({ error: messageOf(error) }, 'the secrets of the proxy cannot be saved');
+    }
+    return true;
+  }
+}
+
+const versionsOf = (secrets: Secrets): string =>
+  JSON.stringify(Object.entries(secrets).map(([name, { version }]) => [name, version]));

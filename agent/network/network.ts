@@ -1,0 +1,225 @@
+// The part of this node in the network of the cluster: the proxy of the machine hears of services and routes from the leader, and the leader
+// hears where that proxy listens.
+//
+// N1. There is a proxy while some service has ports, or there is a route. It also serves while no peer answers.
+// N2. What this agent knows of its own replicas is newer than the rows of the leader: the proxy hears it at once.
+// N3. Each cluster has a proxy of its own. An agent that moves to another cluster leaves the proxy of the old one, which would keep its ports.
+
+import { boundLog } from '../../src/lib/bound-log.ts';
+import { buildOf } from '../../src/lib/build.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent.ts';
+import type { NodeProxy } from '../../src/protocol/network.ts';
+import type { FromProxy, ToProxy } from '../../src/protocol/proxy-link.ts';
+import { urlOfService } from '../../src/protocol/service-address.ts';
+import { version } from '../../src/protocol/version.ts';
+import type { CredentialFile } from '../../src/security/credentials.ts';
+import type { AgentLog } from '../log.ts';
+import { KnownRows } from './known-rows.ts';
+import { KnownSecrets } from './known-secrets.ts';
+import type { ProxyPorts } from './ports.ts';
+import { ProxyLink, proxyLogOf, proxyProgram } from './proxy-link.ts';
+import { proxySocket } from './proxy-socket.ts';
+
+type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
+type LocalReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
+
+export interface NetworkOptions {
+  readonly nodeId: string;
+  /** The agent's. */
+  readonly directory: string;
+  /** Undefined before the first leader. */
+  readonly clusterId: () => string | undefined;
+  readonly credentials: CredentialFile;
+  readonly insecure: boolean;
+  readonly ports: ProxyPorts;
+  /** Of this node, with ports. */
+  readonly replicas: () => readonly LocalReplica[];
+  /** To a leader that takes it. */
+  readonly send: (message: Extract<AgentUp, { type: 'proxy' | 'traffic' }>) => void;
+  readonly fraction: () => number;
+  readonly log: AgentLog;
+  /** Default: that of this build. */
+  readonly program?: string;
+}
+
+/** A proxy without services and routes ends after so long, in milliseconds. */
+const idleMs = 60_000;
+/** Between two looks at the size of its log, in milliseconds. */
+const logLookMs = 60_000;
+
+export class Network {
+  readonly #options: NetworkOptions;
+  readonly #rows: KnownRows;
+  readonly #secrets: KnownSecrets;
+  readonly #link: ProxyLink;
+  readonly #unsubscribe: () => void;
+  readonly #logTimer: NodeJS.Timeout;
+  /** To whose proxy the link leads. N3 */
+  #clusterId: string | undefined;
+  #proxy: NodeProxy = {};
+  #told = '';
+  #isTelling = false;
+  #idle: NodeJS.Timeout | undefined;
+
+  constructor(options: NetworkOptions) {
+    this.#options = options;
+    const { directory, credentials, program = proxyProgram, fraction, log } = options;
+    this.#rows = new KnownRows(directory, log);
+    this.#secrets = new KnownSecrets(directory, log);
+    this.#logTimer = setInterval(() => this.#boundLog(), logLookMs);
+    this.#link = new ProxyLink({
+      path: () => proxySocket(this.#clusterId ?? ''),
+      program,
+      greeting: () => this.#greeting(),
+      onMessage: (message) => this.#onProxy(message),
+      onProblem: (problem) => this.#report({ problems: [problem] }),
+      fraction,
+      log,
+    });
+    this.#unsubscribe = credentials.onChange(() => this.#link.send(this.#attachment()));
+  }
+
+  /** With what an earlier agent has heard. */
+  start(): void {
+    this.#decide();
+  }
+
+  /** For the leader, which then tells only what this agent does not know. */
+  get digest(): string | undefined {
+    return this.#rows.digest;
+  }
+
+  /** Where programs on this machine reach a service; undefined if its ports are not known here. */
+  urlOf(service: string): string | undefined {
+    const [port] = this.#rows.service(service)?.ports ?? [];
+    return port && urlOfService(service, port);
+  }
+
+  onWelcome(): void {
+    this.#options.send({ type: 'proxy', proxy: this.#proxy });
+  }
+
+  onMessage(message: NetworkMessage): void {
+    if (message.type === 'network') {
+      this.#rows.onMessage(message);
+      const { version: told, complete, rows } = message;
+      this.#link.send({ type: 'rows', version: told, complete, rows });
+      this.#decide();
+    } else {
+      const box = this.#options.credentials.current?.box.publicKey ?? '';
+      const isNew = this.#secrets.replace(message.secrets, box);
+      if (isNew) this.#link.send({ type: 'secrets', secrets: this.#secrets.all });
+    }
+  }
+
+  /** N2. Several changes of one turn are told together. */
+  onReplicas(): void {
+    if (this.#isTelling || !this.#link.isOpen) return;
+    this.#isTelling = true;
+    setImmediate(() => {
+      this.#isTelling = false;
+      const message: ToProxy = { type: 'replicas', replicas: [...this.#options.replicas()] };
+      const text = JSON.stringify(message);
+      if (text === this.#told) return;
+      this.#told = text;
+      this.#link.send(message);
+    });
+  }
+
+  /** The agent ends together with its services. */
+  async leave(): Promise<void> {
+    if (this.#clusterId === undefined) return;
+    try {
+      await this.#link.leave();
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'the proxy does not know that this node leaves');
+    }
+  }
+
+  /** The agent ends; its services and the proxy go on. */
+  close(): void {
+    clearTimeout(this.#idle);
+    clearInterval(this.#logTimer);
+    this.#unsubscribe();
+    this.#link.close();
+    this.#rows.close();
+  }
+
+  // N1
+  #decide(): void {
+    const clusterId = this.#options.clusterId();
+    if (clusterId === undefined) return;
+    if (this.#clusterId !== clusterId) {
+      void this.leave(); // N3
+      this.#clusterId = clusterId;
+    }
+    if (this.#rows.needProxy) {
+      clearTimeout(this.#idle);
+      this.#idle = undefined;
+      this.#link.open();
+    } else if (this.#rows.version !== undefined) {
+      // An earlier agent may have attached this node.
+      this.#idle ??= setTimeout(() => void this.#end(), this.#link.isOpen ? idleMs : 0);
+    }
+  }
+
+  async #end(): Promise<void> {
+    await this.leave();
+    this.#report({});
+  }
+
+  #greeting(): ToProxy[] {
+    const { version: told, all } = this.#rows;
+    const replicas: ToProxy = { type: 'replicas', replicas: [...this.#options.replicas()] };
+    this.#told = JSON.stringify(replicas);
+    return [
+      this.#attachment(),
+      ...(told === undefined ? [] : [{ type: 'rows', version: told, complete: true, rows: all } as const]),
+      { type: 'secrets', secrets: this.#secrets.all },
+      replicas,
+    ];
+  }
+
+  #attachment(): ToProxy {
+    const { nodeId: node, clusterId, directory, credentials, insecure, ports, program } = this.#options;
+    return {
+      type: 'attach',
+      node,
+      clusterId: clusterId() ?? '',
+      directory,
+      isExposed: insecure || credentials.current !== undefined,
+      ports,
+      version: buildOf(version),
+      program: program ?? proxyProgram,
+    };
+  }
+
+  #onProxy(message: FromProxy): void {
+    if (message.type === 'traffic') return this.#options.send(message);
+    const { port, dns, problems } = message;
+    this.#report({
+      ...(port !== undefined && { port }),
+      ...(dns !== undefined && { dns }),
+      ...(problems.length > 0 && { problems }),
+    });
+  }
+
+  #report({ problems, ...proxy }: NodeProxy): void {
+    const told = problems
+      ?.slice(0, limits.proxyProblemsMax)
+      .map((one) => one.slice(0, limits.proxyProblemChars));
+    this.#proxy = { ...proxy, ...(told !== undefined && { problems: told }) };
+    this.#options.send({ type: 'proxy', proxy: this.#proxy });
+  }
+
+  #boundLog(): void {
+    if (this.#clusterId === undefined || !this.#link.isOpen) return;
+    try {
+      boundLog(proxyLogOf(proxySocket(this.#clusterId)), limits.logFileBytesMax);
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'the log of the proxy cannot be kept small');
+    }
+  }
+}

@@ -1,0 +1,39 @@
+// Where the proxy of a machine serves routes and names, if nobody says otherwise.
+
+import * as fs from 'node:fs';
+import type { ToProxy } from '../../src/protocol/proxy-link.ts';
+import type { AgentLog } from '../log.ts';
+
+export type ProxyPorts = Extract<ToProxy, { type: 'attach' }>['ports'];
+
+const usual: ProxyPorts = { http: 80, https: 443, dns: 53 };
+/** Of a user who may not open those. The name server finds another port by itself. */
+const unprivileged: ProxyPorts = { ...usual, http: 8_080, https: 8_443 };
+
+/** `asked`: by flags of the agent. */
+export function chooseProxyPorts(asked: Partial<ProxyPorts>, log: AgentLog): ProxyPorts {
+  if (mayOpen(usual.http)) return { ...usual, ...asked };
+  const ports = { ...unprivileged, ...asked };
+  if (asked.http === undefined || asked.https === undefined) {
+    log({ http: ports.http, https: ports.https }, 'ports 80 and 443 need root: routes are served at others');
+  }
+  return ports;
+}
+
+/** proc(5), `CapEff`: the bit of CAP_NET_BIND_SERVICE. */
+const bindCapability = 1n << 10n;
+
+function mayOpen(port: number): boolean {
+  if (process.getuid?.() === 0) return true;
+  const capabilities = /^CapEff:\s*([\da-f]+)$/m.exec(readOr('/proc/self/status'))?.[1] ?? '0';
+  if ((BigInt(`0x${capabilities}`) & bindCapability) !== 0n) return true;
+  return port >= Number(readOr('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1_024);
+}
+
+function readOr(path: string): string {
+  try {
+    return fs.readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}

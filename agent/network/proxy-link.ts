@@ -1,0 +1,226 @@
+// The connection of an agent with the proxy of its machine (protocol/proxy-link.ts). Where there is no proxy, the agent starts one.
+//
+// Y1. While the link is open, it finds the proxy again whenever their connection ends, and says everything anew.
+// Y2. A proxy that ends again and again is started with a growing pause, and the agent tells why.
+// Y3. The end of an agent ends no proxy (`close`), unless the agent says that its node leaves (`leave`).
+
+import { spawn } from 'node:child_process';
+import * as fs from 'node:fs';
+import * as net from 'node:net';
+import { extname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { backoffMs } from '../../src/lib/backoff.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { proxyLimits } from '../../src/lib/limits.ts';
+import { readLines } from '../../src/lib/lines.ts';
+import { soleSocketOf } from '../../src/lib/sole-socket.ts';
+import { parseTolerant } from '../../src/protocol/capabilities.ts';
+import {
+  type FromProxy,
+  fromProxySchema,
+  proxyNodeFlags,
+  type ToProxy,
+} from '../../src/protocol/proxy-link.ts';
+import type { AgentLog } from '../log.ts';
+
+/** The program of this build. */
+export const proxyProgram = fileURLToPath(
+  new URL(
+    extname(import.meta.url) === '.ts' ? '../../dist/src/proxy/main.js' : '../../src/proxy/main.js',
+    import.meta.url,
+  ),
+);
+
+/** What the proxy writes. It is no file of an agent, since the proxy belongs to all agents of the machine. */
+export const proxyLogOf = (socket: string): string => `${socket}.log`;
+
+export interface ProxyLinkOptions {
+  /** Of the socket. Throws when there can be none. */
+  readonly path: () => string;
+  /** What starts a proxy. */
+  readonly program: string;
+  /** What a proxy is told first; `attach` comes first. */
+  readonly greeting: () => readonly ToProxy[];
+  readonly onMessage: (message: FromProxy) => void;
+  /** Why there is no proxy. */
+  readonly onProblem: (problem: string) => void;
+  readonly fraction: () => number;
+  readonly log: AgentLog;
+}
+
+/** Between two looks whether a proxy that was started answers, in milliseconds. */
+const lookMs = 20;
+/** For its start, in milliseconds. */
+const startMs = 20_000;
+/** A connection that lasted this long was no failure, in milliseconds. */
+const stableMs = 10_000;
+const pauseMs = { baseMs: 200, maxMs: 60_000 };
+/** For a proxy to take the last words of a node, in milliseconds. */
+const leaveMs = 1_000;
+
+export class ProxyLink {
+  readonly #options: ProxyLinkOptions;
+  #socket: net.Socket | undefined;
+  #closing: AbortController | undefined;
+
+  constructor(options: ProxyLinkOptions) {
+    this.#options = options;
+  }
+
+  get isOpen(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  open(): void {
+    if (this.#closing !== undefined) return;
+    this.#closing = new AbortController();
+    void this.#keep(this.#closing.signal);
+  }
+
+  /** Nothing happens without a connection: the next greeting says it. */
+  send(message: ToProxy): void {
+    if (this.#socket !== undefined) write(this.#socket, message);
+  }
+
+  /** The proxy goes on. */
+  close(): void {
+    this.#closing?.abort();
+    this.#closing = undefined;
+    this.#socket?.destroy();
+    this.#socket = undefined;
+  }
+
+  /** The node has no part in the proxy any more; without other nodes, that ends. Also tells one of which this agent has not heard yet. */
+  async leave(): Promise<void> {
+    const path = this.#options.path();
+    const known = this.#socket;
+    this.#socket = undefined; // It stays open for these words.
+    this.close();
+    const socket = known ?? (await this.#connect());
+    if (socket === undefined) return;
+    socket.on('error', () => {});
+    if (known === undefined)
+      for (const message of this.#options.greeting().slice(0, 1)) write(socket, message);
+    const closed = new Promise((resolve) => socket.once('close', resolve));
+    write(socket, { type: 'detach' });
+    socket.end();
+    socket.resume();
+    await Promise.race([closed, sleep(leaveMs, undefined, { ref: false })]);
+    socket.destroy();
+    if (soleSocketOf(path) !== undefined) return;
+    const log = proxyLogOf(path);
+    for (const file of [log, `${log}.1`]) fs.rmSync(file, { force: true }); // It has ended.
+  }
+
+  // Y1
+  async #keep(closing: AbortSignal): Promise<void> {
+    for (let failures = 0; !closing.aborted; failures += 1) {
+      const sinceMs = performance.now();
+      try {
+        const socket = (await this.#connect()) ?? (await this.#start(closing));
+        if (closing.aborted) socket?.destroy();
+        else if (socket !== undefined) await this.#talk(socket);
+        if (!closing.aborted) this.#options.log({}, 'the proxy has ended, or another build replaces it');
+      } catch (error) {
+        const problem = `The proxy of this machine does not run: ${messageOf(error)}`;
+        this.#options.log({ error: messageOf(error) }, 'there is no proxy');
+        if (!closing.aborted) this.#options.onProblem(problem); // Y2
+      }
+      if (performance.now() - sinceMs > stableMs) failures = 0;
+      const delayMs = failures === 0 ? 0 : backoffMs(failures - 1, this.#options.fraction(), pauseMs);
+      await sleep(delayMs, undefined, { signal: closing }).catch(() => {});
+    }
+  }
+
+  /** Undefined: no proxy answers. */
+  async #connect(): Promise<net.Socket | undefined> {
+    const place = soleSocketOf(this.#options.path());
+    if (place === undefined) return undefined;
+    const socket = net.connect(place);
+    return new Promise((resolve) => {
+      socket.once('connect', () => resolve(socket));
+      socket.once('error', () => resolve(undefined));
+    });
+  }
+
+  /** Several agents may do this at once: one of their proxies stays. Throws why there is none. */
+  async #start(closing: AbortSignal): Promise<net.Socket | undefined> {
+    const path = this.#options.path();
+    const logFile = proxyLogOf(path);
+    const log = fs.openSync(logFile, 'a', 0o600);
+    const begin = fs.fstatSync(log).size;
+    let end: string | undefined;
+    try {
+      const { PATH, HOME, TZ } = process.env;
+      const child = spawn(process.execPath, [...proxyNodeFlags, this.#options.program, path], {
+        cwd: '/',
+        env: { PATH, HOME, TZ },
+        stdio: ['ignore', log, log],
+        detached: true,
+      });
+      child.once('error', (error) => (end = messageOf(error)));
+      child.once('exit', (code, signal) => {
+        if (code !== 0) end = `it ended with ${signal ?? `code ${code}`}; ${lastLineOf(logFile, begin)}`;
+      });
+      child.unref();
+    } finally {
+      fs.closeSync(log);
+    }
+    for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !closing.aborted;) {
+      const socket = await this.#connect();
+      if (socket !== undefined) return socket;
+      if (end !== undefined) throw new Error(end);
+      await sleep(lookMs, undefined, { ref: false });
+    }
+    if (closing.aborted) return undefined;
+    throw new Error(`it did not answer within ${startMs / 1_000} s; ${lastLineOf(logFile, begin)}`);
+  }
+
+  /** Until the connection ends. */
+  #talk(socket: net.Socket): Promise<void> {
+    this.#socket = socket;
+    socket.on('error', (error) =>
+      this.#options.log({ error: messageOf(error) }, 'the link to the proxy failed'),
+    );
+    const closed = new Promise<void>((resolve) => {
+      socket.once('close', () => {
+        if (this.#socket === socket) this.#socket = undefined;
+        resolve();
+      });
+    });
+    readLines(socket, proxyLimits.linkMessageBytesMax, (line) => {
+      const message = parse(line);
+      if (message === undefined) socket.destroy(new Error('the proxy sent a message of an unknown form'));
+      else if (message !== 'unknown') this.#options.onMessage(message);
+    });
+    for (const message of this.#options.greeting()) write(socket, message);
+    return closed;
+  }
+}
+
+function write(socket: net.Socket, message: ToProxy): void {
+  if (socket.writable) socket.write(`${JSON.stringify(message)}\n`);
+  // It reads nothing: the next connection begins anew.
+  if (socket.writableLength > 2 * proxyLimits.linkMessageBytesMax) socket.destroy();
+}
+
+function parse(line: string): FromProxy | 'unknown' | undefined {
+  try {
+    return parseTolerant(fromProxySchema, JSON.parse(line));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Of what was written from `begin` on, for people. */
+function lastLineOf(file: string, begin: number): string {
+  let text = '';
+  try {
+    text = fs.readFileSync(file).subarray(begin).toString().trimEnd();
+  } catch {
+    // Another agent that left, or the system, has removed the file.
+  }
+  const line = text.slice(text.lastIndexOf('\n') + 1).slice(0, 200);
+  return line === '' ? `see ${file}` : `it wrote last: ${line}`;
+}

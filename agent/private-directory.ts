@@ -1,0 +1,18 @@
+// Directories in places that all users share, for one user alone.
+
+import * as fs from 'node:fs';
+import { isErrno } from './files.ts';
+
+/** Makes directories for their user alone. Throws if somebody else has made them. */
+export function makePrivate(...directories: readonly string[]): void {
+  for (const path of directories) {
+    try {
+      fs.mkdirSync(path, { mode: 0o700 });
+    } catch (error) {
+      if (!isErrno(error, 'EEXIST')) throw error;
+    }
+    const found = fs.lstatSync(path);
+    const isOwn = found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
+    if (!isOwn) throw new Error(`${path} belongs to somebody else: remove it`);
+  }
+}

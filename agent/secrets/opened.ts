@@ -1,0 +1,50 @@
+// Opens the secrets of one replica. Only for the short processes that hand them on (opening.ts).
+
+import { readFileSync } from 'node:fs';
+import { limits } from '../../src/lib/limits.ts';
+import type { Credentials } from '../../src/security/credentials.ts';
+import { openSecret } from '../../src/security/secrets.ts';
+import type { OpeningRequest } from './opening.ts';
+
+export const readRequest = (path: string): OpeningRequest =>
+  JSON.parse(readFileSync(path, 'utf8')) as OpeningRequest;
+
+/** By name, each secret that the replica uses. Throws when one is missing, or cannot be opened. */
+export function openAll({ credentials, used, secrets }: OpeningRequest): (name: string) => Buffer {
+  const { box } = JSON.parse(readFileSync(credentials, 'utf8')) as Credentials;
+  const opened = new Map(
+    Object.keys(used.versions).map((name) => {
+      const sealed = secrets[name];
+      if (sealed === undefined) {
+        throw new Error(`the cluster has not sent the secret "${name}" to this node: is the cluster locked?`);
+      }
+      return [name, openSecret(name, sealed, box)];
+    }),
+  );
+  return (name) => opened.get(name) ?? Buffer.of();
+}
+
+/** Variables with secrets, as names and values. Throws for a value that no variable can hold. */
+export function openVariables(
+  { used }: OpeningRequest,
+  secretOf: (name: string) => Buffer,
+): readonly (readonly [name: string, value: Buffer])[] {
+  return Object.entries(used.env).map(([name, parts]) => {
+    const value = Buffer.concat(
+      parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : lineOf(secretOf(part.secret)))),
+    );
+    if (value.includes(0))
+      throw new Error(`a secret in the variable ${name} holds NUL, which no variable can`);
+    if (name.length + 1 + value.length > limits.environmentBytesMax) {
+      throw new Error(`the variable ${name} is above ${limits.environmentBytesMax} bytes with its secrets`);
+    }
+    return [name, value];
+  });
+}
+
+/** A secret of one line stands in a variable without the end of that line, as a setting does. */
+export function lineOf(secret: Buffer): Buffer {
+  const end = secret.length - 1;
+  if (secret.indexOf('\n') !== end || end < 0) return secret;
+  return secret.subarray(0, secret[end - 1] === 13 ? end - 1 : end);
+}

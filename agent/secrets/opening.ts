@@ -1,0 +1,124 @@
+// How replicas get their secrets. The agent only ever has them sealed: a process of its own (opener-main.ts) opens them for each start, hands
+// them to the shell that becomes the program, and ends.
+//
+// S1. Plain text passes through a pipe from that process to that shell. It stands in no argument, no other process and on no disk.
+// S2. A file beside the replica's record holds the request for the opener. Secrets are sealed in it, texts of settings are not.
+// S3. Commands of hooks and health checks belong to the service, and get its variables in the same way.
+
+import * as fs from 'node:fs';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import { fileNameOfCredentials } from '../../src/security/credentials.ts';
+import { makeSecretDirectory, pruneSecretFiles, removeSecretFiles, secretDirectory } from './secret-files.ts';
+
+const opener = fileURLToPath(
+  new URL(
+    extname(import.meta.url) === '.ts' ? '../../dist/agent/secrets/opener-main.js' : './opener-main.js',
+    import.meta.url,
+  ),
+);
+
+/** For opener-main.ts. */
+export interface OpeningRequest {
+  /** The file with the agent's key. */
+  readonly credentials: string;
+  readonly assignmentId: string;
+  /** `path` of the workload. */
+  readonly path: string;
+  /** Where files are kept. */
+  readonly directory: string;
+  readonly used: NonNullable<Workload['usedSecrets']>;
+  readonly secrets: NonNullable<Assigned['secrets']>;
+}
+
+/** `start`: variables and files; `again`: variables for a program beside a replica that has its files. */
+export type OpeningMode = 'start' | 'again';
+
+/** The line of the run file that says why secrets could not be opened. */
+export const unopenedWord = 'unopened';
+
+/** `$0` is Node, then come opener, request and mode; the others are program and arguments. */
+const besideScript = `__secrets=$(NODE_OPTIONS= "$0" "$1" "$2" "$3" < /dev/null) || exit 126
+eval "$__secrets"
+unset __secrets
+shift 3
+exec "$@"`;
+
+export class SecretOpening {
+  readonly #directory: string;
+  /** Where files of replicas are kept. */
+  readonly #files: string;
+
+  /** `directory`: the agent's. */
+  constructor(agentId: string, directory: string) {
+    this.#directory = directory;
+    this.#files = secretDirectory(agentId, directory);
+  }
+
+  /** What the shell that starts a replica runs before its program; empty without secrets. May throw. */
+  command(assigned: Assigned): readonly string[] {
+    const request = this.writeRequest(assigned);
+    return request === undefined ? [] : [process.execPath, opener, request, 'start', unopenedWord];
+  }
+
+  /** Stands before the program and arguments of a command beside a replica (S3). Throws only for `start`. */
+  prefix(assigned: Assigned, mode: OpeningMode): readonly string[] {
+    if (assigned.workload.usedSecrets === undefined) return [];
+    try {
+      this.writeRequest(assigned);
+    } catch (error) {
+      if (mode === 'start') throw error;
+      // The request of the last start is still there.
+    }
+    const request = this.#requestOf(assigned.assignmentId);
+    return ['/bin/sh', '-c', besideScript, process.execPath, opener, request, mode];
+  }
+
+  /** The replica has ended: its files go. */
+  release({ assignmentId, workload }: Assigned): void {
+    if (workload.usedSecrets === undefined) return;
+    const { path, usedSecrets } = workload;
+    removeSecretFiles(this.filesOf(assignmentId), { path, files: usedSecrets.files });
+  }
+
+  /** Removes what is left of replicas that are no more, and of agents that did not return. */
+  prune(isAssigned: (assignmentId: string) => boolean): void {
+    pruneSecretFiles(this.#files, isAssigned);
+  }
+
+  remove(assigned: Assigned): void {
+    this.release(assigned);
+    fs.rmSync(this.#requestOf(assigned.assignmentId), { force: true });
+  }
+
+  /** S2. Answers the path of the request; undefined without secrets. May throw. */
+  writeRequest({ assignmentId, workload, secrets = {} }: Assigned): string | undefined {
+    const { usedSecrets, path } = workload;
+    if (usedSecrets === undefined) return undefined;
+    if (usedSecrets.files.length > 0) makeSecretDirectory(this.#files, this.#directory);
+    const request: OpeningRequest = {
+      credentials: join(this.#directory, fileNameOfCredentials),
+      assignmentId,
+      path,
+      directory: this.filesOf(assignmentId),
+      used: usedSecrets,
+      secrets,
+    };
+    const file = this.#requestOf(assignmentId);
+    const beside = `${file}.new`;
+    fs.writeFileSync(beside, JSON.stringify(request), { mode: 0o600 });
+    fs.renameSync(beside, file);
+    return file;
+  }
+
+  #requestOf(assignmentId: string): string {
+    return join(this.#directory, 'replicas', `${encodeURIComponent(assignmentId)}.secrets`);
+  }
+
+  /** Where the files of a replica are kept. */
+  filesOf(assignmentId: string): string {
+    return join(this.#files, encodeURIComponent(assignmentId));
+  }
+}

@@ -1,0 +1,111 @@
+// Secrets as files: each is kept in memory, and a symbolic link leads to it from where the service wants it.
+//
+// F1. They are readable by the agent's user alone, under which its replicas run, and go with the replica. Where the system has no
+//     /dev/shm, they stand in the agent's directory.
+// F2. Replicas of one service on a node have links of the same path. A link leads to the replica that started last, and when that one
+//     goes, to another one that is left.
+// F3. Files of agents that did not return go when another agent starts.
+
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { makePrivate } from '../private-directory.ts';
+
+const memory = '/dev/shm';
+const prefix = 'orion-secrets-';
+/** Beside the directories of replicas: a link to that of the agent (F3). */
+const ownerName = '.agent';
+
+interface Wanted {
+  /** Of the workload. */
+  readonly path: string;
+  readonly files: readonly { readonly secret: string; readonly path: string }[];
+}
+
+/** F1; below it, each replica has a directory. */
+export const secretDirectory = (agentId: string, agentDirectory: string): string =>
+  fs.existsSync(memory) ? join(memory, `${prefix}${agentId}`) : join(agentDirectory, 'secrets');
+
+/** By which replicas find each other's files (F2). */
+const nameOf = (place: string): string => createHash('sha256').update(place).digest('hex').slice(0, 32);
+
+/** Makes the directory of an agent's files. Throws if somebody else has made it. */
+export function makeSecretDirectory(directory: string, agentDirectory: string): void {
+  makePrivate(directory);
+  const owner = join(directory, ownerName);
+  if (fs.lstatSync(owner, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(agentDirectory, owner);
+}
+
+/** F3. Also removes what is left of replicas that are no more. */
+export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string) => boolean): void {
+  for (const name of namesIn(own)) {
+    if (name !== ownerName && !isAssigned(decodeURIComponent(name))) remove(join(own, name));
+  }
+  for (const name of namesIn(memory).filter((one) => one.startsWith(prefix))) {
+    const directory = join(memory, name);
+    const isEmpty = namesIn(directory).length === 0;
+    if (directory !== own && !isEmpty && !fs.existsSync(join(directory, ownerName))) remove(directory);
+  }
+}
+
+/** None of a directory that is not there, or not this user's. */
+function namesIn(directory: string): readonly string[] {
+  try {
+    return fs.readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+const remove = (directory: string): void => fs.rmSync(directory, { recursive: true, force: true });
+
+/** Keeps `data` in `directory` for the file at `place`, whose directory exists, and links to it from there. */
+export function putSecretFile(directory: string, place: string, data: Uint8Array): void {
+  makePrivate(dirname(directory), directory);
+  const file = join(directory, nameOf(place));
+  fs.writeFileSync(`${file}.new`, data, { mode: 0o600 });
+  fs.renameSync(`${file}.new`, file);
+  link(file, place);
+}
+
+function link(file: string, place: string): void {
+  const beside = `${file.replaceAll('/', '-').slice(-100)}.orion`;
+  const temporary = join(dirname(place), `.${beside}`);
+  fs.rmSync(temporary, { force: true });
+  fs.symlinkSync(file, temporary);
+  fs.renameSync(temporary, place);
+}
+
+/** `directory`: that of the replica. Throws nothing. */
+export function removeSecretFiles(directory: string, { path, files }: Wanted): void {
+  for (const wanted of files) {
+    const place = resolve(path, wanted.path);
+    const own = join(directory, nameOf(place));
+    fs.rmSync(own, { force: true });
+    try {
+      if (fs.readlinkSync(place) !== own) continue;
+      const other = findOther(own);
+      if (other !== undefined) {
+        link(other, place);
+        continue;
+      }
+      fs.unlinkSync(place);
+      // A replica that starts now puts its file first, and then the link: that may have been the one that went.
+      const late = findOther(own);
+      if (late !== undefined) link(late, place);
+    } catch {
+      // Something else stands there, or nothing.
+    }
+  }
+  remove(directory);
+}
+
+/** The file of another replica for the same place. */
+function findOther(own: string): string | undefined {
+  const all = dirname(dirname(own));
+  const name = own.slice(dirname(own).length + 1);
+  return fs
+    .readdirSync(all)
+    .map((replica) => join(all, replica, name))
+    .find((file) => file !== own && fs.existsSync(file));
+}

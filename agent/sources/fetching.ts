@@ -1,0 +1,54 @@
+// Fetches an archive to a file, from whichever peers answer.
+//
+// F1. The part that arrived stays: another try, or another agent, goes on from there.
+// F2. It is complete only if its digest is right; else it is given up, since nothing tells which part is wrong.
+
+import { createHash, type Hash } from 'node:crypto';
+import { constants } from 'node:fs';
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import type { ArchiveClient } from '../../src/client/archives.ts';
+import type { Source } from '../../src/protocol/source-schema.ts';
+
+const readBytes = 256 * 1024;
+
+/** Resolves when `file` has the archive. Rejects with why it has not, also when `signal` ends the fetch. */
+export async function fetchArchive(
+  { digest, bytes }: Source,
+  file: string,
+  { archives, signal }: { readonly archives: Pick<ArchiveClient, 'read'>; readonly signal: AbortSignal },
+): Promise<void> {
+  const handle = await open(file, constants.O_RDWR | constants.O_CREAT, 0o600);
+  const hash = createHash('sha256');
+  try {
+    let received = await readAgain(handle, bytes, hash); // F1
+    for await (const piece of archives.read({ digest, bytes, offset: received, signal })) {
+      await writeAll(handle, piece, received);
+      hash.update(piece);
+      received += piece.length;
+    }
+  } finally {
+    await handle.close();
+  }
+  if (`sha256:${hash.digest('hex')}` === digest) return;
+  await rm(file, { force: true }); // F2
+  throw new Error('what the peers sent does not match its digest');
+}
+
+async function readAgain(handle: FileHandle, bytes: number, hash: Hash): Promise<number> {
+  const { size } = await handle.stat();
+  if (size > bytes) await handle.truncate(0);
+  const buffer = Buffer.allocUnsafe(readBytes);
+  for (let position = 0; ;) {
+    const { bytesRead } = await handle.read(buffer, 0, buffer.length, position);
+    if (bytesRead === 0) return position;
+    hash.update(buffer.subarray(0, bytesRead));
+    position += bytesRead;
+  }
+}
+
+async function writeAll(handle: FileHandle, piece: Uint8Array, position: number): Promise<void> {
+  for (let written = 0; written < piece.length;) {
+    const { bytesWritten } = await handle.write(piece, written, piece.length - written, position + written);
+    written += bytesWritten;
+  }
+}

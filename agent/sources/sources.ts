@@ -1,0 +1,223 @@
+// The files of services on this node: before a replica starts, its version is there. Owns the versions, and the work on them.
+//
+// S1. Replicas of one version share its folder, and the work that makes it.
+// S2. That work ends when no replica waits for it any more, and with the agent.
+// S3. A version that is there needs no peer.
+// S4. Versions that no replica uses stay for a while, so that `orion rollout undo` needs no build; they make room for new ones.
+
+import { createReadStream, mkdirSync, rmSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ArchiveClient } from '../../src/client/archives.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { sourceLimits } from '../../src/lib/limits.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import { unpackArchive } from '../../src/packing/tar.ts';
+import { isErrno } from '../files.ts';
+import { buildVariable, endLeft } from '../hooks/left-programs.ts';
+import type { AgentLog } from '../log.ts';
+import type { Logs } from '../logs.ts';
+import type { Machine } from '../machine.ts';
+import { runBuild } from './building.ts';
+import { fetchArchive } from './fetching.ts';
+import { noRoom, roomIn, withinRoom } from './room.ts';
+import { type Version, versionOf, Versions } from './versions.ts';
+
+export interface SourcesOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly agentId: string;
+  readonly nodeId: string;
+  readonly machine: Machine;
+  /** Asks the peers that the agent knows. */
+  readonly archives: Pick<ArchiveClient, 'read'>;
+  readonly logs: Pick<Logs, 'note' | 'pathOf'>;
+  /** Replicas of this node that run, or may run again. */
+  readonly assigned: () => readonly Assigned[];
+  readonly log: AgentLog;
+}
+
+interface Job {
+  readonly version: Version;
+  /** Why the version could not be made, or undefined. */
+  readonly end: Promise<string | undefined>;
+  readonly unwanted: AbortController;
+  /** Replicas that wait for it. */
+  waiting: number;
+}
+
+/** Between two looks whether a replica is still wanted, and whether it is the turn of a job, in milliseconds. */
+const lookMs = 100;
+
+export class Sources {
+  readonly #options: SourcesOptions;
+  readonly #versions: Versions;
+  /** By key. */
+  readonly #jobs = new Map<string, Job>();
+  readonly #closing = new AbortController();
+  #working = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: SourcesOptions) {
+    this.#options = options;
+    this.#versions = new Versions(options.directory, options.log);
+    endLeft(options.agentId, `${buildVariable}=`);
+  }
+
+  /** `assigned` is known by now. */
+  start(): void {
+    this.#versions.settleAll();
+    void this.#prune();
+    this.#timer = setInterval(() => void this.#prune(), sourceLimits.pruneMs);
+  }
+
+  // S2
+  close(): void {
+    clearInterval(this.#timer);
+    this.#closing.abort();
+  }
+
+  /** Resolves when the files of a replica are there, or it is not wanted any more; else with why they are not. */
+  async prepare(assigned: Assigned, isWanted: () => boolean): Promise<string | undefined> {
+    const version = versionOf(assigned.workload);
+    if (version === undefined) return undefined;
+    while (isWanted()) {
+      if (this.#versions.isComplete(version)) {
+        this.#versions.use(version);
+        return undefined;
+      }
+      const known = this.#jobs.get(version.key);
+      if (known?.unwanted.signal.aborted === true) {
+        await known.end;
+        continue;
+      }
+      if (known !== undefined) {
+        this.#options.logs.note(assigned.assignmentId, 'waits for the files that another replica prepares'); // S1
+      }
+      return this.#waitFor(known ?? this.#begin(version, assigned), isWanted);
+    }
+    return undefined;
+  }
+
+  async #waitFor(job: Job, isWanted: () => boolean): Promise<string | undefined> {
+    job.waiting += 1;
+    let look: NodeJS.Timeout | undefined;
+    const unwanted = new Promise<undefined>((resolve) => {
+      look = setInterval(() => void (isWanted() || resolve(undefined)), lookMs);
+    });
+    try {
+      return await Promise.race([job.end, unwanted]);
+    } finally {
+      clearInterval(look);
+      job.waiting -= 1;
+      if (job.waiting === 0) job.unwanted.abort();
+    }
+  }
+
+  #begin(version: Version, assigned: Assigned): Job {
+    const unwanted = new AbortController();
+    const signal = AbortSignal.any([unwanted.signal, this.#closing.signal]);
+    const end = this.#make(version, assigned, signal).finally(() => this.#jobs.delete(version.key));
+    const job = { version, end, unwanted, waiting: 0 };
+    this.#jobs.set(version.key, job);
+    return job;
+  }
+
+  async #make(version: Version, assigned: Assigned, signal: AbortSignal): Promise<string | undefined> {
+    const { directory } = this.#versions;
+    const archive = this.#versions.archiveOf(version);
+    try {
+      while (this.#working >= sourceLimits.preparedMax) await pause(lookMs, undefined, { signal });
+    } catch {
+      return undefined;
+    }
+    this.#working += 1;
+    try {
+      await this.#versions.remove(version);
+      const bytes = version.source.bytes * 2; // the archive, and what is in it
+      await this.#makeRoom(bytes);
+      const within = { directory, signal, problem: noRoom(directory, bytes) };
+      const problem = await withinRoom(within, (ending) => this.#fill(version, assigned, ending));
+      if (problem === undefined) {
+        this.#versions.complete(version);
+        void this.#prune();
+        return undefined;
+      }
+      await this.#versions.remove(version);
+      return problem;
+    } catch (error) {
+      const isFull = isErrno(error, 'ENOSPC', 'EDQUOT', 'DISK_FULL');
+      if (isFull) rmSync(archive, { force: true });
+      await this.#versions.remove(version).catch(() => {});
+      const why = isFull ? noRoom(directory, version.source.bytes * 2) : error;
+      return `the files of this service cannot be prepared: ${messageOf(why)}`;
+    } finally {
+      this.#working -= 1;
+    }
+  }
+
+  /** Answers why the build has failed, or undefined. Rejects with everything else. */
+  async #fill(version: Version, assigned: Assigned, signal: AbortSignal): Promise<string | undefined> {
+    const { archives, logs } = this.#options;
+    const { source, build, key } = version;
+    const archive = this.#versions.archiveOf(version);
+    const folder = this.#versions.folderOf(version);
+    const note = (text: string): void => logs.note(assigned.assignmentId, text);
+    note(`fetches its files (${Math.ceil(source.bytes / 1024)}Ki)`);
+    await fetchArchive(source, archive, { archives, signal });
+    mkdirSync(folder, { mode: 0o755 });
+    const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
+    await unpackArchive(createReadStream(archive, { signal }), folder, limits);
+    if (build === undefined) return undefined;
+    note(`builds: ${build}`);
+    const startMs = performance.now();
+    const logFile = logs.pathOf(assigned.assignmentId);
+    const problem = await runBuild({ ...this.#options, assigned, build, key, folder, logFile, signal });
+    const seconds = Math.round((performance.now() - startMs) / 100) / 10;
+    if (!signal.aborted)
+      note(`the build ${problem === undefined ? 'is done' : 'has failed'} after ${seconds} s`);
+    return problem;
+  }
+
+  /** S4. Throws DISK_FULL. */
+  async #makeRoom(bytes: number): Promise<void> {
+    const { directory } = this.#versions;
+    while ((await roomIn(directory)) < bytes) {
+      const oldest = this.#unused.at(-1);
+      if (oldest === undefined) throw noRoom(directory, bytes);
+      await this.#versions.remove(oldest);
+    }
+  }
+
+  /** Versions of replicas that are here, or wait for them. */
+  get #needed(): readonly Version[] {
+    const ofReplicas = this.#options.assigned().flatMap(({ workload }) => versionOf(workload) ?? []);
+    return [...ofReplicas, ...[...this.#jobs.values()].map(({ version }) => version)];
+  }
+
+  /** Those that may go, the one that was used last first. */
+  get #unused(): Versions['kept'] {
+    const needed = new Set(this.#needed.map(({ key }) => key));
+    return this.#versions.kept.filter(({ key }) => !needed.has(key)).toSorted((a, b) => b.usedMs - a.usedMs);
+  }
+
+  // S4
+  async #prune(): Promise<void> {
+    try {
+      for (const version of this.#needed) this.#versions.use(version);
+      await this.#versions.clear(this.#needed);
+      for (let surplus = this.#surplus; surplus !== undefined; surplus = this.#surplus) {
+        await this.#versions.remove(surplus);
+      }
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'files of services cannot be cleared away');
+    }
+  }
+
+  /** The next one to remove, if the unused ones are too many or too large. */
+  get #surplus(): Versions['kept'][number] | undefined {
+    const unused = this.#unused;
+    const bytes = unused.reduce((sum, one) => sum + one.bytes, 0);
+    const isTooMuch = unused.length > sourceLimits.keptMax || bytes > sourceLimits.keptBytesMax;
+    return isTooMuch ? unused.at(-1) : undefined;
+  }
+}

@@ -1,0 +1,186 @@
+// The files of services on this node. Each version has a folder of its own below `sources/` in the agent's directory:
+//
+//   KEY/          the files, as `build` left them
+//   KEY.json      its record: the folder is complete
+//   KEY.tar       its archive: being fetched, or kept for another try
+//   gone-…        files that are being removed
+//
+// D1. A folder without its record is as if it were not there: it is made again from nothing.
+// D2. A record also counts after a loss of power only if the files were synced. That happens in the background, so that no start waits for it.
+// D3. Other parts find the folder by a function of the workload alone, whether or not it is there.
+
+import { execFile } from 'node:child_process';
+import * as fs from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf } from '../../src/lib/errors.ts';
+import { hash128, randomHex } from '../../src/lib/hash.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent-directory.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import type { Source } from '../../src/protocol/source-schema.ts';
+import { pathWithin } from '../../src/protocol/workload-rules.ts';
+import { makeDirectory, readWhole, writeWhole } from '../files.ts';
+import type { AgentLog } from '../log.ts';
+import { bootId } from '../process-table.ts';
+
+/** What a folder is made from. */
+export interface Version {
+  readonly key: string;
+  readonly source: Source;
+  readonly build: string | undefined;
+}
+
+/** Undefined for a workload whose files the cluster does not distribute. */
+export function versionOf({ source, build, runtimeVersion }: Workload): Version | undefined {
+  if (source === undefined) return undefined;
+  // Files that are not built are the same for each version of a runtime.
+  const made = build === undefined ? [] : [build, runtimeVersion ?? null];
+  return { key: hash128(JSON.stringify([source.digest, ...made])), source, build };
+}
+
+const directoryOf = (agentDirectory: string): string => join(agentDirectory, 'sources');
+
+/** D3. `assigned` with the path that its files have on this node. */
+export function placed(agentDirectory: string, assigned: Assigned): Assigned {
+  const { workload } = assigned;
+  const version = versionOf(workload);
+  if (version === undefined) return assigned;
+  const path = join(directoryOf(agentDirectory), version.key, pathWithin(workload.path));
+  return { ...assigned, workload: { ...workload, path } };
+}
+
+const run = promisify(execFile);
+
+const recordSuffix = '.json';
+const archiveSuffix = '.tar';
+
+/** A complete one. */
+interface Kept {
+  readonly key: string;
+  readonly bytes: number;
+  readonly usedMs: number;
+}
+
+export class Versions {
+  /** Where all of them are. */
+  readonly directory: string;
+  readonly #log: AgentLog;
+
+  constructor(agentDirectory: string, log: AgentLog) {
+    this.directory = directoryOf(agentDirectory);
+    this.#log = log;
+    makeDirectory(this.directory);
+  }
+
+  folderOf({ key }: Pick<Version, 'key'>): string {
+    return join(this.directory, key);
+  }
+
+  archiveOf({ key }: Version): string {
+    return join(this.directory, `${key}${archiveSuffix}`);
+  }
+
+  isComplete({ key }: Pick<Version, 'key'>): boolean {
+    const record = this.#read(key);
+    return record !== undefined && isValid(record) && fs.existsSync(this.folderOf({ key }));
+  }
+
+  /** The folder of `version` is ready. Throws what the disk has to say. */
+  complete(version: Version): void {
+    const { key, source, build } = version;
+    const made = { digest: source.digest, ...(build !== undefined && { build }) };
+    writeWhole(this.#recordOf(key), {
+      format: 1,
+      ...made,
+      bytes: source.bytes,
+      boot: bootId,
+      isSynced: false,
+    } satisfies SourceRecord);
+    fs.rmSync(this.archiveOf(version), { force: true });
+    void this.#settle(key);
+  }
+
+  /** Now, in the order in which versions are removed. */
+  use({ key }: Pick<Version, 'key'>): void {
+    const now = new Date();
+    try {
+      fs.utimesSync(this.#recordOf(key), now, now);
+    } catch {
+      // It is not complete.
+    }
+  }
+
+  /** Complete ones. */
+  get kept(): readonly Kept[] {
+    return fs.readdirSync(this.directory).flatMap((name) => {
+      const key = name.endsWith(recordSuffix) ? name.slice(0, -recordSuffix.length) : '';
+      const record = key === '' || !this.isComplete({ key }) ? undefined : this.#read(key);
+      const stats = fs.statSync(join(this.directory, name), { throwIfNoEntry: false });
+      return record === undefined || stats === undefined
+        ? []
+        : [{ key, bytes: record.bytes, usedMs: stats.mtimeMs }];
+    });
+  }
+
+  /** Removes its folder, whether or not it is complete. It is out of the way when this returns, and its room is free when it resolves. */
+  async remove({ key }: Pick<Version, 'key'>): Promise<void> {
+    await this.#discard([`${key}${recordSuffix}`, key]); // D1: the record first
+  }
+
+  /** Removes what no version needs: leftovers of earlier agents, and archives that nobody waits for. `needed`: versions of assignments. */
+  async clear(needed: readonly Version[]): Promise<void> {
+    const wanted = new Set(needed.flatMap((version) => [this.folderOf(version), this.archiveOf(version)]));
+    const kept = new Set(this.kept.flatMap(({ key }) => [key, `${key}${recordSuffix}`]));
+    const names = fs.readdirSync(this.directory);
+    await this.#discard(names.filter((name) => !kept.has(name) && !wanted.has(join(this.directory, name))));
+  }
+
+  async #discard(names: readonly string[]): Promise<void> {
+    const gone = names.flatMap((name) => {
+      const path = join(this.directory, name);
+      if (!fs.existsSync(path)) return [];
+      const aside = join(this.directory, `gone-${randomHex(8)}`);
+      fs.renameSync(path, aside);
+      return [aside];
+    });
+    for (const path of gone) await rm(path, { recursive: true, force: true });
+  }
+
+  /** D2: those that the last agent had not synced. */
+  settleAll(): void {
+    for (const { key } of this.kept) if (this.#read(key)?.isSynced === false) void this.#settle(key);
+  }
+
+  /** D2. Also finds out how much room the version takes. */
+  async #settle(key: string): Promise<void> {
+    const folder = this.folderOf({ key });
+    try {
+      const { stdout } = await run('du', ['-sk', folder]);
+      await run('sync', ['-f', folder]);
+      const record = this.#read(key);
+      if (record === undefined || !isValid(record)) return;
+      const bytes = (Number.parseInt(stdout, 10) || 0) * 1024;
+      writeWhole(this.#recordOf(key), { ...record, bytes, isSynced: true });
+    } catch (error) {
+      if (!this.isComplete({ key })) return; // It was removed meanwhile.
+      this.#log({ key, error: messageOf(error) }, 'files of a service may be lost with the power');
+    }
+  }
+
+  #read(key: string): SourceRecord | undefined {
+    try {
+      return readWhole(this.#recordOf(key), sourceRecordSchema);
+    } catch {
+      return undefined; // Damaged, or of a later version: D1
+    }
+  }
+
+  #recordOf(key: string): string {
+    return join(this.directory, `${key}${recordSuffix}`);
+  }
+}
+
+// D2
+const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;

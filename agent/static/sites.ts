@@ -1,0 +1,25 @@
+// How an agent runs a static site: as a process like any other, whose program is main.ts.
+
+import { extname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Entries } from '../entries.ts';
+import type { SiteOptions } from './answering.ts';
+
+const program = fileURLToPath(
+  new URL(
+    extname(import.meta.url) === '.ts' ? '../../dist/agent/static/main.js' : './main.js',
+    import.meta.url,
+  ),
+);
+
+/** Of Node: answers are streams, so that it never needs much memory. */
+const nodeOptions = ['--max-semi-space-size=1'];
+
+export const sites: Entries = {
+  isInstalled: () => true,
+  obstacle: () => undefined,
+  command: ({ path: folder, source, static: site }) => {
+    const options: SiteOptions = { folder, ...site, version: source?.digest.slice(-16) };
+    return [process.execPath, ...nodeOptions, program, JSON.stringify(options)];
+  },
+};

@@ -1,0 +1,122 @@
+// The program of the process that holds one terminal of `orion exec -t` (terminal.ts): keys come by standard input, and the output of the
+// terminal goes to standard output. It ends with the agent, and the terminal with it, so that the system hangs up the program.
+//
+// Why a process: the package leaves the terminal open for whatever its process starts next. Replicas would keep it from ending.
+
+import { createRequire } from 'node:module';
+import { ReadStream } from 'node:tty';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { TerminalSize } from '../../src/protocol/tunnel.ts';
+import type { ProgramOptions } from './program.ts';
+
+export type ToTerminal =
+  | ({ readonly kind: 'start' } & ProgramOptions & TerminalSize)
+  | ({ readonly kind: 'resize' } & TerminalSize)
+  | { readonly kind: 'signal'; readonly name: NodeJS.Signals };
+
+export type FromTerminal =
+  | { readonly kind: 'started' }
+  | { readonly kind: 'failed'; readonly reason: string }
+  | { readonly kind: 'ended'; readonly code: number };
+
+/** Of the package: its own way to start a program drops what a slow reader has not taken 200 ms after the end. */
+interface Native {
+  fork(
+    file: string,
+    args: readonly string[],
+    environment: readonly string[],
+    cwd: string,
+    columns: number,
+    rows: number,
+    uid: number,
+    gid: number,
+    isUtf8: boolean,
+    helper: string,
+    onExit: (code: number, signal: number) => void,
+  ): { readonly fd: number; readonly pid: number };
+  resize(fd: number, columns: number, rows: number): void;
+}
+
+const require = createRequire(import.meta.url);
+let resize: (size: TerminalSize) => void = () => {};
+let signal: (name: NodeJS.Signals) => void = () => {};
+
+function loadNative(): Native {
+  const { requireBinary } = require('@lydell/node-pty/requireBinary.js') as {
+    requireBinary: (file: string) => Native;
+  };
+  return requireBinary('pty.node');
+}
+
+/** Only macOS needs it. */
+const helperOf = (): string =>
+  process.platform === 'darwin'
+    ? require.resolve(`@lydell/node-pty-darwin-${process.arch}/spawn-helper`)
+    : '';
+
+function start({
+  argv: [file = '', ...args],
+  cwd,
+  environment,
+  columns,
+  rows,
+}: ProgramOptions & TerminalSize): void {
+  const native = loadNative();
+  const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+  const onExit = (code: number, number: number): void => void end(number === 0 ? code : 128 + number);
+  const { fd, pid } = native.fork(
+    file,
+    args,
+    variables,
+    cwd,
+    columns,
+    rows,
+    -1,
+    -1,
+    false,
+    helperOf(),
+    onExit,
+  );
+  const terminal = new ReadStream(fd);
+  let readMs = performance.now();
+  const closed = new Promise<void>((resolve) => terminal.once('close', resolve));
+  terminal.on('error', () => {}); // EIO: nothing has it open any more. `close` follows.
+  terminal.on('data', () => (readMs = performance.now()));
+  terminal.pipe(process.stdout, { end: false });
+  process.stdin.pipe(terminal, { end: false });
+  resize = (size) => {
+    if (!terminal.destroyed) native.resize(fd, size.columns, size.rows);
+  };
+  signal = (name) => {
+    try {
+      process.kill(-pid, name);
+    } catch {
+      // It has just ended, or runs as another user.
+    }
+  };
+  const end = async (code: number): Promise<void> => {
+    signal = () => {};
+    // Its processes in the background may have the terminal open for ever.
+    while (!terminal.destroyed && performance.now() - readMs < limits.tunnelRestMs) {
+      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, limits.tunnelRestMs))]);
+    }
+    process.send?.({ kind: 'ended', code } satisfies FromTerminal, () => process.exit());
+  };
+}
+
+for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, () => undefined);
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+process.stdout.on('error', () => {}); // Nobody reads it any more.
+process.on('message', (message: ToTerminal) => {
+  if (message.kind === 'resize') return resize(message);
+  if (message.kind === 'signal') return signal(message.name);
+  let answer: FromTerminal = { kind: 'started' };
+  try {
+    start(message);
+  } catch (error) {
+    answer = { kind: 'failed', reason: messageOf(error) };
+  }
+  process.send?.(answer);
+  return undefined;
+});

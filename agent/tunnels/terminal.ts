@@ -1,0 +1,57 @@
+// The same as program.ts with a terminal. A process of its own holds it (terminal-main.ts), by means of a package with a native part.
+// Where that package has no binary, as on Alpine, there are no terminals.
+
+import { fork, type ChildProcess } from 'node:child_process';
+import { extname } from 'node:path';
+import { OrionError } from '../../src/lib/errors.ts';
+import type { AttachOptions, Attached } from '../runtime.ts';
+import { type ProgramOptions, shellOf } from './program.ts';
+import type { FromTerminal, ToTerminal } from './terminal-main.ts';
+
+const isSource = extname(import.meta.url) === '.ts';
+
+/** Throws INVALID on a node without terminals. */
+export async function attachTerminal(
+  { argv, cwd, environment }: ProgramOptions,
+  { columns, rows, term }: NonNullable<AttachOptions['terminal']>,
+): Promise<Attached> {
+  const child = fork(new URL(`./terminal-main${extname(import.meta.url)}`, import.meta.url), {
+    stdio: ['pipe', 'pipe', 'ignore', 'ipc'],
+    env: { ...process.env, MALLOC_ARENA_MAX: '1' },
+    execArgv: isSource ? ['--import=tsx'] : ['--max-semi-space-size=1', '--max-old-space-size=32'],
+    detached: true, // A Ctrl-C in the terminal of the agent is not meant for it.
+  });
+  const { stdin: input, stdout: output } = child;
+  if (input === null || output === null) throw new Error('a terminal has pipes');
+  input.on('error', () => {}); // It has ended.
+  const send = (message: ToTerminal): void => void (child.connected && child.send(message, () => {}));
+  const ended = endOf(child);
+  const started = new Promise<FromTerminal>((resolve) => child.once('message', resolve));
+  const program = { argv: ['/bin/sh', ...shellOf(argv)], cwd, environment: { ...environment, TERM: term } };
+  send({ kind: 'start', ...program, columns, rows });
+  const first = await Promise.race([started, ended]);
+  if ('failure' in first || ('kind' in first && first.kind === 'failed')) {
+    child.kill('SIGKILL');
+    const reason = 'failure' in first ? first.failure : first.reason;
+    const why = `This node cannot make terminals: leave -t out, or install @lydell/node-pty there.\n${reason}`;
+    throw new OrionError('INVALID', why);
+  }
+  return {
+    input,
+    output,
+    resize: (size) => send({ kind: 'resize', ...size }),
+    signal: (name) => send({ kind: 'signal', name }),
+    close: () => child.kill('SIGKILL'),
+    ended,
+  };
+}
+
+function endOf(child: ChildProcess): Attached['ended'] {
+  return new Promise((resolve) => {
+    child.on('message', (message: FromTerminal) => {
+      if (message.kind === 'ended') resolve({ code: message.code });
+    });
+    child.once('error', (error) => resolve({ failure: error.message }));
+    child.once('exit', () => resolve({ failure: 'the terminal was closed' }));
+  });
+}

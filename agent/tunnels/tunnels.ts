@@ -1,0 +1,262 @@
+// Tunnels to the replicas of this node: the leader asks for each one, and the agent connects with the peer of its session for it.
+// Owns: the tunnels that are open. Does not own: the programs and files at their ends (runtime.ts).
+//
+// N1. They end with the session, since the leader that joined them is gone then.
+// N2. An agent that was killed may leave programs behind: the next one ends them.
+// N3. A program ends with the start of the replica beside which it runs, and with the connection of its user.
+
+import type { LookupFunction } from 'node:net';
+import { constants } from 'node:os';
+import { dirname } from 'node:path';
+import { PassThrough } from 'node:stream';
+import type { WebSocket } from 'ws';
+import { unreachable } from '../../src/lib/assert.ts';
+import type { Security } from '../../src/lib/endpoint.ts';
+import { messageOf, OrionError } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { openWebSocket } from '../../src/lib/sockets.ts';
+import type { AgentDown } from '../../src/protocol/agent.ts';
+import { relayHeader, tunnelHeader } from '../../src/protocol/capabilities.ts';
+import { FrameSocket, writeTo } from '../../src/tunnels/frame-socket.ts';
+import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/tunnel.ts';
+import { type TunnelFrame } from '../../src/protocol/tunnel-frames.ts';
+import { endLeftIf } from '../hooks/left-programs.ts';
+import type { AgentLog } from '../log.ts';
+import { attachedVariable } from '../process-table.ts';
+import { isSameHandle } from '../runtime.ts';
+import type { LiveReplica } from '../supervisor.ts';
+import { openOnLoopback } from './loopback.ts';
+
+type Message = Extract<AgentDown, { type: 'tunnel' }>;
+type RequestOf<Kind extends TunnelRequest['kind']> = Extract<TunnelRequest, { kind: Kind }>;
+
+export interface TunnelsOptions {
+  readonly agentId: string;
+  /** The peer of the session; `relay`: it passes on to the leader. */
+  readonly peer: () => { readonly url: string; readonly relay: boolean };
+  readonly security: () => Security | undefined;
+  readonly lookup: LookupFunction;
+  readonly liveOf: (assignmentId: string) => LiveReplica | undefined;
+  readonly log: AgentLog;
+}
+
+/** What is at the end of a tunnel. */
+interface End {
+  readonly onFrame: (frame: TunnelFrame) => void | Promise<void>;
+  /** The tunnel is gone, in whatever way. */
+  readonly close: () => void;
+}
+
+interface Tunnel {
+  readonly socket: WebSocket;
+  readonly replica: LiveReplica;
+  /** Of a program: ends it (N3). */
+  onReplicaGone: () => void;
+}
+
+/** What a terminal takes for the end of its input: Ctrl-D. */
+const endOfTransmission = '\x04';
+
+export class Tunnels {
+  readonly #options: TunnelsOptions;
+  readonly #open = new Set<Tunnel>();
+
+  constructor(options: TunnelsOptions) {
+    this.#options = options;
+    endLeftIf(options.agentId, (variables, pid) => variables.includes(`${attachedVariable}=${pid}`)); // N2
+  }
+
+  onRequest({ id, assignmentId, request }: Message): void {
+    const replica = this.#options.liveOf(assignmentId);
+    const { url, relay } = this.#options.peer();
+    const socket = openWebSocket({ target: url, security: this.#options.security() }, '/ws/tunnel', {
+      lookup: this.#options.lookup,
+      handshakeTimeout: limits.tunnelOpenMs,
+      maxPayload: limits.tunnelFrameBytesMax,
+      perMessageDeflate: false,
+      headers: { [tunnelHeader]: id, ...(relay && { [relayHeader]: '1' }) },
+    });
+    socket.on('error', (error) => this.#options.log({ error: messageOf(error) }, 'a tunnel failed'));
+    socket.once('open', () => {
+      if (replica === undefined) return refuse(socket, 'The replica does not run any more.');
+      if (this.#open.size >= limits.tunnelsMax) return refuse(socket, 'Too many connections to this node.');
+      const tunnel = { socket, replica, onReplicaGone: () => {} };
+      this.#open.add(tunnel);
+      socket.once('close', () => this.#open.delete(tunnel));
+      serve(tunnel, request);
+    });
+  }
+
+  /** N3 */
+  onReplicas(): void {
+    for (const { replica, onReplicaGone } of this.#open) {
+      const now = this.#options.liveOf(replica.assigned.assignmentId);
+      if (now === undefined || !isSameHandle(now.process, replica.process)) onReplicaGone();
+    }
+  }
+
+  /** N1 */
+  clear(): void {
+    for (const { socket } of this.#open) socket.terminate();
+  }
+}
+
+function refuse(socket: WebSocket, reason: string): void {
+  void new FrameSocket(socket, { onFrame: () => {}, onClose: () => {} }).end('error', reason);
+}
+
+function serve(tunnel: Tunnel, request: TunnelRequest): void {
+  // Frames that come before the end is there wait for it.
+  let end: End | undefined;
+  let isClosed = false;
+  const frames = new FrameSocket(tunnel.socket, {
+    onFrame: (frame) => (end === undefined ? opening.then(() => end?.onFrame(frame)) : end.onFrame(frame)),
+    onClose: () => {
+      isClosed = true;
+      end?.close();
+    },
+  });
+  const opening = openEnd(tunnel, frames, request).then(
+    (opened) => {
+      end = opened;
+      if (isClosed) opened.close();
+    },
+    (error: unknown) => frames.end('error', messageOf(error)),
+  );
+}
+
+function openEnd(tunnel: Tunnel, frames: FrameSocket, request: TunnelRequest): Promise<End> {
+  switch (request.kind) {
+    case 'exec':
+      return run(tunnel, frames, request);
+    case 'forward':
+      return connectPort(tunnel.replica, frames, request);
+    case 'read':
+      return readFiles(tunnel.replica, frames, request);
+    case 'write':
+      return writeFiles(tunnel.replica, frames, request);
+    default:
+      return unreachable(request);
+  }
+}
+
+async function run(
+  tunnel: Tunnel,
+  frames: FrameSocket,
+  { command, terminal }: RequestOf<'exec'>,
+): Promise<End> {
+  const { assigned, ports, runtime } = tunnel.replica;
+  const program = await runtime.attach({
+    assigned,
+    ports,
+    argv: command,
+    ...(terminal !== undefined && { terminal }),
+  });
+  const { input, output, errorOutput } = program;
+  let isGone = false;
+  tunnel.onReplicaGone = () => {
+    isGone = true;
+    program.close();
+  };
+  const written = Promise.all([
+    frames.sendAll('output', output),
+    errorOutput === undefined ? undefined : frames.sendAll('errorOutput', errorOutput),
+  ]);
+  void program.ended.then(async (end) => {
+    await Promise.race([written, frames.quiet(limits.tunnelRestMs)]);
+    for (const stream of [output, errorOutput]) stream?.destroy();
+    if (isGone) {
+      return frames.end(
+        'error',
+        `Replica ${assigned.index} of ${assigned.service} ended, and with it the program.`,
+      );
+    }
+    return 'code' in end ? frames.end('exit', String(end.code)) : frames.end('error', end.failure);
+  });
+  return {
+    onFrame: ({ kind, data }) => {
+      if (kind === 'input' && data.length > 0) return writeTo(input, data);
+      if (kind === 'input') {
+        if (terminal === undefined) input.end();
+        else input.write(endOfTransmission);
+      } else if (kind === 'resize') program.resize(terminalSizeSchema.parse(JSON.parse(data.toString())));
+      else if (kind === 'signal') program.signal(signalOf(data.toString()));
+      return undefined;
+    },
+    close: () => program.close(),
+  };
+}
+
+/** Throws for what is none. */
+function signalOf(name: string): NodeJS.Signals {
+  if (Object.hasOwn(constants.signals, name)) return name as NodeJS.Signals;
+  throw new Error('no signal');
+}
+
+async function connectPort(
+  { assigned, ports }: LiveReplica,
+  frames: FrameSocket,
+  { port }: RequestOf<'forward'>,
+): Promise<End> {
+  const socket = await openOnLoopback(portOf({ assigned, ports }, port));
+  const sent = frames.sendAll('output', socket).then(() => frames.send('output'));
+  socket.once('close', () => void sent.then(() => frames.end('exit', '0')));
+  return {
+    onFrame: ({ data }) => {
+      if (data.length > 0) return writeTo(socket, data);
+      socket.end();
+      return undefined;
+    },
+    close: () => socket.destroy(),
+  };
+}
+
+/** By its name, or one of its numbers. Throws NOT_FOUND. */
+function portOf({ assigned, ports }: Pick<LiveReplica, 'assigned' | 'ports'>, wanted: string): number {
+  const known = assigned.workload.ports;
+  const one =
+    known.find(({ name }) => name === wanted) ??
+    known.find(({ name, port, target }) => [port, target, ports[name]].includes(Number(wanted)));
+  const port = one && ports[one.name];
+  if (port !== undefined) return port;
+  const names = known.map(({ name }) => name).join(', ');
+  const has = names === '' ? 'it has none' : `it has ${names}`;
+  throw new OrionError('NOT_FOUND', `Service ${assigned.service} has no port ${wanted}: ${has}.`);
+}
+
+async function readFiles(
+  { assigned, runtime }: LiveReplica,
+  frames: FrameSocket,
+  { path }: RequestOf<'read'>,
+): Promise<End> {
+  const tar = await runtime.readPath(assigned, path);
+  let failure: unknown;
+  tar.once('error', (error) => (failure = error));
+  void frames
+    .sendAll('output', tar)
+    .then(() => (failure === undefined ? frames.end('exit', '0') : frames.end('error', messageOf(failure))));
+  return { onFrame: () => {}, close: () => tar.destroy() };
+}
+
+/** T4 of protocol/tunnel.ts. */
+async function writeFiles(
+  { assigned, runtime }: LiveReplica,
+  frames: FrameSocket,
+  { path }: RequestOf<'write'>,
+): Promise<End> {
+  const isFolder = await runtime.isFolder(assigned, path);
+  await frames.send('output', isFolder ? 'folder' : '');
+  const tar = new PassThrough();
+  void runtime.writePath(assigned, isFolder ? path : dirname(path), tar).then(
+    () => frames.end('exit', '0'),
+    (error: unknown) => frames.end('error', messageOf(error)),
+  );
+  return {
+    onFrame: ({ data }) => {
+      if (data.length > 0) return writeTo(tar, data);
+      tar.end();
+      return undefined;
+    },
+    close: () => tar.destroy(),
+  };
+}

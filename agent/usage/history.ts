@@ -1,0 +1,54 @@
+// The last minutes of replicas and of the node, for graphs: a bounded number of values, each the average of a few measurements.
+
+import { limits } from '../../src/lib/limits.ts';
+
+/** Figures of one moment; those that are not known are absent. */
+export type Figures<Name extends string> = Readonly<Partial<Record<Name, number | undefined>>>;
+
+export type Series<Name extends string> = Readonly<Record<Name, readonly (number | null)[]>>;
+
+export class History<Name extends string> {
+  readonly #names: readonly Name[];
+  readonly #values: Record<Name, (number | null)[]>;
+  #open: Figures<Name>[] = [];
+
+  constructor(names: readonly Name[], values: Partial<Series<Name>> = {}) {
+    this.#names = names;
+    this.#values = Object.fromEntries(names.map((name) => [name, [...(values[name] ?? [])]])) as Record<
+      Name,
+      (number | null)[]
+    >;
+  }
+
+  add(figures: Figures<Name>): void {
+    this.#open.push(figures);
+    if (this.#open.length < limits.usageStepSamples) return;
+    for (const name of this.#names) this.#push(name, averageOf(this.#open.map((one) => one[name])));
+    this.#open = [];
+  }
+
+  /** Nothing was measured for so many values. */
+  skip(steps: number): void {
+    for (let i = 0; i < Math.min(steps, limits.usageStepsMax); i += 1) {
+      for (const name of this.#names) this.#push(name, null);
+    }
+  }
+
+  /** Oldest first. */
+  get series(): Series<Name> {
+    return this.#values;
+  }
+
+  #push(name: Name, value: number | null): void {
+    const values = this.#values[name];
+    values.push(value);
+    if (values.length > limits.usageStepsMax) values.shift();
+  }
+}
+
+function averageOf(values: readonly (number | undefined)[]): number | null {
+  const known = values.filter((value) => value !== undefined);
+  if (known.length === 0) return null;
+  const average = known.reduce((sum, value) => sum + value, 0) / known.length;
+  return average < 1_000 ? Math.round(average * 1_000) / 1_000 : Math.round(average);
+}

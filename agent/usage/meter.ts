@@ -1,0 +1,202 @@
+// Measures every few seconds what replicas and the node use, tells the leader, and keeps the last minutes for graphs.
+//
+// G1. The history is kept in memory, and over an orderly restart of the agent in a file. A figure is never worth a disk write of its own.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent.ts';
+import type { GpuUsage } from '../../src/protocol/machine-facts.ts';
+import type { Disk, MeasuredReplica } from '../../src/protocol/usage.ts';
+import type { AgentLog } from '../log.ts';
+import { createLoadMeter } from '../node-facts.ts';
+import { isSameHandle } from '../runtime.ts';
+import type { RunningReplica } from '../supervisor.ts';
+import { History, type Series } from './history.ts';
+
+const replicaNames = ['cpu', 'memory', 'eventLoopLagMs'] as const;
+const nodeNames = ['cpu', 'memory', 'disk'] as const;
+type ReplicaName = (typeof replicaNames)[number];
+type NodeName = (typeof nodeNames)[number];
+
+const stepMs = limits.usageSampleMs * limits.usageStepSamples;
+
+export interface UsageMeterOptions {
+  readonly running: () => readonly RunningReplica[];
+  /** Called with what a replica uses, after it was measured. */
+  readonly onMemory: (replica: RunningReplica, memory: number) => void;
+  /** Whether the assignment is still one of this node, if only between two starts. */
+  readonly isAssigned: (assignmentId: string) => boolean;
+  /** The agent's: its disk is measured. */
+  readonly directory: string;
+  /** What the graphics processors do; undefined: there are none, or the leader does not take it. */
+  readonly gpus: () => Promise<readonly GpuUsage[] | undefined>;
+  readonly sampleMs: number;
+  /** To the leader, if it takes this. */
+  readonly send: (message: AgentUp) => void;
+  readonly log: AgentLog;
+}
+
+interface Last {
+  readonly process: RunningReplica['process'];
+  readonly cpuSeconds: number;
+  readonly atMs: number;
+}
+
+interface Saved {
+  readonly format: 1;
+  /** In milliseconds since 1970. */
+  readonly at: number;
+  readonly node: Series<NodeName>;
+  readonly replicas: Readonly<Record<string, Series<ReplicaName>>>;
+}
+
+export class UsageMeter {
+  readonly #options: UsageMeterOptions;
+  readonly #file: string;
+  readonly #measureNode = createLoadMeter();
+  /** By assignment. */
+  readonly #last = new Map<string, Last>();
+  readonly #histories = new Map<string, History<ReplicaName>>();
+  #node = new History(nodeNames);
+  #disk: Disk | undefined;
+  #gpus: readonly GpuUsage[] | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: UsageMeterOptions) {
+    this.#options = options;
+    this.#file = join(options.directory, 'usage.json');
+  }
+
+  start(): void {
+    this.#restore();
+    this.#measureNode();
+    this.#lookAtDisk();
+    this.#sample();
+    this.#timer = setInterval(() => this.#sample(), this.#options.sampleMs);
+  }
+
+  /** Answers the leader. */
+  onRead({ requestId, service }: Extract<AgentDown, { type: 'usage.read' }>): undefined {
+    const answer = { type: 'usage.history', requestId } as const;
+    if (service === undefined) {
+      const { series } = this.#node;
+      const stepSeconds = stepMs / 1_000;
+      this.#options.send({ ...answer, node: { stepSeconds, ...series } });
+      return;
+    }
+    const replicas = this.#options.running().flatMap(({ assigned }) => {
+      const series = this.#histories.get(assigned.assignmentId)?.series;
+      if (assigned.service !== service || series === undefined) return [];
+      const { eventLoopLagMs, ...always } = series;
+      const isMeasured = eventLoopLagMs.some((value) => value !== null);
+      return [{ assignmentId: assigned.assignmentId, ...always, ...(isMeasured && { eventLoopLagMs }) }];
+    });
+    this.#options.send({ ...answer, replicas });
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#save();
+  }
+
+  #sample(): void {
+    const running = this.#options.running();
+    const replicas = running.flatMap((replica) => this.#measure(replica));
+    const known = new Set(running.map(({ assigned }) => assigned.assignmentId));
+    for (const [id, history] of this.#histories) {
+      if (known.has(id)) continue;
+      this.#last.delete(id);
+      if (this.#options.isAssigned(id)) history.add({});
+      else this.#histories.delete(id);
+    }
+    this.#node.add({ ...this.#measureNode(), disk: this.#disk?.used });
+    this.#lookAtDisk();
+    // For the next one, too: a driver takes its time.
+    void this.#options.gpus().then(
+      (gpus) => (this.#gpus = gpus),
+      () => {},
+    );
+    this.#options.send({
+      type: 'usage',
+      ...(this.#disk && { disk: this.#disk }),
+      ...(this.#gpus && { gpus: [...this.#gpus] }),
+      replicas,
+    });
+  }
+
+  #measure(replica: RunningReplica): readonly MeasuredReplica[] {
+    const { assigned, process, runtime } = replica;
+    const { assignmentId } = assigned;
+    const measured = runtime.measure(assigned, process);
+    if (measured === undefined) return [];
+    const { cpuSeconds, memory, eventLoopLagMs } = measured;
+    this.#options.onMemory(replica, memory);
+    const atMs = performance.now();
+    const last = this.#last.get(assignmentId);
+    this.#last.set(assignmentId, { process, cpuSeconds, atMs });
+    const cpu =
+      last !== undefined && isSameHandle(last.process, process)
+        ? coresOf(cpuSeconds - last.cpuSeconds, atMs - last.atMs)
+        : undefined;
+    const history = this.#histories.get(assignmentId) ?? new History(replicaNames);
+    this.#histories.set(assignmentId, history);
+    history.add({ cpu, memory, eventLoopLagMs });
+    return [
+      {
+        assignmentId,
+        memory,
+        ...(cpu !== undefined && { cpu }),
+        ...(eventLoopLagMs !== undefined && { eventLoopLagMs }),
+      },
+    ];
+  }
+
+  /** For the next measurement: a disk that hangs holds up nothing. */
+  #lookAtDisk(): void {
+    fs.statfs(this.#options.directory, (error, found) => {
+      if (error !== null) return;
+      const { bsize, blocks, bfree } = found;
+      this.#disk = { used: (blocks - bfree) * bsize, size: blocks * bsize };
+    });
+  }
+
+  // G1
+  #save(): void {
+    const saved: Saved = {
+      format: 1,
+      at: Date.now(),
+      node: this.#node.series,
+      replicas: Object.fromEntries([...this.#histories].map(([id, { series }]) => [id, series])),
+    };
+    try {
+      fs.writeFileSync(this.#file, JSON.stringify(saved), { mode: 0o600 });
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'the history of usage cannot be kept');
+    }
+  }
+
+  #restore(): void {
+    let saved: Saved;
+    try {
+      saved = JSON.parse(fs.readFileSync(this.#file, 'utf8')) as Saved;
+      fs.rmSync(this.#file);
+    } catch {
+      return; // The agent did not end in order, or never ran.
+    }
+    const steps = Math.round((Date.now() - saved.at) / stepMs);
+    if (saved.format !== 1 || !(steps >= 0 && steps < limits.usageStepsMax)) return;
+    this.#node = new History(nodeNames, saved.node);
+    this.#node.skip(steps);
+    for (const [id, series] of Object.entries(saved.replicas)) {
+      const history = new History(replicaNames, series);
+      history.skip(steps);
+      this.#histories.set(id, history);
+    }
+  }
+}
+
+/** A process that ended without its parent takes its time along: the sum never counts backwards. */
+const coresOf = (cpuSeconds: number, elapsedMs: number): number =>
+  Math.max(0, Math.round((cpuSeconds / elapsedMs) * 1_000_000) / 1_000);

@@ -1,0 +1,194 @@
+// Callers: each is identified before its route is served.
+//
+// L1. In an open cluster, and while it is being locked, everyone is anonymous and may do everything.
+// L2. In a locked cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
+// L3. A peer that passes a user's request on names the user. The next peer believes this of peers alone.
+// L4. An address from which invalid tokens come again and again gets its answers later and later. Callers with a valid token never wait.
+// L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
+
+import type { FastifyRequest } from 'fastify';
+import type { Clock } from '../lib/clock.ts';
+import { OrionError } from '../lib/errors.ts';
+import { limits, servingLimits } from '../lib/limits.ts';
+import { includes, type Access, type Role, roles } from '../protocol/roles.ts';
+import type { Token } from '../protocol/objects.ts';
+import type { View } from '../state/view.ts';
+import { TokenConnections, type TokenSubject } from './token-connections.ts';
+
+type IncomingMessage = FastifyRequest['raw'];
+
+export type Caller =
+  | { readonly kind: 'person'; readonly name: string; readonly role: Role }
+  | { readonly kind: 'machine'; readonly role: 'peer' | 'agent'; readonly name: string };
+
+/** What a peer knows of its cluster's security. */
+export interface CallerFacts {
+  /** L1. */
+  readonly isLocked: () => boolean;
+  /** Whose token it is; undefined for one that the cluster did not make. */
+  readonly verifyToken: (token: string) => Promise<TokenSubject | undefined>;
+  /** Whose certificate secures the connection; undefined without one that the cluster trusts. */
+  readonly machineOf: (
+    socket: IncomingMessage['socket'],
+  ) => { readonly role: 'peer' | 'agent'; readonly name: string } | undefined;
+  /** Makes the text of a token; undefined in an open cluster, where tokens have no effect. */
+  readonly tokenSigner: () => ((token: Token) => Promise<string>) | undefined;
+}
+
+/** Of an open cluster (L1). */
+export const everyone: CallerFacts = {
+  isLocked: () => false,
+  verifyToken: () => Promise.resolve(undefined),
+  machineOf: () => undefined,
+  tokenSigner: () => undefined,
+};
+
+const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
+const callers = new WeakMap<IncomingMessage, Caller>();
+
+/** Whose request it is. */
+export const callerOf = (request: IncomingMessage): Caller => callers.get(request) ?? anonymous;
+
+/** Of a request that a peer passes on for somebody (L3). */
+const callerHeader = 'orion-caller';
+
+export function callerHeaders(request: IncomingMessage): Record<string, string> {
+  const { kind, role, name } = callerOf(request);
+  return kind === 'person' ? { [callerHeader]: `${role} ${name}` } : {};
+}
+
+/** Refusals in a row that are answered at once. */
+const freeRefusals = 5;
+const waitMsMax = 4_000;
+/** After this time without a refusal, an address begins anew. */
+const forgivenMs = 60_000;
+
+export class Callers {
+  readonly #facts: CallerFacts;
+  readonly #view: View;
+  readonly #clock: Clock;
+  /** By remote address. */
+  readonly #refusals = new Map<string, { count: number; lastMs: number }>();
+  readonly #connections: TokenConnections;
+  #waiting = 0;
+
+  constructor(facts: CallerFacts, options: { readonly view: View; readonly clock: Clock }) {
+    this.#facts = facts;
+    this.#view = options.view;
+    this.#clock = options.clock;
+    this.#connections = new TokenConnections((token) => this.#roleOf(token) !== undefined, options.clock);
+  }
+
+  close(): void {
+    this.#connections.close();
+  }
+
+  /** L1. */
+  get isLocked(): boolean {
+    return this.#facts.isLocked();
+  }
+
+  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED. */
+  async admit(request: IncomingMessage, access: Access): Promise<void> {
+    if (access === 'public' || !this.isLocked) return;
+    const caller = await this.#identify(request);
+    if (caller === undefined) return this.#refuse(request, unauthenticated(request));
+    callers.set(request, caller);
+    if (!may(caller, access)) throw forbidden(caller, access);
+  }
+
+  async #identify(request: IncomingMessage): Promise<Caller | undefined> {
+    const { authorization } = request.headers;
+    if (authorization !== undefined) {
+      const token = /^Bearer +([\w.-]+)$/i.exec(authorization)?.[1];
+      return token === undefined ? undefined : this.#bearer(token, request.socket);
+    }
+    const machine = this.#facts.machineOf(request.socket);
+    if (machine === undefined) return undefined;
+    return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
+  }
+
+  async #bearer(text: string, socket: IncomingMessage['socket']): Promise<Caller | undefined> {
+    const token = await this.#facts.verifyToken(text);
+    const role = token && this.#roleOf(token);
+    if (token === undefined || role === undefined) return undefined;
+    this.#connections.onRequest(socket, token); // L5
+    return { kind: 'person', name: token.name, role };
+  }
+
+  /** Undefined for a token that has expired, or was revoked. */
+  #roleOf({ name, uid }: TokenSubject): Role | undefined {
+    const object = this.#view.table('token').get(name);
+    if (object?.metadata.uid !== uid) return undefined;
+    const { role, expiresAt } = object.spec;
+    const isExpired = expiresAt !== undefined && Date.parse(expiresAt) <= this.#clock.wallMs();
+    return isExpired ? undefined : role;
+  }
+
+  /** L4. */
+  async #refuse({ socket }: IncomingMessage, error: OrionError): Promise<never> {
+    const waitMs = this.#waitMs(socket.remoteAddress ?? '');
+    if (waitMs === 0) throw error;
+    if (this.#waiting >= limits.refusedWaitingMax) {
+      throw new OrionError('RATE_LIMITED', 'Too many callers without a valid token: wait a moment.');
+    }
+    this.#waiting += 1;
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        cancel();
+        socket.off('close', done);
+        resolve();
+      };
+      const cancel = this.#clock.after(waitMs, done);
+      socket.once('close', done);
+    });
+    this.#waiting -= 1;
+    throw error;
+  }
+
+  #waitMs(address: string): number {
+    const nowMs = this.#clock.monotonicMs();
+    const known = this.#refusals.get(address);
+    const count = known === undefined || nowMs - known.lastMs > forgivenMs ? 1 : known.count + 1;
+    if (this.#refusals.size >= servingLimits.clientsMax) this.#refusals.clear();
+    this.#refusals.set(address, { count, lastMs: nowMs });
+    return count <= freeRefusals ? 0 : Math.min(waitMsMax, 100 * 2 ** (count - freeRefusals));
+  }
+}
+
+/** L3. */
+function passedOn(request: IncomingMessage): Caller | undefined {
+  const [role = '', name = ''] = String(request.headers[callerHeader] ?? '').split(' ');
+  const known = roles.find((one) => one === role);
+  return known === undefined ? undefined : { kind: 'person', role: known, name };
+}
+
+function may(caller: Caller, access: Exclude<Access, 'public'>): boolean {
+  if (access === 'developerOrAgent') return may(caller, caller.kind === 'machine' ? 'agent' : 'developer');
+  if (caller.kind === 'machine')
+    return access === caller.role || (access === 'agent' && caller.role === 'peer');
+  return access !== 'agent' && access !== 'peer' && includes(caller.role, access);
+}
+
+function unauthenticated({ headers }: IncomingMessage): OrionError {
+  const why =
+    headers.authorization === undefined
+      ? 'This cluster is locked, and the request has no token'
+      : 'The token is not valid: it is of another cluster, has expired, or was revoked';
+  return new OrionError('UNAUTHENTICATED', `${why}. \`orion login URL\` uses another one.`);
+}
+
+function forbidden(caller: Caller, access: Access): OrionError {
+  if (caller.kind === 'machine') {
+    return new OrionError(
+      'FORBIDDEN',
+      `The certificate of the ${caller.role} ${caller.name} does not permit this.`,
+    );
+  }
+  const role = access === 'developerOrAgent' ? 'developer' : access;
+  const needed = role === 'agent' || role === 'peer' ? `a certificate of ${role}s` : `the role ${role}`;
+  return new OrionError(
+    'FORBIDDEN',
+    `The token "${caller.name}" has the role ${caller.role}. This needs ${needed}.`,
+  );
+}

@@ -1,0 +1,33 @@
+// The routes of access tokens.
+
+import { deletion } from './object-writes.ts';
+import { idempotencyKey, jsonAnswer, type Route, submitting } from './route.ts';
+
+export const routesOfTokens: readonly Route[] = [
+  {
+    method: 'post',
+    path: '/api/tokens',
+    access: 'admin',
+    tag: 'tokens',
+    summary: 'Create an access token',
+    description: 'The answer is the only place that has the token itself.',
+    headers: [idempotencyKey],
+    body: { schema: 'TokenBody', required: true },
+    answers: { 201: jsonAnswer('NewToken', 'the token') },
+    errors: ['INVALID', ...submitting],
+  },
+  deletion(
+    'Token',
+    { summary: 'Revoke an access token' },
+    { access: 'admin', answer: 'no connected peer accepts it any more' },
+  ),
+  {
+    method: 'get',
+    path: '/api/whoami',
+    access: 'readonly',
+    tag: 'tokens',
+    summary: 'Who the caller is, and with which role',
+    answers: { 200: jsonAnswer('WhoAmI', 'the caller; `anonymous` in an open cluster') },
+    errors: [],
+  },
+];

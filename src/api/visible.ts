@@ -1,0 +1,58 @@
+// What a caller sees of objects: the role `readonly` sees no values of settings, wherever they stand, and no secrets; tokens are for
+// admins.
+//
+// V1. Selectors judge what their caller sees, so that nobody finds a value out by asking for it.
+
+import type { FastifyRequest } from 'fastify';
+import type { Assignment, OrionObject } from '../protocol/objects.ts';
+import { callerOf } from './callers.ts';
+
+/** The object as it may be seen; undefined when it may not be. */
+export type Sight = (object: OrionObject) => OrionObject | undefined;
+
+/** In the place of a value that may not be seen. */
+const hiddenText = '(hidden)';
+
+/** One for each role. Undefined: everything is seen as it is. */
+export function sightOf(request: FastifyRequest['raw']): Sight | undefined {
+  const { role } = callerOf(request);
+  return role === 'readonly' ? readonlySight : role === 'developer' ? developerSight : undefined;
+}
+
+const developerSight: Sight = (object) => (object.kind === 'Token' ? undefined : object);
+const readonlySight: Sight = (object) =>
+  object.kind === 'Token' || object.kind === 'Secret' ? undefined : withoutValues(object);
+
+function withoutValues(object: OrionObject): OrionObject {
+  switch (object.kind) {
+    case 'Setting':
+      return { ...object, spec: { data: hiddenText } };
+    case 'Assignment':
+      return withoutSettings(object);
+    default:
+      return object;
+  }
+}
+
+/** Its variables and files have settings filled in. */
+function withoutSettings(object: Assignment): Assignment {
+  const { workload } = object.spec;
+  const env = Object.fromEntries(Object.keys(workload.env).map((name) => [name, hiddenText]));
+  const files = workload.files?.map((file) => ({ ...file, data: hiddenText }));
+  const { usedSecrets } = workload;
+  const secretEnv = Object.keys(usedSecrets?.env ?? {}).map((name) => [name, [hiddenText]]);
+  return {
+    ...object,
+    spec: {
+      ...object.spec,
+      workload: {
+        ...workload,
+        env,
+        ...(files !== undefined && { files }),
+        ...(usedSecrets !== undefined && {
+          usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) },
+        }),
+      },
+    },
+  };
+}

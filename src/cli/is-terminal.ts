@@ -1,0 +1,6 @@
+// Streams that a person reads or types at, rather than a program.
+
+/** Whether a person is at the other end of `stream`, and not a file or a pipe. */
+export function isTerminal(stream: object): boolean {
+  return 'isTTY' in stream && stream.isTTY === true;
+}

@@ -1,0 +1,15 @@
+// From now on the commands of this user use a cluster, by its name and with a token.
+
+import { type Environment, readContexts, writeContexts } from './context-file.ts';
+import { keepCredentials, type UserCredentials } from './credentials.ts';
+
+/** Throws CONFIG_INVALID. */
+export function keepAccess(
+  context: string,
+  { peers, credentials }: { readonly peers: readonly string[]; readonly credentials: UserCredentials },
+  env: Environment,
+): void {
+  const contexts = readContexts(env);
+  keepCredentials(context, credentials, env);
+  writeContexts(env, { current: context, peers: new Map([...contexts.peers, [context, peers]]) });
+}

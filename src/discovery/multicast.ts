@@ -1,0 +1,74 @@
+// A channel to everybody on the local network: UDP multicast on chosen interfaces.
+//
+// C1. It speaks and listens on these interfaces alone, and no router passes it on.
+// C2. A datagram may get lost, and so may all of them: some networks have no multicast.
+
+import { createSocket } from 'node:dgram';
+
+/** Of the range for private use within one site (RFC 2365). */
+const group = '239.255.70.60';
+const port = 7_060;
+
+export interface Channel {
+  /** Uses exactly the interfaces with these IPv4 addresses. True if one of them is new. */
+  use(addresses: readonly string[]): boolean;
+  send(bytes: Uint8Array): void;
+  close(): void;
+}
+
+export interface ChannelEvents {
+  /** From now on interfaces can be used. */
+  readonly onReady: () => void;
+  readonly onMessage: (bytes: Uint8Array) => void;
+  /** It cannot be used (any more). */
+  readonly onFault: (error: Error) => void;
+}
+
+export type OpenChannel = (events: ChannelEvents) => Channel;
+
+export const openMulticast: OpenChannel = ({ onReady, onMessage, onFault }) => {
+  const socket = createSocket({ type: 'udp4', reuseAddr: true }); // an agent may listen beside its peer
+  const joined = new Set<string>();
+  let isBound = false;
+  socket.on('error', onFault);
+  socket.on('message', onMessage);
+  socket.bind({ port, address: group }, () => {
+    socket.setMulticastTTL(1); // C1
+    socket.setMulticastLoopback(true); // for programs on the same machine
+    isBound = true;
+    onReady();
+  });
+  return {
+    use: (addresses) => {
+      if (!isBound) return false;
+      for (const gone of joined) {
+        if (addresses.includes(gone)) continue;
+        attempt(() => socket.dropMembership(group, gone));
+        joined.delete(gone);
+      }
+      const fresh = addresses.filter((address) => !joined.has(address));
+      for (const address of fresh)
+        if (attempt(() => socket.addMembership(group, address))) joined.add(address);
+      return fresh.some((address) => joined.has(address));
+    },
+    send: (bytes) => {
+      for (const address of joined) {
+        attempt(() => {
+          socket.setMulticastInterface(address);
+          socket.send(bytes, port, group, () => undefined); // C2
+        });
+      }
+    },
+    close: () => socket.close(),
+  };
+};
+
+/** False if the interface has no multicast, or its address is gone. */
+function attempt(act: () => void): boolean {
+  try {
+    act();
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,65 @@
+// `orion uninstall`: removes from this machine what `orion cluster init` and `orion cluster join` have put there.
+
+import { readdirSync, rmdirSync } from 'node:fs';
+import { Option } from 'clipanion';
+import { confirm } from '../cli/confirm.ts';
+import { messageOf, OrionError } from '../lib/errors.ts';
+import { agentFolder, clearBox, isUnfinished, readBox } from './box.ts';
+import { MachineCommand } from './machine-command.ts';
+import { isPeerHere } from './neighbours.ts';
+import { Services } from './services.ts';
+
+export class UninstallCommand extends MachineCommand {
+  static override paths = [['uninstall']];
+  static override usage = {
+    category: 'This machine',
+    description: 'Remove peer, agent and services from this machine.',
+    details:
+      'Without --data, the data stays, and `orion cluster init` starts the same box again. The program that you run stays, too.',
+    examples: [['Before this machine gets another task', '$0 uninstall --data']] as [string, string][],
+  };
+
+  data = Option.Boolean('--data', false, {
+    description: 'Also remove the data: state of the peer, keys, logs of services',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async run(): Promise<void> {
+    if (this.hasRunAsRoot()) return;
+    const { folder } = this;
+    const { programs } = this.context;
+    const box = readBox(folder);
+    const hasData = this.data && (box !== undefined || isUnfinished(folder));
+    const services = new Services({ folder, mainFile: programs.mainFile, system: this.system });
+    const installed = this.isAboutServices ? services.installed() : [];
+    const found = [...installed, ...(hasData ? [`the data in ${folder}`] : [])];
+    if (found.length === 0) {
+      const remedy = box === undefined ? '' : `; --data removes ${folder}`;
+      throw new OrionError('USAGE', `no services of orion are installed here${remedy}`);
+    }
+    if (installed.length === 0 && box !== undefined && (await isPeerHere(box, folder))) {
+      throw new OrionError('CONFLICT', `${box.name} runs in a terminal: end it there with Ctrl-C first`);
+    }
+    const consequence = `this stops the services on this machine, and removes ${found.join(', ')}`;
+    if (!this.yes) await confirm(this.context, consequence);
+    else this.say(consequence);
+    await programs.stopAgent(agentFolder(folder), { services: true });
+    if (installed.length > 0) await services.remove();
+    if (!hasData) return;
+    clearBox(folder);
+    if (readdirSync(folder).length === 0) rmdirSync(folder);
+    try {
+      if (this.system.isRoot) services.removeUser();
+    } catch (error) {
+      this.say(`warning: ${messageOf(error)}`);
+    }
+    if (box === undefined) return;
+    const orders = [
+      ...(box.role === 'agent' ? [] : [`orion cluster remove ${box.name}`]),
+      `orion node remove ${box.name}`,
+    ];
+    this.say(
+      `The cluster still waits for this machine. If it does not return, type on another one:\n  ${orders.join('\n  ')}`,
+    );
+  }
+}

@@ -1,0 +1,33 @@
+// Bounds the log of a process that runs and keeps the file open: what it has written moves to a second file.
+
+import { closeSync, existsSync, ftruncateSync, openSync, readSync, statSync, writeSync } from 'node:fs';
+
+const pieceBytes = 1024 ** 2;
+
+/**
+ * Moves the text of `file` to `file.1`, in place of what is there, once it has more than `bytesMax`. The process must append to the file.
+ * Lines that it writes within the last microseconds of the move can be lost.
+ */
+export function boundLog(file: string, bytesMax: number): void {
+  if (!existsSync(file) || statSync(file).size <= bytesMax) return;
+  const log = openSync(file, 'r+');
+  try {
+    copy(log, `${file}.1`);
+  } catch {
+    // A full disk has no room for a copy, and even less for a log that grows.
+  }
+  ftruncateSync(log);
+  closeSync(log);
+}
+
+/** Up to the end as it is after the last piece. */
+function copy(from: number, path: string): void {
+  const to = openSync(path, 'w', 0o600);
+  try {
+    const piece = Buffer.allocUnsafe(pieceBytes);
+    for (let size = readSync(from, piece); size > 0; size = readSync(from, piece))
+      writeSync(to, piece, 0, size);
+  } finally {
+    closeSync(to);
+  }
+}

@@ -1,0 +1,42 @@
+// A pacer: work that many ask for at once is done for a few milliseconds, and then everything else of the event loop has its turn. While
+// there is time, work is done at once. Its order never changes.
+
+import type { Clock } from './clock.ts';
+
+export class Pacer {
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'soon'>;
+  readonly #turnMs: number;
+  readonly #waiting: (() => void)[] = [];
+  /** Of the turn that has begun. */
+  #endMs: number | undefined;
+
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'soon'>, turnMs: number) {
+    this.#clock = clock;
+    this.#turnMs = turnMs;
+  }
+
+  /** The caller bounds how much waits. */
+  take(work: () => void): void {
+    if (this.#waiting.length === 0 && this.#hasTime()) work();
+    else this.#waiting.push(work);
+  }
+
+  /** Resolves once all work taken by now is done. */
+  done(): Promise<void> {
+    return new Promise((resolve) => this.take(resolve));
+  }
+
+  #hasTime(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#endMs === undefined) {
+      this.#endMs = nowMs + this.#turnMs;
+      this.#clock.soon(() => this.#begin());
+    }
+    return nowMs < this.#endMs;
+  }
+
+  #begin(): void {
+    this.#endMs = undefined;
+    while (this.#waiting.length > 0 && this.#hasTime()) this.#waiting.shift()?.();
+  }
+}

@@ -1,0 +1,26 @@
+// The schema of what a service says of its container, and of the folders that containers and WebAssembly programs get.
+
+import { z } from 'zod';
+
+export const mountSchema = z.strictObject({
+  source: z.string().describe('Absolute path on the node.'),
+  target: z.string().describe('Absolute path where the program finds it.'),
+  readOnly: z.literal(true).optional().describe('The program cannot change it. Absent: it can.'),
+});
+
+export const containerSchema = z.strictObject({
+  pull: z
+    .enum(['always', 'never'])
+    .optional()
+    .describe('When the image is fetched. Absent: when the node does not have it.'),
+  credentials: z
+    .string()
+    .optional()
+    .describe('Name of the secret with USER:PASSWORD for the registry. Absent: it needs none.'),
+  user: z
+    .string()
+    .optional()
+    .describe('User, or user:group, that the program runs as. Absent: that of the image.'),
+});
+
+export type Mount = z.infer<typeof mountSchema>;

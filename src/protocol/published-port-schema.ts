@@ -1,0 +1,14 @@
+// The schema of a published port in a stored service (published-ports.ts).
+
+import { z } from 'zod';
+
+/** One row of `publish` in a stored service; at least one field is there. */
+export const publishedPortSchema = z.strictObject({
+  port: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .optional()
+    .describe('Port of every node that is passed on to ready replicas. Absent: none.'),
+  protocol: z.literal('udp').optional().describe('What replicas speak on this port. Absent: TCP.'),
+});

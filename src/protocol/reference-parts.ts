@@ -1,0 +1,28 @@
+// Values of `env` that name settings and secrets, taken apart: `${settings.NAME}` and `${secrets.NAME}`.
+// `$${settings.` stands for the text `${settings.`, and `$${secrets.` for `${secrets.`; nothing else is special.
+
+type Part =
+  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'setting' | 'secret'; readonly name: string; readonly isClosed: boolean };
+
+/** How a reference to a setting begins. */
+export const opening = '${settings.';
+/** The escape first, so that it wins where both begin. */
+const special = /\$\$\{settings\.|\$\{(settings)\.([^}]*)(\}?)/g;
+const specialWithSecrets = /\$\$\{(?:settings|secrets)\.|\$\{(settings|secrets)\.([^}]*)(\}?)/g;
+
+/** `withSecrets`: as manifests have it, and `secrets.env` of a service. In `env` of a service, only settings are special. */
+export function partsOf(value: string, withSecrets = false): readonly Part[] {
+  if (!value.includes('${s')) return [{ kind: 'text', text: value }];
+  const parts: Part[] = [];
+  let end = 0;
+  for (const match of value.matchAll(withSecrets ? specialWithSecrets : special)) {
+    const [whole, word, name = '', close] = match;
+    if (match.index > end) parts.push({ kind: 'text', text: value.slice(end, match.index) });
+    if (word === undefined) parts.push({ kind: 'text', text: whole.slice(1) });
+    else parts.push({ kind: word === 'secrets' ? 'secret' : 'setting', name, isClosed: close === '}' });
+    end = match.index + whole.length;
+  }
+  if (end < value.length) parts.push({ kind: 'text', text: value.slice(end) });
+  return parts;
+}

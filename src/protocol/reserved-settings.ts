@@ -1,0 +1,14 @@
+// Settings that the cluster reads itself. What they say is checked before they are written.
+
+import { acmeSetting, parseAcmeOptions } from './acme-options.ts';
+import { dnsSetting, parseDnsZones } from './dns-zones.ts';
+
+const checks: Readonly<Record<string, (text: string) => unknown>> = {
+  [acmeSetting]: parseAcmeOptions,
+  [dnsSetting]: parseDnsZones,
+};
+
+/** Throws MALFORMED or INVALID for a text that the cluster could not use. Any text is right for settings of users. */
+export function checkSetting(name: string, text: string): void {
+  if (Object.hasOwn(checks, name)) checks[name]?.(text);
+}

@@ -1,0 +1,11 @@
+// Roles of callers in a locked cluster. Each may do everything that the ones before it may.
+
+export const roles = ['readonly', 'developer', 'admin'] as const;
+
+export type Role = (typeof roles)[number];
+
+/** What a route asks of its caller: nothing, a role, or a certificate of the cluster. A peer may also do what an agent may. */
+export type Access = 'public' | Role | 'agent' | 'peer' | 'developerOrAgent';
+
+/** Whether `role` may do what `needed` may. */
+export const includes = (role: Role, needed: Role): boolean => roles.indexOf(role) >= roles.indexOf(needed);

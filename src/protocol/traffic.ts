@@ -1,0 +1,28 @@
+// What goes through the proxies, counted by service: for metrics, `orion top` and scaling.
+
+import { z } from 'zod';
+
+/** Upper bounds of the classes of latency, in milliseconds; one more class has all above. */
+export const latencyBoundsMs = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
+
+const serviceTrafficSchema = z.strictObject({
+  /** Answers by the first digit of their status, from 1 to 5. */
+  answers: z.array(z.int().min(0)).length(5),
+  /** Requests until the end of their answer, by class of latency. */
+  latencies: z.array(z.int().min(0)).length(latencyBoundsMs.length + 1),
+  /** Sum of those latencies, in milliseconds. */
+  latencyMs: z.number().min(0),
+  /** Open now: WebSockets and connections to published ports included. */
+  connections: z.int().min(0),
+  bytesIn: z.int().min(0),
+  bytesOut: z.int().min(0),
+});
+
+/** By service, over `seconds`. */
+export const trafficSchema = z.strictObject({
+  seconds: z.number().min(0),
+  services: z.record(z.string(), serviceTrafficSchema),
+});
+
+export type ServiceTraffic = z.infer<typeof serviceTrafficSchema>;
+export type Traffic = z.infer<typeof trafficSchema>;

@@ -1,0 +1,80 @@
+// Access logs: one line for each answer, in a file for each service. The agent that looks after the directory keeps the files small and sends
+// them to readers (agent/network/access-logs.ts).
+//
+// A1. Lines are written a few times a second, all that came meanwhile at once. A disk that is too slow costs lines, never requests.
+
+import { appendFile, mkdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { messageOf } from '../lib/errors.ts';
+import { accessLogOf } from '../protocol/access-logs.ts';
+import type { Answered } from './observer.ts';
+
+const flushMs = 250;
+/** Of one service, until they are written. */
+const waitingCharsMax = 1024 * 1024;
+
+export interface AccessLogOptions {
+  /** Of an agent on this machine; undefined while none is attached. */
+  readonly directory: () => string | undefined;
+  readonly log: (fields: object, message: string) => void;
+}
+
+export class AccessLog {
+  readonly #options: AccessLogOptions;
+  /** By service. */
+  readonly #waiting = new Map<string, string>();
+  #willFlush = false;
+  #hasFailed = false;
+
+  constructor(options: AccessLogOptions) {
+    this.#options = options;
+  }
+
+  add(answered: Answered): void {
+    const { service } = answered;
+    if (service === undefined) return;
+    const before = this.#waiting.get(service) ?? '';
+    if (before.length > waitingCharsMax) return; // A1
+    this.#waiting.set(service, before + lineOf(answered));
+    this.#flushLater();
+  }
+
+  #flushLater(): void {
+    if (this.#willFlush) return;
+    this.#willFlush = true;
+    setTimeout(() => void this.#flush(), flushMs);
+  }
+
+  async #flush(): Promise<void> {
+    const directory = this.#options.directory();
+    const texts = [...this.#waiting];
+    this.#waiting.clear();
+    if (directory !== undefined) {
+      for (const [service, text] of texts) await this.#write(accessLogOf(directory, service), text);
+    }
+    this.#willFlush = false;
+    if (this.#waiting.size > 0) this.#flushLater();
+  }
+
+  async #write(path: string, text: string): Promise<void> {
+    try {
+      await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+      await appendFile(path, text, { mode: 0o600 });
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!this.#hasFailed) this.#options.log({ error: messageOf(error) }, 'access logs cannot be written');
+      this.#hasFailed = true;
+    }
+  }
+}
+
+/** Time, client, request, host, status, bytes, seconds, replica, and why the proxy itself answered. */
+function lineOf(answered: Answered): string {
+  const { atMs, client, method, url, protocol, host, status, bytesOut, durationMs, replica, problem } =
+    answered;
+  const time = new Date(atMs).toISOString();
+  const request = JSON.stringify(`${method} ${url} ${protocol}`);
+  const seconds = (durationMs / 1_000).toFixed(3);
+  const end = problem === undefined ? '' : ` ${JSON.stringify(problem)}`;
+  return `${time} ${client} ${request} ${JSON.stringify(host)} ${status} ${bytesOut} ${seconds} ${replica ?? '-'}${end}\n`;
+}

@@ -1,0 +1,174 @@
+// Which replica gets the next request.
+// Owns: how many requests each has open, and which are left out. Does not own: connections (dialler.ts).
+//
+// B1. A replica may get requests while it is in the rows, unless the agent of its node, if that is attached here, says that it is not ready.
+// B2. The one with the fewest open requests gets the next; among equals chance decides.
+// B3. A replica that refuses a connection, or fails `failuresMax` times in a row, is left out for a while that doubles. Then it gets single
+//     requests until it has served one.
+// B4. If all are left out, the one whose time ends first is tried anyway.
+
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../lib/clock.ts';
+import { proxyLimits } from '../lib/limits.ts';
+import type { Prng } from '../lib/prng.ts';
+import type { Backend, Backends, Wanted } from './backends.ts';
+import type { Datagrams, DatagramReader } from './datagrams.ts';
+import type { Dialler } from './dialler.ts';
+import type { LocalNodes } from './local-nodes.ts';
+import type { NetworkTable } from './table.ts';
+
+/** A replica, and its ports by name. */
+export interface Replica extends Backend {
+  readonly ports: Readonly<Record<string, number>>;
+}
+
+export interface BalancerOptions {
+  readonly table: NetworkTable;
+  readonly local: LocalNodes;
+  readonly dialler: Pick<Dialler, 'open' | 'openDatagrams'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly random: Pick<Prng, 'chance'>;
+}
+
+interface Standing {
+  open: number;
+  /** In a row. */
+  failures: number;
+  /** Undefined: it serves. */
+  leftOut: { readonly untilMs: number; readonly forMs: number; nextTrialMs: number } | undefined;
+}
+
+export class Balancer implements Backends {
+  readonly #options: BalancerOptions;
+  /** By service; emptied by each change. */
+  readonly #replicas = new Map<string, readonly Replica[]>();
+  /** By id, of those that are not as new. */
+  readonly #standings = new Map<string, Standing>();
+
+  constructor(options: BalancerOptions) {
+    this.#options = options;
+    options.table.onChange(() => {
+      this.#replicas.clear();
+      this.#forget();
+    });
+    options.local.onChange(() => this.#replicas.clear());
+  }
+
+  choose({ service, port, preferred, except }: Wanted): Backend | undefined {
+    const nowMs = this.#options.clock.monotonicMs();
+    let chosen: Replica | undefined;
+    let fewest = Infinity;
+    let equals = 0;
+    let last: Replica | undefined; // B4
+    let lastMs = Infinity;
+    for (const replica of this.#replicasOf(service)) {
+      if (except?.has(replica.id) === true) continue;
+      if (port !== undefined && replica.ports[port] === undefined) continue;
+      const standing = this.#standings.get(replica.id);
+      const leftOut = standing?.leftOut;
+      if (leftOut !== undefined && nowMs < leftOut.nextTrialMs) {
+        if (leftOut.nextTrialMs < lastMs) [last, lastMs] = [replica, leftOut.nextTrialMs];
+        continue;
+      }
+      if (replica.id === preferred) return replica;
+      const open = standing?.open ?? 0;
+      if (open > fewest) continue;
+      equals = open === fewest ? equals + 1 : 1;
+      if (equals === 1 || this.#options.random.chance(1 / equals)) chosen = replica; // B2
+      fewest = open;
+    }
+    return chosen ?? last;
+  }
+
+  open(backend: Backend, port: string | undefined): Promise<Duplex> {
+    return this.#reach(backend, port, (replica, name) => this.#options.dialler.open(replica, name));
+  }
+
+  openDatagrams(backend: Backend, port: string, reader: DatagramReader): Promise<Datagrams> {
+    return this.#reach(backend, port, (replica, name) =>
+      this.#options.dialler.openDatagrams(replica, name, reader),
+    );
+  }
+
+  async #reach<Opened>(
+    backend: Backend,
+    port: string | undefined,
+    open: (replica: Replica, name: string) => Promise<Opened>,
+  ): Promise<Opened> {
+    const replica = this.#replicasOf(backend.service).find(({ id }) => id === backend.id);
+    const name = port ?? this.#options.table.get('service', backend.service)?.ports[0]?.name;
+    if (replica === undefined || name === undefined) throw new Error('this replica is gone');
+    try {
+      return await open(replica, name);
+    } catch (error) {
+      this.#leaveOut(this.#standingOf(backend.id)); // B3
+      throw error;
+    }
+  }
+
+  begin({ id }: Backend): (outcome: 'served' | 'failed') => void {
+    const standing = this.#standingOf(id);
+    standing.open += 1;
+    const { leftOut } = standing;
+    if (leftOut !== undefined) leftOut.nextTrialMs = this.#options.clock.monotonicMs() + proxyLimits.trialMs;
+    return (outcome) => {
+      standing.open -= 1;
+      // A request that began before the replica was left out says nothing of now.
+      if (standing.leftOut === leftOut) {
+        standing.failures = outcome === 'served' ? 0 : standing.failures + 1;
+        if (outcome === 'served') standing.leftOut = undefined;
+        else if (leftOut !== undefined || standing.failures >= proxyLimits.failuresMax)
+          this.#leaveOut(standing);
+      }
+      const isAsNew = standing.open === 0 && standing.failures === 0 && standing.leftOut === undefined;
+      if (isAsNew) this.#standings.delete(id);
+    };
+  }
+
+  /** Replicas that were left out, and are gone or were not tried again. */
+  #forget(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [id, { open, leftOut }] of this.#standings) {
+      const isPast = leftOut === undefined || nowMs > leftOut.untilMs + proxyLimits.leftOutMaxMs;
+      if (open === 0 && isPast) this.#standings.delete(id);
+    }
+  }
+
+  #standingOf(id: string): Standing {
+    let standing = this.#standings.get(id);
+    if (standing === undefined) {
+      standing = { open: 0, failures: 0, leftOut: undefined };
+      this.#standings.set(id, standing);
+    }
+    return standing;
+  }
+
+  #leaveOut(standing: Standing): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const { leftOut } = standing;
+    if (leftOut !== undefined && nowMs < leftOut.untilMs) return; // several requests may find out the same
+    const forMs = Math.min(proxyLimits.leftOutMaxMs, (leftOut?.forMs ?? proxyLimits.leftOutMs / 2) * 2);
+    standing.leftOut = { untilMs: nowMs + forMs, forMs, nextTrialMs: nowMs + forMs };
+  }
+
+  #replicasOf(service: string): readonly Replica[] {
+    let replicas = this.#replicas.get(service);
+    if (replicas === undefined) {
+      replicas = this.#lookUp(service);
+      this.#replicas.set(service, replicas);
+    }
+    return replicas;
+  }
+
+  /** B1. While rows have none, those that agents of this machine call ready are better than nothing. */
+  #lookUp(service: string): readonly Replica[] {
+    const { table, local } = this.#options;
+    const offered = (table.get('service', service)?.replicas ?? []).flatMap((row): Replica[] => {
+      const replica = { ...row, service };
+      if (!local.isKnown(row.node)) return [replica];
+      const told = local.replica(row.id);
+      return told?.isReady === true ? [{ ...replica, ports: told.ports }] : [];
+    });
+    return offered.length > 0 ? offered : local.replicasOf(service).filter(({ isReady }) => isReady);
+  }
+}

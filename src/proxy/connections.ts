@@ -1,0 +1,110 @@
+// What happens with a connection to a port of a service.
+//
+// C1. Requests over HTTP find their replicas one by one (http/front.ts), if the name of the port says that it speaks HTTP. In other
+//     protocols the server may speak first: a client that is silent for a moment gets a replica, and keeps it unless it then begins with HTTP.
+// C2. Every other connection stays with one replica. While none has accepted it, others are tried, for a moment also when there is none:
+//     a restart is over soon (http/waiting-room.ts).
+
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { proxyLimits } from '../lib/limits.ts';
+import type { Backends } from './backends.ts';
+import { firstToSpeak, speechOf } from './first-bytes.ts';
+import { WaitingRoom } from './http/waiting-room.ts';
+import type { Target } from './published-ports.ts';
+import { reset, splice } from './splice.ts';
+import type { TrafficCounter } from './traffic-counter.ts';
+
+interface ConnectionsOptions {
+  readonly backends: Backends;
+  readonly traffic: Pick<TrafficCounter, 'passed'>;
+  readonly http: { take(socket: Socket, target: Target): void };
+}
+
+interface Connected {
+  readonly replica: Duplex;
+  readonly end: () => void;
+}
+
+export class Connections {
+  readonly #options: ConnectionsOptions;
+  readonly #waiting = new WaitingRoom();
+  #open = 0;
+
+  constructor(options: ConnectionsOptions) {
+    this.#options = options;
+  }
+
+  take(socket: Socket, target: Target): void {
+    socket.on('error', ignore);
+    if (this.#open >= proxyLimits.connectionsMax) return void socket.resetAndDestroy();
+    this.#open += 1;
+    socket.once('close', () => (this.#open -= 1));
+    void this.#pass(socket, target);
+  }
+
+  async #pass(socket: Socket, target: Target): Promise<void> {
+    const { http } = this.#options;
+    const speech = /^http(-|$)/.test(target.port)
+      ? await speechOf(socket, proxyLimits.firstBytesMs) // C1
+      : 'other';
+    if (speech === 'gone') return;
+    if (speech === 'http') return http.take(socket, target);
+    const connected = await this.#connect(socket, target); // C2
+    if (connected === undefined) return reset(socket);
+    const { replica, end } = connected;
+    if (speech === 'silent' && !socket.destroyed && (await firstToSpeak(socket, replica)) === 'client') {
+      const later = await speechOf(socket);
+      if (later === 'http' || later === 'gone') {
+        reset(replica);
+        end();
+        return later === 'http' ? http.take(socket, target) : undefined;
+      }
+    }
+    if (!socket.destroyed) this.#options.traffic.passed(target.service, socket);
+    splice(socket, replica, end);
+  }
+
+  async #connect(socket: Socket, target: Target): Promise<Connected | undefined> {
+    const { service } = target;
+    for (;;) {
+      const connected = await this.#tryReplicas(target);
+      if (connected !== undefined) {
+        this.#waiting.found(service);
+        return connected;
+      }
+      const againMs = performance.now() + proxyLimits.tryAgainMs;
+      const mayServe = (): boolean =>
+        socket.destroyed ||
+        (performance.now() >= againMs && this.#options.backends.choose(target) !== undefined);
+      const isWorthIt = await new Promise<boolean>((resolve) =>
+        this.#waiting.wait(
+          service,
+          () => mayServe() && (resolve(true), true),
+          () => resolve(false),
+        ),
+      );
+      if (!isWorthIt || socket.destroyed) return undefined;
+    }
+  }
+
+  async #tryReplicas({ service, port }: Target): Promise<Connected | undefined> {
+    const { backends } = this.#options;
+    const except = new Set<string>();
+    while (except.size < proxyLimits.triesMax) {
+      const backend = backends.choose({ service, port, except });
+      if (backend === undefined) return undefined;
+      const end = backends.begin(backend);
+      try {
+        const replica = await backends.open(backend, port);
+        return { replica, end: () => end('served') };
+      } catch {
+        end('failed');
+        except.add(backend.id);
+      }
+    }
+    return undefined;
+  }
+}
+
+const ignore = (): void => {};

@@ -1,0 +1,156 @@
+// DNS messages as this server takes and sends them (RFC 1035, RFC 6891 for EDNS).
+//
+// M1. An answer has the question exactly as it came, also where a client mixes upper and lower case to recognise its own.
+
+import { type Answer, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
+import { nameLimits } from '../../lib/limits.ts';
+
+/** What a client may be told by UDP without EDNS. */
+const plainBytes = 512;
+/** What this server offers and sends by UDP at most: larger packets are split on their way, or lost. */
+const udpBytesMax = 1_232;
+
+export const rcodes = {
+  ok: 0,
+  malformed: 1,
+  failed: 2,
+  noName: 3,
+  notImplemented: 4,
+  refused: 5,
+} as const;
+type Rcode = (typeof rcodes)[keyof typeof rcodes];
+
+const headerBytes = 12;
+const responseBit = 0x80;
+const truncatedBit = 0x02;
+
+export interface Question {
+  /** In lower case, without a dot at the end. A dot within a label has a backslash before it. */
+  readonly name: string;
+  /** Numbers as in the message: types that this build does not know are forwarded as well. */
+  readonly type: number;
+  readonly class: number;
+  /** As it came (M1). */
+  readonly bytes: Buffer;
+}
+
+export interface Query {
+  readonly message: Buffer;
+  readonly question: Question;
+  /** Absent: the client does not speak EDNS. */
+  readonly edns: { readonly version: number } | undefined;
+  /** Of an answer by UDP. */
+  readonly bytesMax: number;
+}
+
+/** A query that nobody can answer: what to say; undefined: nothing. */
+export interface BadQuery {
+  readonly answer: Buffer | undefined;
+}
+
+export function readQuery(message: Buffer): Query | BadQuery {
+  // An answer gets no answer: two servers would go on for ever.
+  if (message.length < headerBytes || isResponse(message)) return { answer: undefined };
+  if (((message[2] ?? 0) >> 3) % 16 !== 0) return { answer: bareAnswer(message, rcodes.notImplemented) };
+  const question = message.length > nameLimits.queryBytesMax ? undefined : questionOf(message);
+  if (question === undefined) return { answer: bareAnswer(message, rcodes.malformed) };
+  try {
+    const { additionals = [] } = decode(message);
+    const edns = additionals.find((record) => record.type === 'OPT');
+    const size = edns?.type === 'OPT' ? edns.udpPayloadSize : plainBytes;
+    return {
+      message,
+      question,
+      edns: edns?.type === 'OPT' ? { version: edns.ednsVersion } : undefined,
+      bytesMax: Math.max(plainBytes, Math.min(size, udpBytesMax)),
+    };
+  } catch {
+    return { answer: bareAnswer(message, rcodes.malformed) };
+  }
+}
+
+export const isResponse = (message: Buffer): boolean => ((message[2] ?? 0) & responseBit) !== 0;
+export const isTruncated = (message: Buffer): boolean => ((message[2] ?? 0) & truncatedBit) !== 0;
+export const rcodeOf = (message: Buffer): number => (message[3] ?? 0) & 0x0f;
+
+/** The question of a message; undefined unless it has exactly one. */
+export function questionOf(message: Buffer): Question | undefined {
+  if (message.length < headerBytes || message.readUInt16BE(4) !== 1) return undefined;
+  const labels: string[] = [];
+  let at = headerBytes;
+  for (;;) {
+    const length = message[at];
+    if (length === undefined || length > 63) return undefined; // A question has nothing before it to refer to.
+    at += 1;
+    if (length === 0) break;
+    labels.push(message.toString('latin1', at, at + length).replace(/[.\\]/g, '\\$&'));
+    at += length;
+  }
+  if (at + 4 > message.length || at - headerBytes > 255) return undefined;
+  return {
+    name: labels.join('.').toLowerCase(),
+    type: message.readUInt16BE(at),
+    class: message.readUInt16BE(at + 2),
+    bytes: message.subarray(headerBytes, at + 4),
+  };
+}
+
+export interface Reply {
+  readonly rcode: Rcode;
+  readonly isAuthoritative?: boolean;
+  readonly answers?: readonly Answer[];
+  readonly authorities?: readonly Answer[];
+  readonly additionals?: readonly Answer[];
+}
+
+/** BADVERS: of EDNS, there is only version 0 so far. */
+const badVersion = 1;
+
+export function writeReply({ message, question, edns }: Query, reply: Reply): Buffer {
+  const isNewer = edns !== undefined && edns.version !== 0;
+  const opt: Answer = {
+    type: 'OPT',
+    name: '.',
+    udpPayloadSize: udpBytesMax,
+    extendedRcode: isNewer ? badVersion : 0,
+    ednsVersion: 0,
+    flags: 0,
+    flag_do: false,
+    options: [],
+  };
+  const { rcode, answers = [], authorities = [], additionals = [] } = isNewer ? { rcode: rcodes.ok } : reply;
+  const encoded = encode({
+    type: 'response',
+    id: message.readUInt16BE(0),
+    flags:
+      rcode |
+      (message.readUInt16BE(2) & RECURSION_DESIRED) |
+      RECURSION_AVAILABLE |
+      (reply.isAuthoritative === true ? authoritative : 0),
+    answers: [...answers],
+    authorities: [...authorities],
+    additionals: edns === undefined ? [...additionals] : [...additionals, opt],
+  });
+  encoded.writeUInt16BE(1, 4);
+  return Buffer.concat([encoded.subarray(0, headerBytes), question.bytes, encoded.subarray(headerBytes)]); // M1
+}
+
+const authoritative = 0x04_00;
+
+/** To a message of which nothing but its header is understood. */
+function bareAnswer(message: Buffer, rcode: Rcode): Buffer {
+  const answer = Buffer.alloc(headerBytes);
+  message.copy(answer, 0, 0, 3);
+  answer[2] = ((answer[2] ?? 0) & 0x79) | responseBit;
+  answer[3] = rcode;
+  return answer;
+}
+
+/** `answer`, without its records if it has more than `bytesMax`: a client that got that by UDP asks again by TCP. */
+export function fitting(answer: Buffer, { question }: Query, bytesMax: number): Buffer {
+  if (answer.length <= bytesMax) return answer;
+  const short = Buffer.concat([answer.subarray(0, headerBytes), question.bytes]);
+  short[2] = (short[2] ?? 0) | truncatedBit;
+  short.fill(0, 6, headerBytes);
+  return short;
+}

@@ -1,0 +1,177 @@
+// The name server of a node, for programs on the same machine: names of services, hosts of routes in local zones, and all other names
+// from the machine's own name servers.
+//
+// N1. It listens on loopback alone: it would answer anybody for every name there is.
+// N2. Port 53 may be in use for a moment, while another proxy takes over. If it stays so, or is not permitted, another port is taken.
+
+import type { Clock } from '../../lib/clock.ts';
+import { systemClock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { nameLimits } from '../../lib/limits.ts';
+import type { NetworkTable } from '../table.ts';
+import { Forwarder } from './forwarder.ts';
+import { answerForHost } from './host-names.ts';
+import { type Listeners, type ListeningSockets, openListeners, type Respond } from './listeners.ts';
+import { fitting, readQuery, rcodes, writeReply } from './messages.ts';
+import { answerForService } from './service-names.ts';
+import { type ServerAddress, SystemServers } from './system-servers.ts';
+import { frameBytesMax } from './tcp-frames.ts';
+
+export interface NameServerOptions {
+  readonly table: NetworkTable;
+  readonly log: (fields: object, message: string) => void;
+  /** `address` or `problems` are others than before. */
+  readonly onChange?: () => void;
+  /** Whether this proxy takes TCP connections at a port of `::1`. Default: at none. */
+  readonly isOpenOnIpv6?: (port: number) => boolean;
+  /** Where other names are asked for. Default: the name servers of this machine. */
+  readonly servers?: () => readonly ServerAddress[];
+  readonly clock?: Clock;
+}
+
+/** On loopback, as the addresses of services, but outside their range. */
+const host = '127.53.0.1';
+const usualPort = 53;
+
+/** Where it listens if it cannot have its port: there, or at any that is free. */
+const otherPortOf = (port: number): number => port + 10_000;
+
+export class NameServer {
+  readonly #options: NameServerOptions;
+  readonly #clock: Clock;
+  readonly #forwarder: Forwarder;
+  #listeners: Listeners | undefined;
+  #problem: string | undefined;
+  /** Of the last call of `listen`; undefined: closed. */
+  #run: { readonly port: number } | undefined;
+  #cancelRetry: () => void = () => undefined;
+
+  constructor(options: NameServerOptions) {
+    this.#options = options;
+    this.#clock = options.clock ?? systemClock;
+    const system = new SystemServers({ except: host });
+    this.#forwarder = new Forwarder({
+      servers: options.servers ?? (() => system.current),
+      nowMs: () => this.#clock.monotonicMs(),
+    });
+  }
+
+  /** Begins to serve at `port`, or at another one if that is taken or not permitted. `inherited`: from the proxy that this one replaces. */
+  listen(port: number, inherited?: ListeningSockets): void {
+    this.#stop();
+    this.#run = { port };
+    void this.#open(this.#run, inherited);
+  }
+
+  /** For a proxy that replaces this one; undefined while it does not listen. */
+  get sockets(): ListeningSockets | undefined {
+    return this.#listeners?.sockets;
+  }
+
+  /** `127.53.0.1`, or with `:PORT` if that is not 53; undefined while it cannot listen. */
+  get address(): string | undefined {
+    if (this.#listeners === undefined) return undefined;
+    const { port } = this.#listeners;
+    return port === usualPort ? host : `${host}:${port}`;
+  }
+
+  /** What it cannot do, and why: one sentence for each. */
+  get problems(): readonly string[] {
+    return this.#problem === undefined ? [] : [this.#problem];
+  }
+
+  close(): void {
+    this.#stop();
+    this.#run = undefined;
+  }
+
+  #stop(): void {
+    this.#cancelRetry();
+    this.#listeners?.close();
+    this.#listeners = undefined;
+  }
+
+  /** N2 */
+  async #open(run: { readonly port: number }, inherited?: ListeningSockets): Promise<void> {
+    const { port } = run;
+    if (inherited !== undefined && (await this.#tryPort(run, port, inherited)) === undefined) {
+      if (this.#run === run && this.#listeners?.port !== port) this.#tryAgainLater(run);
+      return;
+    }
+    const giveUpMs = this.#clock.monotonicMs() + nameLimits.portWaitMs;
+    let refusal = await this.#tryPort(run, port);
+    while (refusal === 'EADDRINUSE' && this.#run === run && this.#clock.monotonicMs() < giveUpMs) {
+      await new Promise<void>((resolve) => this.#clock.after(nameLimits.portRetryMs, resolve));
+      refusal = await this.#tryPort(run, port);
+    }
+    if (refusal === undefined || this.#run !== run) return;
+    for (const other of [otherPortOf(port), 0]) {
+      refusal = await this.#tryPort(run, other);
+      if (refusal === undefined) break;
+    }
+    if (this.#run !== run) return;
+    if (refusal !== undefined) this.#setProblem(refusal);
+    this.#tryAgainLater(run);
+  }
+
+  #tryAgainLater(run: { readonly port: number }): void {
+    this.#cancelRetry = this.#clock.after(nameLimits.portReturnMs, () => {
+      const before = this.#listeners;
+      void this.#tryPort(run, run.port).then((refusal) => {
+        if (refusal === undefined) before?.close();
+        else if (this.#run === run) this.#tryAgainLater(run);
+      });
+    });
+  }
+
+  /** Undefined when it listens there, or need not any more; otherwise the code of the error. */
+  async #tryPort(
+    run: { readonly port: number },
+    port: number,
+    inherited?: ListeningSockets,
+  ): Promise<string | undefined> {
+    try {
+      const respond: Respond = (message, by) => this.#respond(message, by);
+      const listeners = await openListeners(host, port, respond, inherited);
+      if (this.#run !== run) {
+        listeners.close();
+        return undefined;
+      }
+      this.#listeners = listeners;
+      this.#problem = undefined;
+      this.#options.onChange?.();
+      return undefined;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code ?? messageOf(error);
+    }
+  }
+
+  #setProblem(code: string): void {
+    const why =
+      code === 'EADDRNOTAVAIL'
+        ? `this machine has no address ${host}. On macOS, add it with \`sudo ifconfig lo0 alias ${host}\`.`
+        : `no port of ${host} can be opened (${code}).`;
+    this.#problem = `Names of services are not answered: ${why}`;
+    this.#options.onChange?.();
+  }
+
+  async #respond(message: Buffer, by: 'udp' | 'tcp'): Promise<Buffer | undefined> {
+    const query = readQuery(message);
+    if (!('question' in query)) return query.answer;
+    const { table, isOpenOnIpv6 = () => false, log } = this.#options;
+    try {
+      const isInternet = query.question.class === 1;
+      const own = isInternet
+        ? (answerForService(query.question, { table, isOpenOnIpv6 }) ?? answerForHost(query.question, table))
+        : undefined;
+      const answer =
+        own === undefined
+          ? ((await this.#forwarder.ask(query)) ?? writeReply(query, { rcode: rcodes.failed }))
+          : writeReply(query, own);
+      return fitting(answer, query, by === 'udp' ? query.bytesMax : frameBytesMax);
+    } catch (error) {
+      log({ error: messageOf(error) }, 'a question for a name cannot be answered');
+      return writeReply(query, { rcode: rcodes.failed });
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// Names that this server answers itself: `web.orion` is the address of the service `web` on loopback, `_http._tcp.web.orion` says at which
+// port of it its port `http` is.
+
+import type { Answer } from 'dns-packet';
+import { addressOfService } from '../../protocol/service-address.ts';
+import type { NetworkTable } from '../table.ts';
+import { type Question, rcodes, type Reply } from './messages.ts';
+
+const zone = 'orion';
+
+/** Seconds: services come and go. */
+const ttl = 5;
+
+const types = { a: 1, soa: 6, aaaa: 28, srv: 33, any: 255 } as const;
+
+interface ServiceNamesOptions {
+  readonly table: Pick<NetworkTable, 'get'>;
+  /** Whether this proxy takes TCP connections for a published port at `::1`. */
+  readonly isOpenOnIpv6: (port: number) => boolean;
+}
+
+const soa: Answer = {
+  type: 'SOA',
+  name: zone,
+  ttl,
+  data: {
+    mname: `ns.${zone}`,
+    rname: `nobody.${zone}`,
+    serial: 1,
+    refresh: 3_600,
+    retry: 600,
+    expire: 86_400,
+    minimum: ttl, // for how long a name may be taken for missing
+  },
+};
+
+/** Undefined: the name is not one of ours. */
+export function answerForService(question: Question, options: ServiceNamesOptions): Reply | undefined {
+  const labels = question.name.split('.');
+  if (labels.at(-1) !== zone) return undefined;
+  const answers = recordsOf(labels.slice(0, -1), question.type, options);
+  if (answers === undefined) return { rcode: rcodes.noName, isAuthoritative: true, authorities: [soa] };
+  const found = { rcode: rcodes.ok, isAuthoritative: true } as const;
+  if (answers.length === 0) return { ...found, authorities: [soa] };
+  const targets = answers.flatMap((answer) => (answer.type === 'SRV' ? [answer.data.target] : []));
+  const additionals = [...new Set(targets)].map((target) => addressRecord(target));
+  return { ...found, answers, additionals };
+}
+
+/** Of the type `type`; undefined: no record of any type has this name. */
+function recordsOf(
+  labels: readonly string[],
+  type: number,
+  { table, isOpenOnIpv6 }: ServiceNamesOptions,
+): readonly Answer[] | undefined {
+  const service = labels.at(-1);
+  if (service === undefined) return type === types.soa || type === types.any ? [soa] : [];
+  const ports = table.get('service', service)?.ports;
+  if (ports === undefined) return undefined;
+  const name = `${service}.${zone}`;
+  if (labels.length === 1) {
+    if (type === types.a || type === types.any) return [addressRecord(name)];
+    const isOnIpv6 =
+      ports.length > 0 &&
+      ports.every((port) => port.protocol === 'tcp' && port.publish === port.port && isOpenOnIpv6(port.port));
+    return type === types.aaaa && isOnIpv6 ? [{ type: 'AAAA', name, ttl, data: '::1' }] : [];
+  }
+  const [protocol, portName, ...others] = labels.slice(0, -1).toReversed();
+  const ofProtocol = ports.filter((port) => `_${port.protocol}` === protocol);
+  if (portName === undefined) return ofProtocol.length === 0 ? undefined : [];
+  const port = ofProtocol.find((one) => `_${one.name}` === portName);
+  if (port === undefined || others.length > 0) return undefined;
+  if (type !== types.srv && type !== types.any) return [];
+  const data = { port: port.port, target: name, priority: 0, weight: 0 };
+  return [{ type: 'SRV', name: `${portName}.${protocol}.${name}`, ttl, data }];
+}
+
+/** `name`: as web.orion. */
+const addressRecord = (name: string): Answer => ({
+  type: 'A',
+  name,
+  ttl,
+  data: addressOfService(name.slice(0, -zone.length - 1)),
+});

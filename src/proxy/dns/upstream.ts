@@ -1,0 +1,76 @@
+// One question to one name server: by UDP, and by TCP when the answer is too large for that.
+//
+// U1. Each question has a socket, and so a port, and an id of its own that nobody can guess. An answer counts only if it comes from the
+//     server to that port, with that id and the same question. Anything else is ignored.
+
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { isIPv6, Socket } from 'node:net';
+import { isResponse, isTruncated, questionOf } from './messages.ts';
+import type { ServerAddress } from './system-servers.ts';
+import { framed, Frames } from './tcp-frames.ts';
+
+/** The answer, with an id of its own. Rejects when there is none within `withinMs`. */
+export async function askServer(server: ServerAddress, message: Buffer, withinMs: number): Promise<Buffer> {
+  const question = Buffer.from(message);
+  question.writeUInt16BE(randomInt(0x1_0000), 0);
+  const signal = AbortSignal.timeout(withinMs);
+  const short = await byUdp(server, question, signal);
+  return isTruncated(short) ? byTcp(server, question, signal) : short;
+}
+
+/** U1 */
+function isAnswerTo(question: Buffer, answer: Buffer): boolean {
+  const [asked, answered] = [questionOf(question), questionOf(answer)];
+  return (
+    isResponse(answer) &&
+    answer.readUInt16BE(0) === question.readUInt16BE(0) &&
+    asked !== undefined &&
+    asked.name === answered?.name &&
+    asked.type === answered.type &&
+    asked.class === answered.class
+  );
+}
+
+const silent = (): Error => new Error('it does not answer in time');
+
+function byUdp({ host, port }: ServerAddress, question: Buffer, signal: AbortSignal): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+    const end = (settle: () => void): void => {
+      signal.removeEventListener('abort', onAbort);
+      socket.close();
+      settle();
+    };
+    const onAbort = (): void => end(() => reject(silent()));
+    signal.addEventListener('abort', onAbort, { once: true });
+    socket.once('error', (error) => end(() => reject(error)));
+    socket.on('message', (answer) => {
+      if (isAnswerTo(question, answer)) end(() => resolve(answer));
+    });
+    // Connected, the socket takes packets of this server alone, and hears that nothing listens there.
+    socket.once('connect', () => socket.send(question)); // A callback of `connect` would be called after a failure, too.
+    socket.connect(port, host);
+  });
+}
+
+function byTcp({ host, port }: ServerAddress, question: Buffer, signal: AbortSignal): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const socket = new Socket();
+    const frames = new Frames();
+    const end = (settle: () => void): void => {
+      signal.removeEventListener('abort', onAbort);
+      socket.destroy();
+      settle();
+    };
+    const onAbort = (): void => end(() => reject(silent()));
+    signal.addEventListener('abort', onAbort, { once: true });
+    socket.on('error', (error) => end(() => reject(error)));
+    socket.on('close', () => end(() => reject(new Error('it closed the connection without an answer'))));
+    socket.on('data', (bytes) => {
+      const answer = frames.add(bytes).find((frame) => isAnswerTo(question, frame));
+      if (answer !== undefined) end(() => resolve(answer));
+    });
+    socket.connect(port, host, () => socket.write(framed(question)));
+  });
+}

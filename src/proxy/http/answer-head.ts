@@ -1,0 +1,101 @@
+// The head of an answer of a replica: its status, the headers for the client, and how its body ends (RFC 9112, section 6.3).
+
+export interface AnswerHead {
+  readonly status: number;
+  /** Name, value, name, value: without those that concern this connection alone. */
+  readonly headers: string[];
+  /** Bytes of its body, as Content-Length says; undefined: it does not. */
+  readonly length: number | undefined;
+  readonly isChunked: boolean;
+  /** For how long the replica keeps the connection, in milliseconds; 0: it closes it. */
+  readonly keptMs: number;
+  readonly contentType: string | undefined;
+  /** The protocol to which it switches, with status 101. */
+  readonly upgrade: string | undefined;
+}
+
+/** Throws what is wrong with it, as the end of a sentence. `text` ends with the line end of the last header. */
+export function parseAnswerHead(text: string, keptMs: number): AnswerHead {
+  let at = text.indexOf('\r\n') + 2;
+  if (!text.startsWith('HTTP/1.') || text.charCodeAt(8) !== 32) throw new Error('its answer is not HTTP/1');
+  const status = Number(text.slice(9, 12));
+  if (!(status >= 100 && status <= 999)) throw new Error('its answer has no status');
+  const isOld = text.charCodeAt(7) === 48; // HTTP/1.0
+  const headers: string[] = [];
+  let length: number | undefined;
+  let coding: string | undefined;
+  let connection: string | undefined;
+  let keepAlive: string | undefined;
+  let upgrade: string | undefined;
+  let contentType: string | undefined;
+  while (at < text.length) {
+    const end = text.indexOf('\r\n', at);
+    const colon = text.indexOf(':', at);
+    if (colon <= at || colon > end) throw new Error('a header of its answer has no name');
+    const name = text.slice(at, colon);
+    const value = text.slice(colon + 1, end).trim();
+    at = end + 2;
+    switch (name.toLowerCase()) {
+      case 'content-length':
+        length = checkedLength(value, length);
+        break;
+      case 'transfer-encoding':
+        coding = coding === undefined ? value.toLowerCase() : `${coding}, ${value.toLowerCase()}`;
+        break;
+      case 'connection':
+        connection = connection === undefined ? value.toLowerCase() : `${connection}, ${value.toLowerCase()}`;
+        break;
+      case 'keep-alive':
+        keepAlive = value;
+        break;
+      case 'upgrade':
+        upgrade = value;
+        break;
+      case 'content-type':
+        contentType = value;
+        headers.push(name, value);
+        break;
+      case 'proxy-connection':
+      case 'trailer':
+        break;
+      default:
+        headers.push(name, value);
+    }
+  }
+  if (coding !== undefined && coding !== 'chunked')
+    throw new Error(`its answer has the transfer coding ${coding}`);
+  return {
+    status,
+    headers: connection === undefined ? headers : withoutNamed(headers, connection),
+    length: coding === undefined ? length : undefined,
+    isChunked: coding !== undefined,
+    keptMs: isKept(isOld, connection) ? Math.min(keptMs, announcedMs(keepAlive)) : 0,
+    contentType,
+    upgrade,
+  };
+}
+
+function checkedLength(value: string, before: number | undefined): number {
+  if (!/^\d{1,15}$/.test(value)) throw new Error('its answer has an invalid Content-Length');
+  const length = Number(value);
+  if (before !== undefined && before !== length) throw new Error('its answer has several Content-Length');
+  return length;
+}
+
+function isKept(isOld: boolean, connection: string | undefined): boolean {
+  if (connection === undefined) return !isOld;
+  return isOld ? connection.includes('keep-alive') : !connection.includes('close');
+}
+
+/** One second less than it says, since it counts from its own last byte. */
+function announcedMs(keepAlive: string | undefined): number {
+  const seconds = keepAlive === undefined ? undefined : /timeout=(\d+)/i.exec(keepAlive)?.[1];
+  return seconds === undefined ? Infinity : Math.max(0, Number(seconds) * 1_000 - 1_000);
+}
+
+/** Without the headers that `Connection` names. */
+function withoutNamed(headers: string[], connection: string): string[] {
+  if (connection === 'keep-alive' || connection === 'close' || connection === 'upgrade') return headers;
+  const named = new Set(connection.split(',').map((name) => name.trim()));
+  return headers.filter((_, at) => !named.has((headers[at - (at % 2)] ?? '').toLowerCase()));
+}

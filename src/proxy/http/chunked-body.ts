@@ -1,0 +1,62 @@
+// The body of an answer in chunks (RFC 9112, section 7.1), as its bytes arrive.
+
+type State = 'size' | 'data' | 'data-end' | 'trailer' | 'complete';
+
+export class ChunkedBody {
+  #state: State = 'size';
+  #left = 0;
+  /** The beginning of a line whose end has not arrived. */
+  #line = '';
+  /** Name, value, name, value. */
+  readonly trailers: string[] = [];
+
+  get isComplete(): boolean {
+    return this.#state === 'complete';
+  }
+
+  /** Gives the data in `bytes` to `onData`, and answers how many bytes belong to the body. Throws what is wrong, as the end of a sentence. */
+  read(bytes: Buffer, onData: (data: Buffer) => void): number {
+    let at = 0;
+    while (at < bytes.length && this.#state !== 'complete') {
+      if (this.#state === 'data') {
+        const end = Math.min(at + this.#left, bytes.length);
+        this.#left -= end - at;
+        if (this.#left === 0) this.#state = 'data-end';
+        onData(bytes.subarray(at, end));
+        at = end;
+        continue;
+      }
+      const end = bytes.indexOf(10, at);
+      this.#line += bytes.toString('latin1', at, end < 0 ? bytes.length : end);
+      if (this.#line.length > lineMax) throw new Error('a line of its chunked answer is too long');
+      if (end < 0) return bytes.length;
+      at = end + 1;
+      const line = this.#line.endsWith('\r') ? this.#line.slice(0, -1) : this.#line;
+      this.#line = '';
+      this.#onLine(line);
+    }
+    return at;
+  }
+
+  #onLine(line: string): void {
+    if (this.#state === 'data-end') {
+      if (line !== '') throw new Error('a chunk of its answer is longer than it says');
+      this.#state = 'size';
+    } else if (this.#state === 'size') {
+      const size = /^([\da-f]{1,12})[ \t]*(?:;.*)?$/i.exec(line)?.[1];
+      if (size === undefined) throw new Error('a chunk of its answer has no size');
+      this.#left = Number.parseInt(size, 16);
+      this.#state = this.#left === 0 ? 'trailer' : 'data';
+    } else if (line === '') {
+      this.#state = 'complete';
+    } else {
+      const colon = line.indexOf(':');
+      if (colon <= 0 || this.trailers.length >= trailersMax) throw new Error('its trailers are invalid');
+      this.trailers.push(line.slice(0, colon), line.slice(colon + 1).trim());
+    }
+  }
+}
+
+const lineMax = 16_384;
+/** Twice the number of trailers. */
+const trailersMax = 128;

@@ -1,0 +1,67 @@
+// Text for clients that accept gzip.
+
+import { constants, createGzip, type Gzip } from 'node:zlib';
+import type { AnswerHead } from './answer-head.ts';
+import type { Exchange } from './exchange.ts';
+import { httpLimits } from './limits.ts';
+
+/** Takes the body of an answer. */
+export interface BodySink {
+  write(data: Buffer): boolean;
+  end(data: Buffer | undefined, trailers: readonly string[]): void;
+}
+
+const text =
+  /^(?:text\/(?!event-stream)|application\/(?:[\w.+-]*(?:json|xml|javascript|yaml)|wasm)|image\/(?:svg|bmp|x-icon)|font\/(?:ttf|otf))/i;
+
+const valueOf = (headers: readonly string[], name: string): string | undefined => {
+  for (let at = 0; at < headers.length; at += 2)
+    if (headers[at]?.toLowerCase() === name) return headers[at + 1];
+  return undefined;
+};
+
+const acceptsGzip = (accepted: string | undefined): boolean =>
+  accepted !== undefined && /(?:^|[, ])gzip(?! *; *q=0(?:\.0*)?(?:$|[, ]))/i.test(accepted);
+
+/** Headers for the client if this answer is compressed; undefined: it goes as it is. */
+export function compressedHeaders(exchange: Exchange, head: AnswerHead): string[] | undefined {
+  const { headers, status, length, contentType } = head;
+  if (contentType === undefined || !text.test(contentType)) return undefined;
+  headers.push('Vary', 'Accept-Encoding');
+  const isFit =
+    status >= 200 && ![204, 206, 304].includes(status) && (length ?? Infinity) >= httpLimits.compressBytesMin;
+  if (!isFit || !acceptsGzip(exchange.header('accept-encoding'))) return undefined;
+  if (valueOf(headers, 'content-encoding') !== undefined) return undefined;
+  if (valueOf(headers, 'cache-control')?.includes('no-transform') === true) return undefined;
+  const kept = headers.flatMap((name, at) => {
+    if (at % 2 === 1 || name.toLowerCase() === 'accept-ranges') return [];
+    const value = headers[at + 1] ?? '';
+    // The bytes are others than those that the service has named so (RFC 9110, section 8.8.1).
+    return name.toLowerCase() === 'etag' && !value.startsWith('W/') ? [name, `W/${value}`] : [name, value];
+  });
+  return [...kept, 'Content-Encoding', 'gzip'];
+}
+
+/** `isStream`: nobody knows when the next piece comes, so each is sent whole. */
+export function compressTo(exchange: Exchange, isStream: boolean): BodySink {
+  const gzip: Gzip = createGzip({
+    level: 5,
+    flush: isStream ? constants.Z_SYNC_FLUSH : constants.Z_NO_FLUSH,
+  });
+  const { onDrain, onClosed } = exchange;
+  gzip.on('data', (data: Buffer) => {
+    if (!exchange.isClosed && !exchange.write(data)) gzip.pause();
+  });
+  gzip.on('end', () => exchange.end(undefined, []));
+  gzip.on('error', () => exchange.abort());
+  gzip.on('drain', () => onDrain?.());
+  exchange.onDrain = () => gzip.resume();
+  exchange.onClosed = () => {
+    gzip.destroy();
+    onClosed?.();
+  };
+  return {
+    write: (data) => gzip.write(data),
+    end: (data) => void gzip.end(data),
+  };
+}

@@ -1,0 +1,170 @@
+// A request over HTTP/1.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
+import type { Observer } from '../observer.ts';
+import type { ClientConnection } from './client-connection.ts';
+import { Exchange, type RequestLine } from './exchange.ts';
+import { httpLimits } from './limits.ts';
+
+/** What Node's server gives with an `upgrade`. */
+export interface Switching {
+  readonly protocol: string;
+  readonly socket: Socket;
+  /** What the client sent after its request. */
+  readonly first: Buffer;
+}
+
+export class Exchange1 extends Exchange {
+  readonly protocol: string;
+  readonly body: Readable | undefined;
+  readonly bodyLength: number | undefined;
+  override readonly upgrade: string | undefined;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+  readonly #switching: Switching | undefined;
+  #isWaiting: boolean;
+  #hasLength = false;
+
+  constructor(
+    client: ClientConnection,
+    line: RequestLine,
+    observer: Observer,
+    {
+      request,
+      response,
+      isWaiting,
+    }: { request: IncomingMessage; response: ServerResponse; isWaiting: boolean },
+    switching?: Switching,
+  ) {
+    super(client, line, observer);
+    this.protocol = request.httpVersionMinor === 0 ? 'HTTP/1.0' : 'HTTP/1.1';
+    this.#request = request;
+    this.#response = response;
+    this.#isWaiting = isWaiting;
+    this.#switching = switching;
+    this.upgrade = switching?.protocol;
+    const length = request.headers['content-length'];
+    this.bodyLength = length === undefined ? undefined : Number(length);
+    const hasBody = request.headers['transfer-encoding'] !== undefined || (this.bodyLength ?? 0) > 0;
+    this.body = hasBody && switching === undefined ? request : undefined;
+    response.on('close', () => this.#onClose());
+    if (switching !== undefined) {
+      response.once('finish', () => {
+        switching.socket.end();
+        this.#onClose();
+      });
+    }
+  }
+
+  get headers(): readonly string[] {
+    return this.#request.rawHeaders;
+  }
+
+  header(name: string): string | undefined {
+    return this.#request.headers[name] as string | undefined;
+  }
+
+  continue(): void {
+    if (this.#isWaiting) this.#response.writeContinue();
+    this.#isWaiting = false;
+  }
+
+  inform(status: number, headers: readonly string[]): void {
+    if (status !== 103 || this.protocol === 'HTTP/1.0') return;
+    const links = headers.filter((_, at) => at % 2 === 1 && headers[at - 1]?.toLowerCase() === 'link');
+    if (links.length > 0) this.#response.writeEarlyHints({ link: links });
+  }
+
+  respond(status: number, headers: string[], hasLength: boolean): void {
+    this.#hasLength = hasLength;
+    if (this.client.isLeaving) this.#response.shouldKeepAlive = false;
+    this.#response.writeHead(status, headers);
+    this.status = status;
+  }
+
+  flush(): void {
+    this.#response.flushHeaders();
+  }
+
+  write(data: Buffer): boolean {
+    this.bytesOut += data.length;
+    const socket = this.#send(data);
+    // Bytes that the kernel has taken do not wait. Node's own answer also counts them.
+    if (socket === null || socket.writableLength < httpLimits.waitingBytes) return true;
+    socket.once('drain', () => this.onDrain?.());
+    return false;
+  }
+
+  end(data: Buffer | undefined, trailers: readonly string[]): void {
+    if (trailers.length > 0) {
+      const pairs = trailers.flatMap((name, at) => (at % 2 === 0 ? [[name, trailers[at + 1] ?? '']] : []));
+      try {
+        this.#response.addTrailers(pairs as [string, string][]);
+      } catch {} // the answer is complete without those that are invalid
+    }
+    if (data === undefined) {
+      this.#response.end();
+      return;
+    }
+    this.bytesOut += data.length;
+    if (data.length <= joinedMax && this.#hasLength) this.#endAtOnce(data);
+    else this.#response.end(data);
+  }
+
+  /** Head and body as one text: one call of the system, and no list of buffers. */
+  #endAtOnce(data: Buffer): void {
+    this.#send(data.toString('latin1'));
+    this.#response.end();
+  }
+
+  /** Without a delay until the next turn. */
+  #send(data: Buffer | string): Socket | null {
+    const { socket } = this.#response;
+    socket?.cork();
+    this.#response.write(data, 'latin1');
+    socket?.uncork();
+    return socket;
+  }
+
+  abort(): void {
+    this.#response.destroy();
+  }
+
+  switch(head: string): Socket {
+    const { socket, first } = this.#switching as Switching;
+    this.#response.detachSocket(socket);
+    this.status = 101;
+    socket.write(head, 'latin1');
+    if (first.length > 0) socket.unshift(first);
+    const { bytesRead, bytesWritten } = socket;
+    socket.once('close', () => {
+      this.bytesIn = socket.bytesRead - bytesRead;
+      this.bytesOut = socket.bytesWritten - bytesWritten;
+      this.closed();
+    });
+    return socket;
+  }
+
+  #onClose(): void {
+    if (this.status === 101) return;
+    if (this.body !== undefined && !this.#request.complete && !this.#request.destroyed) this.#linger();
+    this.closed();
+  }
+
+  /** Reads the rest of a request that was answered early. If that is short, the connection can be used again. */
+  #linger(): void {
+    const { socket } = this.#request;
+    this.#request.removeAllListeners('data').resume();
+    const timer = setTimeout(() => socket.destroy(), httpLimits.lingerMs);
+    const stop = (): void => {
+      clearTimeout(timer);
+      socket.off('close', stop);
+    };
+    this.#request.once('end', stop);
+    socket.once('close', stop);
+  }
+}
+
+const joinedMax = 8_192;

@@ -1,0 +1,110 @@
+// A request over HTTP/2.
+
+import {
+  constants,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
+import type { Duplex, Readable } from 'node:stream';
+import type { Observer } from '../observer.ts';
+import type { ClientConnection } from './client-connection.ts';
+import { Exchange, type RequestLine } from './exchange.ts';
+
+export interface Request2 {
+  readonly stream: ServerHttp2Stream;
+  readonly named: IncomingHttpHeaders;
+  /** Name, value, name, value: without those that begin with a colon. */
+  readonly headers: readonly string[];
+}
+
+export class Exchange2 extends Exchange {
+  readonly protocol = 'HTTP/2.0';
+  readonly headers: readonly string[];
+  readonly body: Readable | undefined;
+  readonly bodyLength: number | undefined;
+  readonly stream: ServerHttp2Stream;
+  readonly #named: IncomingHttpHeaders;
+
+  constructor(client: ClientConnection, line: RequestLine, observer: Observer, request: Request2) {
+    super(client, line, observer);
+    this.stream = request.stream;
+    this.#named = request.named;
+    this.headers = request.headers;
+    this.body = request.stream.endAfterHeaders ? undefined : request.stream;
+    const length = request.named['content-length'];
+    this.bodyLength = length === undefined ? undefined : Number(length);
+    this.stream.on('close', () => this.closed());
+  }
+
+  /** Node throws when it is asked to answer a client that has just left. */
+  get isGone(): boolean {
+    return this.stream.destroyed || this.stream.closed;
+  }
+
+  header(name: string): string | undefined {
+    return this.#named[name] as string | undefined;
+  }
+
+  continue(): void {
+    const isWaiting = this.header('expect')?.toLowerCase() === '100-continue';
+    if (isWaiting && !this.isGone && !this.stream.headersSent)
+      this.stream.additionalHeaders({ ':status': 100 });
+  }
+
+  inform(status: number, headers: readonly string[]): void {
+    if (!this.isGone) this.stream.additionalHeaders({ ':status': status, ...collected(headers) });
+  }
+
+  respond(status: number, headers: string[]): void {
+    if (!this.isGone) this.stream.respond({ ':status': status, ...collected(headers) });
+    this.status = status;
+  }
+
+  flush(): void {} // it was sent already
+
+  write(data: Buffer): boolean {
+    this.bytesOut += data.length;
+    if (this.stream.write(data)) return true;
+    this.stream.once('drain', () => this.onDrain?.());
+    return false;
+  }
+
+  end(data: Buffer | undefined): void {
+    if (data !== undefined) this.bytesOut += data.length;
+    this.stream.end(data);
+    if (this.body?.readableEnded === false) this.stopRequest();
+  }
+
+  abort(): void {
+    this.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+  }
+
+  switch(): Duplex {
+    throw new Error('HTTP/2 has no Upgrade');
+  }
+
+  /** The answer is complete: a client that still sends its request may stop (RFC 9113, section 8.1). */
+  stopRequest(): void {
+    const { stream } = this;
+    const stop = (): void => {
+      if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
+    };
+    if (stream.writableFinished) stop();
+    else stream.once('finish', stop);
+  }
+}
+
+/** Headers as Node's HTTP/2 takes them: several with one name are a list. It refuses that for many names, also when all say the same. */
+export function collected(headers: readonly string[]): OutgoingHttpHeaders {
+  const all: Record<string, string | string[]> = {};
+  for (let at = 0; at < headers.length; at += 2) {
+    const name = (headers[at] ?? '').toLowerCase();
+    const value = headers[at + 1] ?? '';
+    const before = all[name];
+    if (before === undefined) all[name] = value;
+    else if (typeof before !== 'string') before.push(value);
+    else if (before !== value) all[name] = [before, value];
+  }
+  return all;
+}

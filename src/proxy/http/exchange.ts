@@ -1,0 +1,105 @@
+// A request of a client and the way of its answer, whichever version of HTTP it speaks.
+//
+// E1. Each exchange is told to the observer once, when its answer has ended or its client is gone.
+
+import type { Duplex, Readable } from 'node:stream';
+import type { Observer } from '../observer.ts';
+import type { ClientConnection } from './client-connection.ts';
+
+export interface RequestLine {
+  readonly method: string;
+  /** As the client wrote it, perhaps with a port. */
+  readonly host: string;
+  /** Path with query, or `*`. */
+  readonly target: string;
+}
+
+export abstract class Exchange {
+  readonly client: ClientConnection;
+  readonly method: string;
+  readonly host: string;
+  readonly target: string;
+  abstract readonly protocol: string;
+  /** Name, value, name, value: as the client sent them. */
+  abstract readonly headers: readonly string[];
+  /** Undefined: the request has none. */
+  abstract readonly body: Readable | undefined;
+  /** Content-Length, if the client sent it. */
+  abstract readonly bodyLength: number | undefined;
+  /** The protocol to which the client wants to switch. */
+  readonly upgrade: string | undefined = undefined;
+
+  service: string | undefined;
+  route: string | undefined;
+  replica: string | undefined;
+  problem: string | undefined;
+  status = 0;
+  bytesIn = 0;
+  bytesOut = 0;
+  isClosed = false;
+  /** The client takes bytes again. */
+  onDrain: (() => void) | undefined;
+  /** The answer has ended, or the client is gone. */
+  onClosed: (() => void) | undefined;
+
+  readonly #observer: Observer;
+  readonly #atMs = Date.now();
+  readonly #startMs = performance.now();
+
+  constructor(client: ClientConnection, line: RequestLine, observer: Observer) {
+    this.client = client;
+    this.method = line.method;
+    this.host = line.host;
+    this.target = line.target;
+    this.#observer = observer;
+    client.begin();
+  }
+
+  /** The first value of a header; its name in lower case. */
+  abstract header(name: string): string | undefined;
+  /** The client may send its body, if it waits for that. */
+  abstract continue(): void;
+  /** An answer before the answer, as 103. */
+  abstract inform(status: number, headers: readonly string[]): void;
+  /** Begins the answer. `hasLength`: a Content-Length is among the headers. Throws when one is invalid. */
+  abstract respond(status: number, headers: string[], hasLength: boolean): void;
+  /** Sends the beginning of the answer now, since its body comes later. */
+  abstract flush(): void;
+  /** False: the client takes no more for now. */
+  abstract write(data: Buffer): boolean;
+  abstract end(data: Buffer | undefined, trailers: readonly string[]): void;
+  /** The answer cannot be completed: the client sees that. */
+  abstract abort(): void;
+  /** Switches protocols; only with `upgrade`. */
+  abstract switch(head: string): Duplex;
+
+  /** A whole answer of the proxy itself. */
+  reply(status: number, headers: string[], body: string): void {
+    const bytes = Buffer.from(body);
+    this.respond(status, [...headers, 'Content-Length', String(bytes.length)], true);
+    this.end(bytes, []);
+  }
+
+  protected closed(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.client.end();
+    this.onClosed?.();
+    this.#observer.answered({
+      service: this.service,
+      route: this.route,
+      replica: this.replica,
+      method: this.method,
+      host: this.host,
+      url: this.target,
+      protocol: this.protocol,
+      client: this.client.address,
+      status: this.status,
+      atMs: this.#atMs,
+      durationMs: performance.now() - this.#startMs,
+      bytesIn: this.bytesIn,
+      bytesOut: this.bytesOut,
+      problem: this.problem,
+    });
+  }
+}

@@ -1,0 +1,53 @@
+// Looks at the first bytes of a connection, and leaves them in it.
+
+import type { Socket } from 'node:net';
+import { httpLimits } from './limits.ts';
+
+/**
+ * Calls `then` with what `judge` says of the first bytes, as soon as that is not undefined. A client that does not send enough in time is
+ * closed.
+ */
+export function judgeFirstPiece<Judgement>(
+  socket: Socket,
+  judge: (bytes: Buffer) => Judgement | undefined,
+  then: (judgement: Judgement) => void,
+): void {
+  let bytes: Buffer = Buffer.alloc(0);
+  const read = (): boolean => {
+    const piece = socket.read() as Buffer | null;
+    if (piece === null) return false;
+    bytes = bytes.length === 0 ? piece : Buffer.concat([bytes, piece]);
+    const judgement = judge(bytes);
+    if (judgement === undefined) return false;
+    socket.unshift(bytes);
+    then(judgement);
+    return true;
+  };
+  if (read()) return;
+  const timer = setTimeout(() => socket.destroy(), httpLimits.headReadMs);
+  const stop = (): void => {
+    clearTimeout(timer);
+    socket.off('readable', onReadable).off('end', onEnd).off('close', stop);
+  };
+  const onReadable = (): void => {
+    if (read()) stop();
+  };
+  const onEnd = (): void => void socket.destroy();
+  socket.on('readable', onReadable).on('end', onEnd).on('close', stop);
+}
+
+const preface = 'PRI * HTTP/2.0';
+
+/** No method of HTTP/1 begins like the preface of HTTP/2 (RFC 9113, section 3.4). */
+export function speaksHttp2(bytes: Buffer): boolean | undefined {
+  const text = bytes.toString('latin1', 0, preface.length);
+  if (!preface.startsWith(text)) return false;
+  return text === preface ? true : undefined;
+}
+
+/** Whether a client wants to see a challenge for a certificate (RFC 8737): its protocol is named in plain text. */
+export function asksForChallenge(bytes: Buffer): boolean | undefined {
+  if (bytes[0] !== 22) return false; // no handshake of TLS
+  if (bytes.length < 5 || bytes.length < 5 + bytes.readUInt16BE(3)) return undefined;
+  return bytes.includes('acme-tls/1', 0, 'latin1');
+}

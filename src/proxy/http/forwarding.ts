@@ -1,0 +1,202 @@
+// The way of one request to a replica over HTTP/1.1, and of its answer back.
+//
+// F1. A request that was sent is repeated only if it is safe (RFC 9110, section 9.2.1), has no body, and nothing of its answer has come.
+// F2. The slower end sets the pace: neither requests nor answers are collected here.
+
+import type { Duplex } from 'node:stream';
+import type { Backend } from '../backends.ts';
+import { splice } from '../splice.ts';
+import { changedAnswer, switchingHead } from './answer-changes.ts';
+import type { AnswerHead } from './answer-head.ts';
+import type { BodySink } from './compression.ts';
+import type { Exchange } from './exchange.ts';
+import { httpLimits } from './limits.ts';
+import { type Destination, Passage, type Traffic } from './passage.ts';
+import type { Receiver, ReplicaConnection } from './replica-connection.ts';
+import type { ReplicaPool } from './replica-pool.ts';
+import { requestHead } from './request-head.ts';
+import type { Watched } from './under-way.ts';
+
+const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
+
+export class Forwarding extends Passage<ReplicaConnection> implements Receiver, Watched {
+  slot = 0;
+  readonly #pool: ReplicaPool;
+  readonly #isRepeatable: boolean;
+  #connection: ReplicaConnection | undefined;
+  /** The connection had requests before. */
+  #isKept = false;
+  #sent = 0;
+  #sink: BodySink;
+  #hasHead = false;
+  #isEndless = false;
+  /** The client takes no more of its answer for now. */
+  #isFull = false;
+  #activeMs: number;
+
+  constructor(traffic: Traffic, pool: ReplicaPool, exchange: Exchange, to: Destination) {
+    super(traffic, exchange, to);
+    this.#pool = pool;
+    this.#isRepeatable = exchange.body === undefined && safeMethods.has(exchange.method);
+    this.#sink = exchange;
+    this.#activeMs = traffic.nowMs;
+    exchange.onDrain = () => this.#onClientDrain();
+    exchange.onClosed = () => this.#onClosed();
+    traffic.underWay.add(this);
+  }
+
+  /** It is the client's turn: to take its answer, of which the end may be on its way, or to send more of its request. */
+  get #awaitsClient(): boolean {
+    const { body } = this.exchange;
+    return this.isOver || this.#isFull || (body?.readableFlowing === true && !body.readableEnded);
+  }
+
+  /** Ends it when one of both was silent for too long. */
+  look(nowMs: number): void {
+    const silentMs = nowMs - this.#activeMs - httpLimits.lookMs;
+    const { timeoutMs } = this.to.route;
+    if (this.#awaitsClient) {
+      if (silentMs <= httpLimits.clientSilenceMs) return;
+      this.#giveUp(408, 'The client was silent for too long.');
+    } else if (!this.#isEndless && this.#connection !== undefined && silentMs > timeoutMs) {
+      const text = `${this.#replicaName()} was silent for ${timeoutMs / 1_000} seconds.`;
+      this.ended('failed');
+      this.#giveUp(504, `${text} The route can allow more with \`timeoutSeconds\`.`);
+    }
+  }
+
+  onInformation({ status, headers }: AnswerHead): void {
+    if (status === 100 || this.exchange.isClosed) return;
+    try {
+      this.exchange.inform(status, headers);
+    } catch {} // a hint that is written in an odd way is no answer less
+  }
+
+  onHead(head: AnswerHead, isAlone: boolean): void {
+    const { exchange, to } = this;
+    this.#activeMs = this.traffic.nowMs;
+    this.traffic.waiting.found(to.service);
+    this.#isEndless = head.contentType?.startsWith('text/event-stream') === true;
+    const { headers, sink } = changedAnswer(exchange, to, head, this.backend?.id ?? '');
+    exchange.respond(head.status, headers, sink === undefined && head.length !== undefined);
+    this.#hasHead = true;
+    if (sink !== undefined) this.#sink = sink;
+    if (isAlone) exchange.flush();
+  }
+
+  onBody(data: Buffer | undefined, isLast: boolean, trailers: readonly string[]): void {
+    this.#activeMs = this.traffic.nowMs;
+    if (isLast) {
+      this.#finish();
+      this.#sink.end(data, trailers);
+    } else if (data !== undefined && !this.#sink.write(data)) {
+      this.#isFull = true; // F2
+      this.#connection?.pause();
+    }
+  }
+
+  onSwitch(head: AnswerHead, replica: Duplex, first: Buffer): void {
+    if (this.exchange.upgrade === undefined) {
+      replica.destroy();
+      return this.onLost('it switched to a protocol for which nobody had asked');
+    }
+    this.isOver = true;
+    this.traffic.underWay.delete(this);
+    const client = this.exchange.switch(switchingHead(this.to.route, head));
+    if (first.length > 0) client.write(first);
+    splice(client, replica, () => this.ended('served'));
+  }
+
+  onDrain(): void {
+    this.#activeMs = this.traffic.nowMs;
+    this.exchange.body?.resume();
+  }
+
+  onLost(reason: string): void {
+    this.#connection = undefined;
+    // Servers end connections that they have kept for a while.
+    const hadEnded = this.#isKept && !this.#hasHead;
+    this.ended(hadEnded ? 'served' : 'failed');
+    const text = `${this.#replicaName()} did not answer completely: ${reason}.`;
+    if (!this.#hasHead && this.#isRepeatable && this.#sent < httpLimits.attemptsMax) {
+      if (!hadEnded) this.exclude();
+      if (this.next()) return; // F1
+    }
+    this.#giveUp(502, `${text} \`orion why ${this.to.service}\` says more.`);
+  }
+
+  protected reach(backend: Backend): ReplicaConnection | Promise<ReplicaConnection> {
+    const { port } = this.to.route;
+    // After a kept connection that had ended, a new one.
+    const isFresh = this.#isKept || this.exchange.upgrade !== undefined;
+    const kept = isFresh ? undefined : this.#pool.take(backend, port, this.#isRepeatable);
+    this.#isKept = kept !== undefined;
+    return kept ?? this.#pool.open(backend, port);
+  }
+
+  protected use(connection: ReplicaConnection): void {
+    const { exchange, to } = this;
+    this.#connection = connection;
+    this.#sent += 1;
+    this.#activeMs = this.traffic.nowMs;
+    const head = requestHead(exchange, to.target, to.route.requestChanges);
+    connection.send(head, { method: exchange.method, isWhole: exchange.body === undefined }, this);
+    if (exchange.body !== undefined) this.#sendBody(connection);
+  }
+
+  protected discard(connection: ReplicaConnection): void {
+    connection.destroy();
+  }
+
+  #sendBody(connection: ReplicaConnection): void {
+    const { body, bodyLength } = this.exchange;
+    const isChunked = bodyLength === undefined;
+    body?.on('data', (data: Buffer) => this.#sendPiece(connection, data, isChunked));
+    body?.on('end', () => {
+      if (this.#connection === connection) connection.finish(isChunked);
+    });
+    this.exchange.continue();
+  }
+
+  #sendPiece(connection: ReplicaConnection, data: Buffer, isChunked: boolean): void {
+    const { exchange } = this;
+    const { bodyMax } = this.to.route.spec;
+    exchange.bytesIn += data.length;
+    if (this.#connection !== connection) return; // it was answered early
+    this.#activeMs = this.traffic.nowMs;
+    if (bodyMax !== undefined && exchange.bytesIn > bodyMax)
+      return this.#giveUp(413, `This route takes ${bodyMax} bytes at most.`);
+    if (!connection.write(data, isChunked)) exchange.body?.pause(); // F2
+  }
+
+  #onClientDrain(): void {
+    this.#isFull = false;
+    this.#activeMs = this.traffic.nowMs;
+    this.#connection?.resume();
+  }
+
+  /** The client has its whole answer, or is gone. */
+  #onClosed(): void {
+    this.traffic.underWay.delete(this);
+    if (this.isOver) return;
+    this.#connection?.destroy();
+    this.#finish();
+  }
+
+  #giveUp(status: number, text: string): void {
+    this.#connection?.destroy();
+    this.#finish();
+    this.refuse(status, text);
+  }
+
+  #finish(): void {
+    this.isOver = true;
+    this.#connection = undefined;
+    this.#activeMs = this.traffic.nowMs;
+    this.ended('served');
+  }
+
+  #replicaName(): string {
+    return `${this.to.service}/${this.backend?.index}`;
+  }
+}

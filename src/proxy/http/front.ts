@@ -1,0 +1,188 @@
+// HTTP for clients: routes on the ports of this machine, and published ports whose clients speak HTTP.
+// Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (gate.ts, forwarding.ts).
+
+import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import { messageOf } from '../../lib/errors.ts';
+import { proxyLimits } from '../../lib/limits.ts';
+import type { Backends } from '../backends.ts';
+import type { Observer } from '../observer.ts';
+import type { ProxySecrets } from '../secrets.ts';
+import type { NetworkTable } from '../table.ts';
+import type { TcpPorts } from '../tcp-ports.ts';
+import { Certificates } from './certificates.ts';
+import { ClientConnection, type PublishedTarget } from './client-connection.ts';
+import type { Exchange } from './exchange.ts';
+import { judgeFirstPiece, speaksHttp2 } from './first-piece.ts';
+import { Forwarding } from './forwarding.ts';
+import { Gate } from './gate.ts';
+import { GrpcForwarding, isGrpc } from './grpc-forwarding.ts';
+import { GrpcSessions } from './grpc-sessions.ts';
+import { httpLimits } from './limits.ts';
+import type { Destination, Traffic } from './passage.ts';
+import { Passwords } from './passwords.ts';
+import { ReplicaPool } from './replica-pool.ts';
+import { endHalfClosed, requests1, type RequestsOptions } from './requests-1.ts';
+import { serve2 } from './requests-2.ts';
+import { Router } from './router.ts';
+import { SecureEntrance } from './secure-entrance.ts';
+import { UnderWay } from './under-way.ts';
+import { WaitingRoom } from './waiting-room.ts';
+
+export interface HttpFrontOptions {
+  readonly table: NetworkTable;
+  readonly backends: Backends;
+  readonly secrets: ProxySecrets;
+  readonly observer: Observer;
+  /** They tell problems themselves. */
+  readonly ports: Pick<TcpPorts, 'claim'>;
+  readonly log: (fields: object, message: string) => void;
+}
+
+export class HttpFront {
+  readonly #options: HttpFrontOptions;
+  readonly #clients = new WeakMap<Duplex, ClientConnection>();
+  readonly #connections = new UnderWay<ClientConnection>();
+  readonly #traffic: Traffic;
+  readonly #pool: ReplicaPool;
+  readonly #sessions: GrpcSessions;
+  readonly #requests1: Server;
+  readonly #requests: RequestsOptions;
+  readonly #secure: SecureEntrance;
+  readonly #timer: NodeJS.Timeout;
+  #isClosed = false;
+  #claims: (() => void)[] = [];
+  #httpsPort: number | undefined;
+  #open = 0;
+
+  constructor(options: HttpFrontOptions) {
+    this.#options = options;
+    const { table, secrets, backends, observer } = options;
+    const router = new Router(table);
+    const certificates = new Certificates(options);
+    const passwords = new Passwords(secrets);
+    const gate = new Gate({
+      router,
+      certificates,
+      passwords,
+      httpsPort: () => this.#httpsPort,
+      forward: (exchange, to) => this.#forward(exchange, to),
+    });
+    const clientOf = (socket: Duplex): ClientConnection => this.#clients.get(socket) as ClientConnection;
+    this.#requests = { observer, clientOf, pass: (exchange: Exchange) => this.#pass(gate, exchange) };
+    this.#requests1 = requests1(this.#requests);
+    this.#secure = new SecureEntrance(certificates, (socket) =>
+      this.#serve(socket, socket.alpnProtocol === 'h2'),
+    );
+    this.#secure.update();
+    this.#pool = new ReplicaPool(backends);
+    this.#sessions = new GrpcSessions(backends);
+    const waiting = new WaitingRoom();
+    this.#traffic = { backends, waiting, underWay: new UnderWay(), nowMs: performance.now() };
+    this.#timer = setInterval(() => this.#look(), httpLimits.lookMs).unref();
+    table.onChange((changed) => {
+      if (changed.some((key) => key.startsWith('route/') || key.startsWith('certificate/'))) {
+        router.update();
+        certificates.update();
+        this.#secure.update();
+      }
+      gate.update();
+      waiting.look();
+    });
+    secrets.onChange(() => {
+      passwords.update();
+      certificates.update();
+      this.#secure.update();
+    });
+  }
+
+  /** Serves routes. Called again when any of these has changed. */
+  listen(at: { readonly http: number; readonly https: number; readonly isExposed: boolean }): void {
+    const before = this.#claims;
+    const host = at.isExposed ? 'any' : 'loopback';
+    const claim = (port: number, take: (socket: Socket) => void): (() => void) =>
+      this.#options.ports.claim({
+        host,
+        port,
+        owner: 'routes',
+        take: (socket) => this.#accept(socket, take),
+      });
+    this.#claims = [];
+    for (const end of before) end();
+    this.#httpsPort = at.https;
+    this.#claims = [
+      claim(at.http, (socket) => this.#sort(socket, undefined)),
+      claim(at.https, (socket) => this.#secure.take(socket)),
+    ];
+  }
+
+  /** A connection to a published port or service address whose first bytes are HTTP/1 or HTTP/2: every request goes to this service. */
+  take(socket: Socket, target: PublishedTarget): void {
+    this.#sort(socket, target);
+  }
+
+  get problems(): readonly string[] {
+    return [];
+  }
+
+  /** Connections that are open end with the requests that they have now. */
+  close(): void {
+    for (const end of this.#claims) end();
+    this.#claims = [];
+    this.#isClosed = true;
+    for (const client of this.#connections.all) client.leave();
+  }
+
+  #accept(socket: Socket, take: (socket: Socket) => void): void {
+    socket.on('error', ignore);
+    if (this.#open >= proxyLimits.connectionsMax) return void socket.resetAndDestroy();
+    this.#open += 1;
+    socket.once('close', () => (this.#open -= 1));
+    take(socket);
+  }
+
+  /** Plain text: HTTP/1, or HTTP/2 of clients that know that it is spoken here, as those of gRPC. */
+  #sort(socket: Socket, target: PublishedTarget | undefined): void {
+    judgeFirstPiece(socket, speaksHttp2, (isHttp2) => this.#serve(socket, isHttp2, target));
+  }
+
+  #serve(socket: Socket | TLSSocket, isHttp2: boolean, target?: PublishedTarget): void {
+    const client = new ClientConnection(socket, target, this.#options.observer);
+    this.#connections.add(client);
+    socket.once('close', () => this.#connections.delete(client));
+    if (isHttp2) return serve2(socket, client, this.#requests);
+    this.#clients.set(socket, client);
+    client.onIdle = () => socket.end();
+    this.#requests1.emit('connection', socket);
+    endHalfClosed(socket);
+    return undefined;
+  }
+
+  /** A fault with one request ends that one, and not the connections of the whole machine. */
+  #pass(gate: Gate, exchange: Exchange): void {
+    try {
+      gate.pass(exchange);
+    } catch (error) {
+      this.#options.log({ route: exchange.route, error: messageOf(error) }, 'a request cannot be answered');
+      exchange.abort();
+    }
+  }
+
+  #forward(exchange: Exchange, to: Destination): void {
+    if (isGrpc(exchange)) new GrpcForwarding(this.#traffic, this.#sessions, exchange, to).start();
+    else new Forwarding(this.#traffic, this.#pool, exchange, to).start();
+  }
+
+  #look(): void {
+    this.#traffic.nowMs = performance.now();
+    this.#traffic.underWay.look(this.#traffic.nowMs);
+    this.#connections.look(this.#traffic.nowMs);
+    this.#pool.look();
+    if (this.#isClosed && this.#connections.all.length === 0 && this.#pool.isEmpty)
+      clearInterval(this.#timer);
+  }
+}
+
+const ignore = (): void => {};

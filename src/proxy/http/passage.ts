@@ -1,0 +1,137 @@
+// The search for a replica that takes a request, whatever it speaks.
+//
+// S1. A request that was not sent yet is tried with one replica after the other, whatever its method.
+// S2. When none is left, the request waits for a short moment (waiting-room.ts).
+
+import { messageOf } from '../../lib/errors.ts';
+import type { Backend, Backends } from '../backends.ts';
+import type { Exchange } from './exchange.ts';
+import { refuse } from './pages.ts';
+import type { Route } from './route.ts';
+import type { UnderWay } from './under-way.ts';
+import type { WaitingRoom } from './waiting-room.ts';
+
+/** Where a request goes. */
+export interface Destination {
+  readonly route: Route;
+  readonly service: string;
+  /** Path and query for the service. */
+  readonly target: string;
+  /** Id of the replica that the client had before. */
+  readonly preferred?: string | undefined;
+  /** Set-Cookie headers for the answer: name, value. */
+  readonly cookies: readonly string[];
+}
+
+/** What all requests share. */
+export interface Traffic {
+  readonly backends: Backends;
+  readonly waiting: WaitingRoom;
+  readonly underWay: UnderWay;
+  /** The time of the last such look: exact enough for silence. */
+  nowMs: number;
+}
+
+export abstract class Passage<Connection> {
+  protected readonly traffic: Traffic;
+  protected readonly exchange: Exchange;
+  protected readonly to: Destination;
+  protected backend: Backend | undefined;
+  protected isOver = false;
+  #except: Set<string> | undefined;
+  /** Tells the balancer how the attempt has ended. */
+  #end: ((outcome: 'served' | 'failed') => void) | undefined;
+  #reason: string | undefined;
+
+  constructor(traffic: Traffic, exchange: Exchange, to: Destination) {
+    this.traffic = traffic;
+    this.exchange = exchange;
+    this.to = to;
+    exchange.service = to.service;
+  }
+
+  /** At once if there is one already. */
+  protected abstract reach(backend: Backend): Connection | Promise<Connection>;
+  /** Sends the request. */
+  protected abstract use(connection: Connection): void;
+  /** Nobody needs it any more. */
+  protected abstract discard(connection: Connection): void;
+
+  start(): void {
+    this.exchange.client.uses(this.to.service);
+    if (!this.next()) this.#wait();
+  }
+
+  /** False: no replica is left. */
+  protected next(): boolean {
+    const { backends } = this.traffic;
+    const { service, preferred, route } = this.to;
+    const backend = backends.choose({ service, port: route.port, preferred, except: this.#except });
+    if (backend === undefined) return false;
+    this.backend = backend;
+    this.#end = backends.begin(backend);
+    const connection = this.reach(backend);
+    if (connection instanceof Promise) void this.#connected(connection);
+    else this.#use(connection);
+    return true;
+  }
+
+  /** This replica does not get the request again. */
+  protected exclude(): void {
+    this.#except ??= new Set();
+    if (this.backend !== undefined) this.#except.add(this.backend.id);
+  }
+
+  /** The attempt with the current replica has ended. */
+  protected ended(outcome: 'served' | 'failed'): void {
+    this.#end?.(outcome);
+    this.#end = undefined;
+  }
+
+  /** Answers the request without a service. */
+  protected refuse(status: number, text: string): void {
+    this.isOver = true;
+    const errorPage = status >= 500 ? this.to.route.spec.errorPage : undefined;
+    refuse(this.exchange, { status, text, errorPage });
+  }
+
+  async #connected(connecting: Promise<Connection>): Promise<void> {
+    let connection: Connection;
+    try {
+      connection = await connecting;
+    } catch (error) {
+      this.ended('failed');
+      this.#reason = (error as Error).message;
+      this.exclude(); // S1
+      if (!this.isOver && !this.next()) this.#wait();
+      return;
+    }
+    if (this.isOver) this.discard(connection);
+    else this.#use(connection);
+  }
+
+  #use(connection: Connection): void {
+    this.exchange.replica = this.backend?.id;
+    try {
+      this.use(connection);
+    } catch (error) {
+      // Node's HTTP/2 sends fewer headers than it takes.
+      this.discard(connection);
+      this.ended('served');
+      this.refuse(400, `This request cannot be passed on: ${messageOf(error)}.`);
+    }
+  }
+
+  #wait(): void {
+    const { service } = this.to;
+    const look = (): boolean => {
+      this.#except = undefined; // a replica that refused connections may have started again
+      return this.isOver || this.next();
+    };
+    this.traffic.waiting.wait(service, look, () => {
+      const help = `\`orion why ${service}\` says why.`;
+      if (this.#reason === undefined) this.refuse(503, `No replica of ${service} is ready. ${help}`);
+      else this.refuse(502, `No replica of ${service} accepts connections: ${this.#reason}. ${help}`);
+    });
+  }
+}

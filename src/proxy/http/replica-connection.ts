@@ -1,0 +1,196 @@
+// A connection to a replica that speaks HTTP/1.1: one request at a time, kept between requests.
+//
+// C1. Bytes that nobody asked for end the connection: they would be taken for the next answer.
+// C2. A connection goes back to its pool only when both its request and its answer have ended.
+
+import type { Duplex } from 'node:stream';
+import { type AnswerHead, parseAnswerHead } from './answer-head.ts';
+import { ChunkedBody } from './chunked-body.ts';
+import { httpLimits } from './limits.ts';
+
+/** Gets an answer as it arrives. */
+export interface Receiver {
+  onInformation(head: AnswerHead): void;
+  /** `isAlone`: the body comes later. */
+  onHead(head: AnswerHead, isAlone: boolean): void;
+  /** `isLast`: nothing follows. */
+  onBody(data: Buffer | undefined, isLast: boolean, trailers: readonly string[]): void;
+  /** The replica has switched to another protocol; `first` are its first bytes. */
+  onSwitch(head: AnswerHead, socket: Duplex, first: Buffer): void;
+  /** The replica takes bytes again. */
+  onDrain(): void;
+  /** No complete answer comes: why, as the end of a sentence. */
+  onLost(reason: string): void;
+}
+
+type State = 'idle' | 'head' | 'length' | 'chunked' | 'until-close';
+
+const none: readonly string[] = [];
+
+export class ReplicaConnection {
+  readonly #socket: Duplex;
+  readonly #release: (connection: ReplicaConnection, keptMs: number) => void;
+  #state: State = 'idle';
+  #receiver: Receiver | undefined;
+  #isHead = false;
+  #isSent = false;
+  #keptMs = 0;
+  #left = 0;
+  #chunks: ChunkedBody | undefined;
+  /** The beginning of a head whose end has not arrived. */
+  #rest: Buffer | undefined;
+  isClosed = false;
+
+  /** `release` is called when it can take another request within `keptMs`. */
+  constructor(socket: Duplex, release: (connection: ReplicaConnection, keptMs: number) => void) {
+    this.#socket = socket;
+    this.#release = release;
+    socket.on('data', this.#onData);
+    socket.on('drain', this.#onDrain);
+    socket.on('end', this.#onClose);
+    socket.on('error', (error) => this.#onEnd(error.message));
+    socket.on('close', this.#onClose);
+  }
+
+  /** Begins a request. `isWhole`: it has no body. */
+  send(head: string, { method, isWhole }: { method: string; isWhole: boolean }, receiver: Receiver): void {
+    this.#receiver = receiver;
+    this.#state = 'head';
+    this.#isHead = method === 'HEAD';
+    this.#isSent = isWhole;
+    this.#socket.write(head, 'latin1');
+  }
+
+  /** A piece of the body. False: it takes no more for now. */
+  write(data: Buffer, isChunked: boolean): boolean {
+    if (!isChunked) return this.#socket.write(data);
+    this.#socket.cork();
+    this.#socket.write(`${data.length.toString(16)}\r\n`, 'latin1');
+    this.#socket.write(data);
+    const hasRoom = this.#socket.write('\r\n', 'latin1');
+    this.#socket.uncork();
+    return hasRoom;
+  }
+
+  /** The request has ended. */
+  finish(isChunked: boolean): void {
+    this.#isSent = true;
+    if (isChunked) this.#socket.write('0\r\n\r\n', 'latin1');
+  }
+
+  pause(): void {
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#socket.resume();
+  }
+
+  /** Nobody wants its answer any more. */
+  destroy(): void {
+    this.isClosed = true;
+    this.#receiver = undefined;
+    this.#socket.destroy();
+  }
+
+  readonly #onData = (bytes: Buffer): void => {
+    try {
+      this.#read(bytes);
+    } catch (error) {
+      const receiver = this.#receiver;
+      this.destroy();
+      receiver?.onLost((error as Error).message);
+    }
+  };
+
+  readonly #onDrain = (): void => this.#receiver?.onDrain();
+
+  readonly #onClose = (): void => this.#onEnd('it closed the connection');
+
+  #read(bytes: Buffer): void {
+    switch (this.#state) {
+      case 'head':
+        return this.#readHead(bytes);
+      case 'length': {
+        if (bytes.length < this.#left) {
+          this.#left -= bytes.length;
+          return this.#receiver?.onBody(bytes, false, none);
+        }
+        if (bytes.length > this.#left) this.#keptMs = 0; // C1
+        return this.#complete(bytes.subarray(0, this.#left), none);
+      }
+      case 'chunked': {
+        const chunks = this.#chunks as ChunkedBody;
+        const length = chunks.read(bytes, (data) => this.#receiver?.onBody(data, false, none));
+        if (!chunks.isComplete) return undefined;
+        if (length < bytes.length) this.#keptMs = 0; // C1
+        return this.#complete(undefined, chunks.trailers);
+      }
+      case 'until-close':
+        return this.#receiver?.onBody(bytes, false, none);
+      case 'idle':
+        return this.destroy(); // C1
+    }
+  }
+
+  #readHead(bytes: Buffer): void {
+    const all = this.#rest === undefined ? bytes : Buffer.concat([this.#rest, bytes]);
+    const end = all.indexOf('\r\n\r\n', 0, 'latin1');
+    if (end < 0 ? all.length > httpLimits.answerHeadBytesMax : end > httpLimits.answerHeadBytesMax)
+      throw new Error('the head of its answer is too long');
+    if (end < 0) {
+      this.#rest = all;
+      return;
+    }
+    this.#rest = undefined;
+    const head = parseAnswerHead(all.toString('latin1', 0, end + 2), httpLimits.keptMs);
+    const body = all.subarray(end + 4);
+    if (head.status === 101) return this.#switch(head, body);
+    if (head.status < 200) {
+      this.#receiver?.onInformation(head);
+      if (body.length > 0) this.#readHead(body);
+      return;
+    }
+    this.#keptMs = head.keptMs;
+    this.#beginBody(head, body);
+  }
+
+  #beginBody(head: AnswerHead, body: Buffer): void {
+    const isEmpty = this.#isHead || head.status === 204 || head.status === 304;
+    this.#left = isEmpty ? 0 : (head.length ?? 0);
+    this.#chunks = head.isChunked && !isEmpty ? new ChunkedBody() : undefined;
+    if (isEmpty || head.length !== undefined) this.#state = 'length';
+    else this.#state = head.isChunked ? 'chunked' : 'until-close';
+    const isAlone = body.length === 0 && !(this.#state === 'length' && this.#left === 0);
+    this.#receiver?.onHead(head, isAlone);
+    if (!isAlone && !this.isClosed) this.#read(body);
+  }
+
+  #switch(head: AnswerHead, first: Buffer): void {
+    const receiver = this.#receiver;
+    this.#receiver = undefined;
+    this.isClosed = true;
+    this.#socket.off('data', this.#onData).off('drain', this.#onDrain).off('end', this.#onClose);
+    receiver?.onSwitch(head, this.#socket, first);
+  }
+
+  /** The connection is free before the client has the end, so that its next request can use it. */
+  #complete(data: Buffer | undefined, trailers: readonly string[]): void {
+    const receiver = this.#receiver;
+    this.#receiver = undefined;
+    this.#state = 'idle';
+    if (this.#socket.isPaused()) this.#socket.resume();
+    if (this.#isSent && this.#keptMs > 0 && !this.isClosed) this.#release(this, this.#keptMs); // C2
+    else this.destroy();
+    receiver?.onBody(data, true, trailers);
+  }
+
+  #onEnd(reason: string): void {
+    if (this.isClosed) return;
+    const receiver = this.#receiver;
+    const isWhole = this.#state === 'until-close' && reason === 'it closed the connection';
+    this.destroy();
+    if (isWhole) receiver?.onBody(undefined, true, none);
+    else receiver?.onLost(reason);
+  }
+}

@@ -1,0 +1,88 @@
+// Finds the route of a request, by the rules of protocol/route-choice.ts.
+
+import { hostNamesFor, isBelow } from '../../protocol/route-choice.ts';
+import type { NetworkTable } from '../table.ts';
+import { httpLimits } from './limits.ts';
+
+import { compileRoute, type Route } from './route.ts';
+
+/** What a host header leads to. */
+export interface Host {
+  /** In lower case, without port. */
+  readonly name: string;
+  /** The longest path first. */
+  readonly routes: readonly Route[];
+}
+
+export class Router {
+  readonly #table: NetworkTable;
+  /** By host name, `*.` included; every other host is the empty name. */
+  #routes: ReadonlyMap<string, readonly Route[]> = new Map();
+  /** As clients write them. Empty after each change. */
+  #hosts = new Map<string, Host | undefined>();
+  #answers: ReadonlyMap<string, string> = new Map();
+
+  constructor(table: NetworkTable) {
+    this.#table = table;
+    this.update();
+  }
+
+  /** The rows have changed. */
+  update(): void {
+    const routes = new Map<string, Route[]>();
+    for (const [name, spec] of this.#table.entries('route')) {
+      const host = spec.host?.toLowerCase() ?? '';
+      const route = compileRoute(name, spec);
+      const before = routes.get(host);
+      if (before === undefined) routes.set(host, [route]);
+      else before.push(route);
+    }
+    for (const list of routes.values()) list.sort((a, b) => b.path.length - a.path.length);
+    this.#routes = routes;
+    this.#hosts = new Map();
+    this.#answers = new Map(
+      this.#table
+        .entries('certificate')
+        .flatMap(([, { challenges = [] }]) =>
+          challenges.flatMap((one) => (one.type === 'http-01' ? [[one.token, one.answer] as const] : [])),
+        ),
+    );
+  }
+
+  /** Undefined: no host can have this name. `written`: as the client wrote it. */
+  host(written: string): Host | undefined {
+    if (this.#hosts.has(written)) return this.#hosts.get(written);
+    const name = hostName(written);
+    const host = name === undefined ? undefined : { name, routes: this.#routesOf(name) };
+    if (this.#hosts.size >= httpLimits.hostsMax) this.#hosts.clear(); // clients can write what they like
+    this.#hosts.set(written, host);
+    return host;
+  }
+
+  route(host: Host, path: string): Route | undefined {
+    for (const route of host.routes) if (isBelow(path, route.path)) return route;
+    return undefined;
+  }
+
+  /** What an authority of certificates wants to see at `path`. */
+  challengeAnswer(path: string): string | undefined {
+    if (this.#answers.size === 0 || !path.startsWith(challengePath)) return undefined;
+    return this.#answers.get(path.slice(challengePath.length));
+  }
+
+  #routesOf(name: string): readonly Route[] {
+    for (const host of hostNamesFor(name)) {
+      const routes = this.#routes.get(host);
+      if (routes !== undefined) return routes;
+    }
+    return [];
+  }
+}
+
+const challengePath = '/.well-known/acme-challenge/';
+
+/** In lower case, without port and without a dot at the end. */
+function hostName(written: string): string | undefined {
+  const parts = /^(\[[\da-f:.]+\]|[\w.~%!$&'()*+,=-]*)(?::\d*)?$/i.exec(written);
+  return parts?.[1]?.toLowerCase().replace(/\.$/, '');
+}

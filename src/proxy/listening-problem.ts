@@ -1,0 +1,29 @@
+// Why a port cannot be opened, and what helps.
+
+import { describeHolder } from '../lib/port-holder.ts';
+
+interface Refused {
+  readonly error: NodeJS.ErrnoException;
+  readonly address: string;
+  readonly port: number;
+  readonly owner: string;
+  readonly protocol: 'TCP' | 'UDP';
+}
+
+/** Undefined: the machine has no such address, and nobody misses it. */
+export function explainListening({ error, address, port, owner, protocol }: Refused): string | undefined {
+  const what = `${owner} cannot have ${protocol} port ${port} on this machine`;
+  switch (error.code) {
+    case 'EADDRINUSE': {
+      const holder = (protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program';
+      return `${what}: ${holder} listens there. Stop that program, or choose another port.`;
+    }
+    case 'EACCES':
+      return `${what}: this user may not open ports below 1024. Run the agent as root, or allow it with \`sysctl net.ipv4.ip_unprivileged_port_start=${port}\`.`;
+    case 'EADDRNOTAVAIL':
+    case 'EAFNOSUPPORT':
+      return address === '::1' ? undefined : `${what}: it has no address ${address}.`;
+    default:
+      return `${what}: ${error.message}.`;
+  }
+}

@@ -1,0 +1,25 @@
+// The program of the proxy of a machine (proxy.ts). Argument: the path of its socket for agents, which start it (protocol/proxy-link.ts).
+
+import { messageOf } from '../lib/errors.ts';
+import { Proxy } from './proxy.ts';
+import { inheritFrom, successorWord } from './replacement.ts';
+
+const [path = '', word] = process.argv.slice(2);
+
+/** JSON, as the logs of peers and agents. */
+const log = (fields: object, message: string): void =>
+  void process.stdout.write(
+    `${JSON.stringify({ time: new Date().toISOString(), msg: message, ...fields })}\n`,
+  );
+
+process.stdout.on('error', () => undefined); // a full disk ends no proxy
+for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => undefined); // a Ctrl-C is for the agent
+
+try {
+  const proxy = new Proxy({ path, log, onEnd: () => process.exit(0) });
+  if (word === successorWord) inheritFrom(process, proxy);
+  else await proxy.start();
+} catch (error) {
+  log({ error: messageOf(error) }, 'the proxy cannot start');
+  process.exitCode = 1;
+}

@@ -1,0 +1,62 @@
+// Secrets for the proxy, opened with the box keys of the agents that passed them on.
+//
+// O1. A secret is opened when it is first used, and again when it has another version. Its plain text is in the memory of the proxy alone.
+
+import { messageOf } from '../lib/errors.ts';
+import type { DeliveredSecret } from '../protocol/agent.ts';
+import { CredentialFile } from '../security/credentials.ts';
+import { openSecret } from '../security/secrets.ts';
+import type { ProxySecrets } from './secrets.ts';
+
+interface Passed {
+  /** Of the agent, with its credentials. */
+  readonly directory: string;
+  readonly secrets: Readonly<Record<string, DeliveredSecret>>;
+}
+
+export class OpenedSecrets implements ProxySecrets {
+  readonly #log: (fields: object, message: string) => void;
+  /** By node. */
+  readonly #passed = new Map<string, Passed>();
+  readonly #listeners = new Set<() => void>();
+  /** By name; undefined for one that cannot be opened. */
+  #opened = new Map<string, Buffer | undefined>();
+
+  constructor(log: (fields: object, message: string) => void) {
+    this.#log = log;
+  }
+
+  get(name: string): Buffer | undefined {
+    if (!this.#opened.has(name)) this.#opened.set(name, this.#open(name));
+    return this.#opened.get(name);
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** All that the agent of `node` has. */
+  set(node: string, passed: Passed): void {
+    const before = this.#passed.get(node);
+    this.#passed.delete(node);
+    this.#passed.set(node, passed); // the last one is asked first
+    if (JSON.stringify(before?.secrets) === JSON.stringify(passed.secrets)) return;
+    this.#opened = new Map();
+    for (const listener of this.#listeners) listener();
+  }
+
+  #open(name: string): Buffer | undefined {
+    for (const { directory, secrets } of [...this.#passed.values()].toReversed()) {
+      const sealed = secrets[name];
+      if (sealed === undefined) continue;
+      try {
+        const credentials = new CredentialFile(directory).current;
+        if (credentials !== undefined) return openSecret(name, sealed, credentials.box);
+      } catch (error) {
+        this.#log({ secret: name, error: messageOf(error) }, 'a secret cannot be opened');
+      }
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,223 @@
+// All ports at which this proxy listens, for all of its parts.
+// Owns: who has which place, and the listening sockets. Does not own: connections.
+//
+// P1. Parts claim places. One socket may serve several of them (tcp-ports.ts): a connection is given to the claim that names its address, if
+//     there is one.
+// P2. Of two claims to one place the earlier has it. The other one is a problem, and gets the place when the first is given up.
+// P3. A port that cannot be opened is a problem with its remedy, and is tried again.
+// P4. A claim that is given up accepts nothing more. Its connections stay.
+// P5. A proxy that replaces another one gets its listening sockets (replacement.ts), and opens none of them itself meanwhile.
+
+import { proxyLimits } from '../lib/limits.ts';
+import { explainListening } from './listening-problem.ts';
+
+export interface Place {
+  /** `any`: every address of this machine; `loopback`: 127.0.0.1 and ::1; or one address. */
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface Claim<Take> extends Place {
+  /** For problems: `service web`. */
+  readonly owner: string;
+  readonly take: Take;
+}
+
+interface ListeningSocket {
+  close(): void;
+}
+
+export interface Opening<Take, Listener> {
+  readonly address: string;
+  readonly port: number;
+  /** From the proxy that this one replaces: it listens already. */
+  readonly inherited: Listener | undefined;
+  /** Who gets what arrives at `address`. */
+  readonly find: (address: string) => Take | undefined;
+  /** It listens, or cannot. */
+  readonly onResult: (error?: Error) => void;
+}
+
+interface PortsOptions<Take, Listener> {
+  readonly protocol: 'TCP' | 'UDP';
+  /** Of which addresses sockets are needed for claims to `hosts`. */
+  readonly addressesFor: (hosts: readonly string[]) => readonly string[];
+  readonly open: (opening: Opening<Take, Listener>) => Listener;
+  /** `problems` may be others than before. */
+  readonly onChange: () => void;
+}
+
+interface Listening<Listener> {
+  readonly port: number;
+  /** Undefined: another proxy is about to hand it over (P5), or it could not be opened. */
+  socket: Listener | undefined;
+  /** How its last try ended; undefined: it is under way. */
+  result: 'open' | { readonly code: string | undefined } | undefined;
+  problem: string | undefined;
+}
+
+export class Ports<Take, Listener extends ListeningSocket> {
+  readonly #options: PortsOptions<Take, Listener>;
+  /** By port and host, the earliest first (P2). */
+  readonly #claims = new Map<number, Map<string, Claim<Take>[]>>();
+  /** By `ADDRESS PORT`. */
+  readonly #listening = new Map<string, Listening<Listener>>();
+  /** P5 */
+  #expected: ReadonlySet<string> = new Set();
+  readonly #retry: NodeJS.Timeout;
+
+  constructor(options: PortsOptions<Take, Listener>) {
+    this.#options = options;
+    this.#retry = setInterval(() => this.#openMissing(), proxyLimits.listenRetryMs).unref();
+  }
+
+  /** One sentence for each. */
+  get problems(): readonly string[] {
+    const refused = [...this.#listening.values()].flatMap(({ problem }) => problem ?? []);
+    const contested = [...this.#claims.values()].flatMap((hosts) =>
+      [...hosts.values()].flatMap(([first, ...others]) =>
+        others.map(
+          ({ port, owner }) =>
+            `${owner} cannot have ${this.#options.protocol} port ${port}: ${first?.owner} has it. Give one of them another port.`,
+        ),
+      ),
+    );
+    return [...new Set([...refused, ...contested])];
+  }
+
+  /** Those that listen, by names for {@link inherit}. */
+  get sockets(): ReadonlyMap<string, Listener> {
+    return new Map(
+      [...this.#listening].flatMap(([key, { socket, result }]) =>
+        socket === undefined || result !== 'open' ? [] : [[key, socket] as const],
+      ),
+    );
+  }
+
+  /** The socket that listens at `address`, or for all addresses. */
+  socketAt(address: string, port: number): Listener | undefined {
+    const { socket, result } =
+      this.#listening.get(`${address} ${port}`) ?? this.#listening.get(`any ${port}`) ?? {};
+    return result === 'open' ? socket : undefined;
+  }
+
+  isRefused(port: number): boolean {
+    return [...this.#listening.values()].some((one) => one.port === port && one.problem !== undefined);
+  }
+
+  /** Answers how to give it up. */
+  claim(claim: Claim<Take>): () => void {
+    const { host, port } = claim;
+    const hosts = this.#claims.get(port) ?? new Map<string, Claim<Take>[]>();
+    this.#claims.set(port, hosts);
+    hosts.set(host, [...(hosts.get(host) ?? []), claim]);
+    this.#adjust(port);
+    this.#options.onChange();
+    return () => {
+      const left = (hosts.get(host) ?? []).filter((one) => one !== claim);
+      if (left.length > 0) hosts.set(host, left);
+      else hosts.delete(host);
+      if (hosts.size === 0 && this.#claims.get(port) === hosts) this.#claims.delete(port);
+      this.#adjust(port);
+      this.#options.onChange();
+    };
+  }
+
+  /** P5. Names of sockets that will come. */
+  expect(keys: ReadonlySet<string>): void {
+    this.#expected = keys;
+  }
+
+  inherit(key: string, socket: Listener): void {
+    const listening = this.#listening.get(key);
+    if (listening === undefined || listening.socket !== undefined) socket.close();
+    else this.#open(key, listening, socket);
+  }
+
+  /** All have come. */
+  endInheritance(): void {
+    this.#expected = new Set();
+    this.#openMissing();
+  }
+
+  /** Accepts nothing more. */
+  close(): void {
+    clearInterval(this.#retry);
+    this.#claims.clear();
+    for (const { port } of this.#listening.values()) this.#adjust(port);
+  }
+
+  #adjust(port: number): void {
+    const wanted = this.#options
+      .addressesFor([...(this.#claims.get(port)?.keys() ?? [])])
+      .map((address) => `${address} ${port}`);
+    // Those in the way are closed first.
+    for (const [key, listening] of this.#listening) {
+      if (listening.port !== port || wanted.includes(key)) continue;
+      this.#listening.delete(key);
+      const { socket } = listening;
+      listening.socket = undefined;
+      socket?.close();
+    }
+    for (const key of wanted) {
+      if (this.#listening.has(key)) continue;
+      const listening: Listening<Listener> = {
+        port,
+        socket: undefined,
+        result: undefined,
+        problem: undefined,
+      };
+      this.#listening.set(key, listening);
+      if (!this.#expected.has(key)) this.#open(key, listening);
+    }
+  }
+
+  /** P3. The addresses of this machine may be others, too. */
+  #openMissing(): void {
+    for (const port of this.#claims.keys()) this.#adjust(port);
+    for (const [key, listening] of this.#listening) {
+      if (listening.socket === undefined && !this.#expected.has(key)) this.#open(key, listening);
+    }
+  }
+
+  #open(key: string, listening: Listening<Listener>, inherited?: Listener): void {
+    const { port } = listening;
+    const address = key.slice(0, key.indexOf(' '));
+    const { protocol, onChange, open } = this.#options;
+    const socket = open({
+      address,
+      port,
+      inherited,
+      find: (at) => this.#find(at, port),
+      onResult: (error) => {
+        if (listening.socket !== socket) {
+          if (error === undefined) socket.close(); // given up meanwhile
+          return;
+        }
+        const { result } = listening;
+        if (error === undefined) {
+          listening.result = 'open';
+          listening.problem = undefined;
+        } else {
+          listening.socket = undefined;
+          const { code } = error as NodeJS.ErrnoException;
+          if (typeof result === 'object' && result.code === code) return;
+          const owner = this.#claims.get(port)?.values().next().value?.[0]?.owner ?? '';
+          listening.result = { code };
+          listening.problem = explainListening({ error, address, port, owner, protocol });
+        }
+        if (result !== undefined || listening.problem !== undefined) onChange();
+      },
+    });
+    listening.socket = socket;
+  }
+
+  /** P1 */
+  #find(address: string, port: number): Take | undefined {
+    const hosts = this.#claims.get(port);
+    const isLocal = address === '127.0.0.1' || address === '::1';
+    const [claim] =
+      hosts?.get(address) ?? (isLocal ? hosts?.get('loopback') : undefined) ?? hosts?.get('any') ?? [];
+    return claim?.take;
+  }
+}

@@ -1,0 +1,73 @@
+// What two proxies say to each other before the bytes of a connection: which replica is meant, and whether it accepted. One line each way.
+
+import type { Socket } from 'node:net';
+import { messageOf } from '../lib/errors.ts';
+import { proxyLimits } from '../lib/limits.ts';
+
+export interface Preamble {
+  /** Name of its assignment. */
+  readonly replica: string;
+  /** Name of its port. */
+  readonly port: string;
+  /** Datagrams follow (datagrams.ts). */
+  readonly isUdp?: boolean | undefined;
+}
+
+const newline = 0x0a;
+/** With which JSON begins, and TLS does not. */
+const brace = 0x7b;
+
+/** Answers `socket` when the replica has accepted the connection; otherwise destroys it, and rejects with the reason. */
+export async function askRelay(socket: Socket, preamble: Preamble): Promise<Socket> {
+  socket.write(`${JSON.stringify(preamble)}\n`);
+  try {
+    const { refused } = JSON.parse(await readLine(socket)) as { readonly refused?: string };
+    if (refused !== undefined) throw new Error(refused);
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+export async function hearRelay(socket: Socket): Promise<Preamble> {
+  const { replica, port, isUdp } = JSON.parse(await readLine(socket)) as Partial<
+    Record<keyof Preamble, unknown>
+  >;
+  if (typeof replica !== 'string' || typeof port !== 'string') throw new Error('this is no proxy of orion');
+  return { replica, port, isUdp: isUdp === true };
+}
+
+/** `refused`: why. Absent: the bytes of the connection follow. */
+export const answerRelay = (socket: Socket, refused?: unknown): void =>
+  void socket.write(`${JSON.stringify(refused === undefined ? {} : { refused: messageOf(refused) })}\n`);
+
+/** Leaves everything behind the line in `socket`, which is neither paused nor flowing afterwards. */
+function readLine(socket: Socket): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let head = Buffer.alloc(0);
+    const end = (error?: Error): void => {
+      clearTimeout(timer);
+      socket.off('readable', read).off('error', end).off('close', onClose).off('end', onClose);
+      if (error !== undefined) reject(error);
+    };
+    const onClose = (): void => end(new Error('the other proxy closed the connection'));
+    const timer = setTimeout(() => end(new Error('the other proxy is silent')), proxyLimits.preambleMs);
+    const read = (): void => {
+      for (
+        let chunk = socket.read() as Buffer | null;
+        chunk !== null;
+        chunk = socket.read() as Buffer | null
+      ) {
+        head = Buffer.concat([head, chunk]);
+        const at = head.indexOf(newline);
+        const isLine = head[0] === brace && head.length <= proxyLimits.preambleBytesMax;
+        if (at === -1 && isLine) continue;
+        end(at === -1 ? new Error('this is no proxy of orion') : undefined);
+        if (at + 1 < head.length) socket.unshift(head.subarray(at + 1));
+        return resolve(head.toString('utf8', 0, at));
+      }
+    };
+    socket.on('readable', read).on('error', end).on('close', onClose).on('end', onClose);
+  });
+}

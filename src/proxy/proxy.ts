@@ -1,0 +1,361 @@
+// The proxy of one machine: its parts, and what agents tell them.
+// Owns: the composition. Does not own: any of the work.
+
+import { randomInt } from 'node:crypto';
+import type { Socket as DatagramSocket } from 'node:dgram';
+import { Server } from 'node:net';
+import { buildOf } from '../lib/build.ts';
+import { messageOf } from '../lib/errors.ts';
+import { proxyLimits } from '../lib/limits.ts';
+import { systemClock } from '../lib/clock.ts';
+import { Prng } from '../lib/prng.ts';
+import { version as release } from '../protocol/version.ts';
+import type { FromProxy, ToProxy } from '../protocol/proxy-link.ts';
+import { AccessLog } from './access-log.ts';
+import { Balancer } from './balancer.ts';
+import { Connections } from './connections.ts';
+import { Dialler } from './dialler.ts';
+import type { ListeningSockets } from './dns/listeners.ts';
+import { NameServer } from './dns/name-server.ts';
+import { HttpFront } from './http/front.ts';
+import { LinkServer } from './link-server.ts';
+import { type Attachment, LocalNodes } from './local-nodes.ts';
+import { OpenedSecrets } from './opened-secrets.ts';
+import { PublishedPorts } from './published-ports.ts';
+import { chooseRelayPort } from './relay-port.ts';
+import { RelaySecurity } from './relay-security.ts';
+import { Relay } from './relay.ts';
+import { type Estate, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
+import { NetworkTable } from './table.ts';
+import { isOpenOnIpv6, tcpPorts } from './tcp-ports.ts';
+import { TrafficCounter } from './traffic-counter.ts';
+import { UdpClients } from './udp-clients.ts';
+import { udpPorts } from './udp-ports.ts';
+import { warmUp } from './warm-up.ts';
+
+interface ProxyOptions {
+  /** Of the socket for agents. */
+  readonly path: string;
+  readonly log: (fields: object, message: string) => void;
+  /** No node is left, or another proxy serves this machine. */
+  readonly onEnd: () => void;
+}
+
+/** Under which name the sockets of the name server are handed over. */
+const ofNames = 'names';
+
+export class Proxy implements Heir {
+  readonly #options: ProxyOptions;
+  readonly #table = new NetworkTable();
+  readonly #local = new LocalNodes();
+  readonly #secrets: OpenedSecrets;
+  readonly #security = new RelaySecurity();
+  readonly #traffic = new TrafficCounter(() => systemClock.monotonicMs());
+  readonly #tcp = tcpPorts(() => this.#tellListening());
+  readonly #udp = udpPorts(() => this.#tellListening());
+  readonly #published: PublishedPorts;
+  readonly #relay: Relay;
+  readonly #http: HttpFront;
+  readonly #names: NameServer;
+  readonly #links: LinkServer;
+  #timers: readonly NodeJS.Timeout[] = [];
+  #relayPort: number | undefined;
+  #closeRelay: (() => void) | undefined;
+  #served = '';
+  #routesServed = '';
+  /** What each agent has told last, by type; without rows, which the table has. */
+  readonly #told = new Map<string, Map<string, Told>>();
+  #toldListening = '';
+  #isTelling = false;
+  /** Of the agent for which this process was started, or which it has tried to follow. */
+  #startedFor: string | undefined;
+  /** The name server waits for the sockets of another process. */
+  #isHeir = false;
+  readonly #namesToInherit: Partial<ListeningSockets> = {};
+
+  constructor(options: ProxyOptions) {
+    this.#options = options;
+    const { path, log } = options;
+    const [table, local, security] = [this.#table, this.#local, this.#security];
+    this.#secrets = new OpenedSecrets(log);
+    const dialler = new Dialler({ table, local, security });
+    const random = new Prng(randomInt(2 ** 32));
+    const backends = new Balancer({ table, local, dialler, clock: systemClock, random });
+    const accessLog = new AccessLog({ directory: () => this.#local.attachments[0]?.directory, log });
+    this.#http = new HttpFront({
+      table,
+      backends,
+      secrets: this.#secrets,
+      observer: {
+        opened: (service) => this.#traffic.opened(service),
+        answered: (answered) => {
+          this.#traffic.answered(answered);
+          accessLog.add(answered);
+        },
+      },
+      ports: this.#tcp,
+      log,
+    });
+    const connections = new Connections({ backends, traffic: this.#traffic, http: this.#http });
+    const datagrams = new UdpClients({ backends, traffic: this.#traffic });
+    this.#published = new PublishedPorts({
+      table,
+      claim: {
+        tcp: (place, target) =>
+          this.#tcp.claim({
+            ...place,
+            owner: `service ${target.service}`,
+            take: (socket) => connections.take(socket, target),
+          }),
+        udp: (place, target) =>
+          this.#udp.claim({
+            ...place,
+            owner: `service ${target.service}`,
+            take: (datagram, client) => datagrams.take(datagram, client, target),
+          }),
+      },
+    });
+    table.onChange(() => this.#serveRoutes());
+    this.#relay = new Relay({ local, security });
+    this.#names = new NameServer({
+      table,
+      log,
+      onChange: () => this.#tellListening(),
+      isOpenOnIpv6: (port) => isOpenOnIpv6(this.#tcp, port),
+    });
+    this.#links = new LinkServer({
+      path,
+      log,
+      onMessage: (link, message) => {
+        this.#hear(link.attachment, message);
+        if (message.type !== 'attach') return;
+        link.tell(this.#listening());
+        void this.#maybeReplace(message);
+      },
+    });
+  }
+
+  start(): Promise<void> {
+    return this.#listenToAgents({ isSuccessor: false });
+  }
+
+  async prepare({ version, relayPort, told, tcp, udp }: Estate): Promise<void> {
+    this.#isHeir = true;
+    this.#startedFor = version;
+    this.#relayPort = relayPort;
+    this.#tcp.expect(new Set(tcp));
+    this.#udp.expect(new Set(udp));
+    for (const { attachment, message } of told) this.#hear(attachment, message);
+    await warmUp();
+  }
+
+  inherit(key: string, socket: Server | DatagramSocket): void {
+    if (key === ofNames) {
+      const { tcp, udp } = Object.assign(this.#namesToInherit, {
+        [socket instanceof Server ? 'tcp' : 'udp']: socket,
+      });
+      if (tcp !== undefined && udp !== undefined) this.#listenForNames({ tcp, udp });
+    } else if (socket instanceof Server) this.#tcp.inherit(key, socket);
+    else this.#udp.inherit(key, socket);
+  }
+
+  async takeOver(): Promise<void> {
+    if (this.#isHeir) this.#listenForNames();
+    this.#tcp.endInheritance();
+    this.#udp.endInheritance();
+    await this.#listenToAgents({ isSuccessor: true });
+  }
+
+  #listenForNames(inherited?: ListeningSockets): void {
+    this.#isHeir = false;
+    const [first] = this.#local.attachments;
+    if (first !== undefined) this.#names.listen(first.ports.dns, inherited);
+  }
+
+  async #listenToAgents({ isSuccessor }: { readonly isSuccessor: boolean }): Promise<void> {
+    if (!(await this.#links.listen({ isSuccessor }))) return this.#options.onEnd();
+    this.#timers = [
+      setTimeout(() => this.#endWithoutNodes(), proxyLimits.firstAgentMs),
+      setInterval(() => this.#look(), proxyLimits.directoryLookMs),
+      setInterval(() => this.#tellTraffic(), proxyLimits.trafficMs),
+    ];
+  }
+
+  /** Takes nothing more. Open connections stay until they end, and keep the process. */
+  close(): void {
+    for (const timer of this.#timers) clearInterval(timer);
+    this.#links.close();
+    this.#tcp.close();
+    this.#udp.close();
+    this.#http.close();
+    this.#names.close();
+    this.#relay.close();
+  }
+
+  #hear(attachment: Attachment, message: ToProxy): void {
+    const { node, directory } = attachment;
+    if (message.type !== 'rows') {
+      const told = this.#told.get(node) ?? new Map<string, Told>();
+      this.#told.set(node, told.set(message.type, { attachment, message }));
+    }
+    switch (message.type) {
+      case 'attach':
+        this.#local.attach(message);
+        this.#look();
+        this.#serve();
+        break;
+      case 'rows':
+        this.#table.update(node, message);
+        break;
+      case 'secrets':
+        this.#secrets.set(node, { directory, secrets: message.secrets });
+        break;
+      case 'replicas':
+        this.#local.setReplicas(node, message.replicas);
+        break;
+      case 'detach':
+        this.#detach(node);
+        break;
+      default:
+        message satisfies never;
+    }
+  }
+
+  /** L3 of proxy-link.ts. */
+  async #maybeReplace({ version, program }: Attachment): Promise<void> {
+    const { path, log } = this.#options;
+    const own = buildOf(release);
+    const isWanted = version !== own && version !== this.#startedFor;
+    if (!isWanted || this.#links.links.some(({ attachment }) => attachment.version === own)) return;
+    this.#startedFor = version;
+    try {
+      const estate = { version, relayPort: this.#relayPort, told: this.#allTold() };
+      await handOver({ program, path }, estate, () => this.#sockets());
+      log({ version }, 'another build takes over');
+      this.close();
+    } catch (error) {
+      log({ version, error: messageOf(error) }, 'another build cannot take over');
+    }
+  }
+
+  #sockets(): Sockets {
+    const { sockets: names } = this.#names;
+    const [tcp, udp] = [new Map(this.#tcp.sockets), new Map(this.#udp.sockets)];
+    return names === undefined
+      ? { tcp, udp }
+      : { tcp: tcp.set(ofNames, names.tcp), udp: udp.set(ofNames, names.udp) };
+  }
+
+  #allTold(): Told[] {
+    const { told: rows } = this.#table;
+    const [first] = this.#local.attachments;
+    const ofNodes = [...this.#told.values()].flatMap((messages) => Array.from(messages.values()));
+    return rows === undefined || first === undefined
+      ? ofNodes
+      : [...ofNodes, { attachment: first, message: rows }];
+  }
+
+  /** What agents change without a word: their credentials, and their directories. */
+  #look(): void {
+    for (const node of this.#local.withoutDirectory()) this.#detach(node);
+    try {
+      this.#security.look(this.#local.attachments.map(({ directory }) => directory));
+    } catch (error) {
+      this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
+    }
+  }
+
+  #detach(node: string): void {
+    this.#told.delete(node);
+    this.#local.detach(node);
+    this.#table.forget(node);
+    this.#endWithoutNodes();
+  }
+
+  #endWithoutNodes(): void {
+    if (this.#local.attachments.length > 0) return;
+    this.#links.close();
+    this.#options.onEnd();
+  }
+
+  /** Opens what the agents ask for, and nothing anew that is open. */
+  #serve(): void {
+    const [first] = this.#local.attachments;
+    if (first === undefined) return;
+    const { isExposed } = this.#local;
+    const wanted = JSON.stringify([first.ports, isExposed]);
+    if (wanted === this.#served) return;
+    this.#served = wanted;
+    this.#published.expose(isExposed);
+    this.#serveRoutes();
+    if (!this.#isHeir) this.#listenForNames();
+    void this.#openRelay();
+  }
+
+  /** Other programs may have the usual ports of HTTP, as long as there are no routes. */
+  #serveRoutes(): void {
+    const [first] = this.#local.attachments;
+    const hasRoutes = this.#table.entries('route').length + this.#table.entries('certificate').length > 0;
+    if (first === undefined || !hasRoutes || this.#served === this.#routesServed) return;
+    this.#routesServed = this.#served;
+    this.#http.listen({ ...first.ports, isExposed: this.#local.isExposed });
+  }
+
+  async #openRelay(): Promise<void> {
+    const [first] = this.#local.attachments;
+    if (first === undefined) return;
+    this.#relayPort ??= await chooseRelayPort(first.directory);
+    if (this.#relayPort === undefined) return;
+    this.#closeRelay?.();
+    this.#closeRelay = this.#tcp.claim({
+      host: this.#local.isExposed ? 'any' : 'loopback',
+      port: this.#relayPort,
+      owner: 'the connection between proxies',
+      take: (socket) => this.#relay.take(socket),
+    });
+  }
+
+  /** Another program was faster. */
+  #maybeMoveRelay(): void {
+    if (this.#relayPort === undefined || !this.#tcp.isRefused(this.#relayPort)) return;
+    this.#relayPort = undefined;
+    this.#closeRelay?.();
+    this.#closeRelay = undefined;
+    void this.#openRelay();
+  }
+
+  #listening(): FromProxy {
+    const dns = this.#names.address;
+    return {
+      type: 'listening',
+      ...(this.#relayPort !== undefined && { port: this.#relayPort }),
+      ...(dns !== undefined && { dns }),
+      problems: [
+        ...this.#tcp.problems,
+        ...this.#udp.problems,
+        ...this.#http.problems,
+        ...this.#names.problems,
+      ],
+    };
+  }
+
+  /** Changes of one turn are told together: a message of rows may open many ports. */
+  #tellListening(): void {
+    if (this.#isTelling) return;
+    this.#isTelling = true;
+    setImmediate(() => {
+      this.#isTelling = false;
+      this.#maybeMoveRelay();
+      const listening = this.#listening();
+      const text = JSON.stringify(listening);
+      if (text === this.#toldListening) return;
+      this.#toldListening = text;
+      for (const link of this.#links.links) link.tell(listening);
+    });
+  }
+
+  /** To one agent: the leader adds up what all of them report. */
+  #tellTraffic(): void {
+    this.#links.links[0]?.tell({ type: 'traffic', traffic: this.#traffic.take() });
+  }
+}

@@ -1,0 +1,78 @@
+// At which ports this proxy takes connections for services: published ones on every node, and those at the address that each service has on
+// loopback (service-address.ts).
+//
+// P1. They follow the rows. A port that goes away accepts nothing more, and its connections stay until they end.
+
+import { type NetworkRowOf, parseNetworkKey } from '../protocol/network.ts';
+import { addressOfService } from '../protocol/service-address.ts';
+import type { NetworkTable } from './table.ts';
+import type { Place } from './ports.ts';
+
+type ServicePort = NetworkRowOf['service']['ports'][number];
+
+/** What is reached at a place. */
+export interface Target {
+  readonly service: string;
+  /** Name of its port. */
+  readonly port: string;
+}
+
+interface PublishedPortsOptions {
+  readonly table: NetworkTable;
+  /** Answers how to give the place up. */
+  readonly claim: Readonly<Record<ServicePort['protocol'], (place: Place, target: Target) => () => void>>;
+}
+
+export class PublishedPorts {
+  readonly #options: PublishedPortsOptions;
+  /** By service, then by place: how to give it up. */
+  readonly #claimed = new Map<string, Map<string, () => void>>();
+  #isExposed = false;
+
+  constructor(options: PublishedPortsOptions) {
+    this.#options = options;
+    options.table.onChange((changed) => {
+      for (const key of changed) {
+        const { kind, name } = parseNetworkKey(key) ?? {};
+        if (kind === 'service' && name !== undefined) this.#follow(name);
+      }
+    });
+  }
+
+  /** `isExposed`: other machines may connect. */
+  expose(isExposed: boolean): void {
+    if (isExposed === this.#isExposed) return;
+    this.#isExposed = isExposed;
+    for (const [service] of this.#options.table.entries('service')) this.#follow(service);
+  }
+
+  #follow(service: string): void {
+    const { table, claim } = this.#options;
+    const wanted = new Map(
+      (table.get('service', service)?.ports ?? []).flatMap((port) =>
+        this.#placesOf(service, port).map((place) => {
+          const { protocol, name } = port;
+          const key = [protocol, place.host, place.port, name].join(' ');
+          return [key, { place, protocol, name }] as const;
+        }),
+      ),
+    );
+    const claimed = this.#claimed.get(service) ?? new Map<string, () => void>();
+    for (const [key, giveUp] of claimed) {
+      if (wanted.has(key)) continue;
+      claimed.delete(key);
+      giveUp();
+    }
+    for (const [key, { place, protocol, name }] of wanted) {
+      if (!claimed.has(key)) claimed.set(key, claim[protocol](place, { service, port: name }));
+    }
+    if (claimed.size > 0) this.#claimed.set(service, claimed);
+    else this.#claimed.delete(service);
+  }
+
+  #placesOf(service: string, { port, publish }: ServicePort): Place[] {
+    const published =
+      publish === undefined ? [] : [{ host: this.#isExposed ? 'any' : 'loopback', port: publish }];
+    return [{ host: addressOfService(service), port }, ...published];
+  }
+}

@@ -1,0 +1,92 @@
+// How proxies of one cluster prove to each other who they are: with the credentials of an agent that is attached here.
+//
+// C1. The agent renews its credentials, or gets its first ones while the cluster is being locked: they are read again from time to time, and
+//     count for new connections.
+// C2. While the cluster is being locked, not all agents have credentials yet: for a while after the first ones, plain text is spoken, too.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { proxyLimits } from '../lib/limits.ts';
+import { CredentialFile, type Credentials, fileNameOfCredentials } from '../security/credentials.ts';
+import { presentedBy } from '../security/presented.ts';
+import { Trust } from '../security/trust.ts';
+
+export interface DiallingSecurity {
+  readonly context: SecureContext;
+  /** Why the other side is not the proxy of one of `nodes`, or undefined. */
+  readonly refusalOf: (socket: TLSSocket, nodes: readonly string[]) => string | undefined;
+}
+
+export class RelaySecurity {
+  readonly #listeners = new Set<() => void>();
+  #text = '';
+  #current: Credentials | undefined;
+  #dialling: DiallingSecurity | undefined;
+  #wasOpen = false;
+  #convertingUntilMs = 0;
+
+  /** Undefined: the cluster is open. */
+  get current(): Credentials | undefined {
+    return this.#current;
+  }
+
+  dialling(): DiallingSecurity | undefined {
+    return this.#dialling;
+  }
+
+  /** C2 */
+  get isConverting(): boolean {
+    return performance.now() < this.#convertingUntilMs;
+  }
+
+  /** Answers how to end it. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** C1. `directories`: those of the agents. Throws CONFIG_INVALID for a damaged file. */
+  look(directories: readonly string[]): void {
+    for (const directory of directories) {
+      const text = readOr(join(directory, fileNameOfCredentials));
+      if (text === '') continue;
+      if (text === this.#text) return;
+      const { current } = new CredentialFile(directory);
+      if (current === undefined) continue;
+      if (this.#wasOpen) this.#convertingUntilMs = performance.now() + proxyLimits.conversionMs;
+      this.#wasOpen = false;
+      this.#text = text;
+      this.#current = current;
+      this.#dialling = diallingWith(current);
+      for (const listener of this.#listeners) listener();
+      return;
+    }
+    this.#wasOpen = directories.length > 0 && this.#current === undefined;
+  }
+}
+
+function diallingWith({ certificates, privateKey, authorities }: Credentials): DiallingSecurity {
+  const trust = new Trust(authorities);
+  return {
+    context: createSecureContext({ minVersion: 'TLSv1.3', cert: certificates.join('\n'), key: privateKey }),
+    refusalOf: (socket, nodes) => {
+      const presented = presentedBy(socket);
+      if (presented === undefined) return 'it has no certificate';
+      const judgement = trust.judge(presented);
+      if (judgement.kind === 'refused') return judgement.reason;
+      const { role, name } = judgement.identity;
+      return role === 'agent' && nodes.includes(name)
+        ? undefined
+        : `it has the certificate of ${role} ${name}`;
+    },
+  };
+}
+
+function readOr(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}

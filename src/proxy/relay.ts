@@ -1,0 +1,78 @@
+// The port at which proxies of other machines reach the replicas of this one, which may listen on loopback alone.
+//
+// R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
+//     those that are ready, or were until they began to leave.
+// R2. In a locked cluster, only agents of the cluster get so far (security/entrance.ts has the bounds of handshakes).
+
+import type { Socket } from 'node:net';
+import { Entrance } from '../security/entrance.ts';
+import { judgementOf } from '../security/tls.ts';
+import { framedDatagrams, openDatagrams } from './datagrams.ts';
+import { openOnLoopback } from './dialler.ts';
+import type { LocalNodes } from './local-nodes.ts';
+import { answerRelay, hearRelay } from './preamble.ts';
+import type { RelaySecurity } from './relay-security.ts';
+import { keepUnderlying, splice } from './splice.ts';
+
+interface RelayOptions {
+  readonly local: Pick<LocalNodes, 'replica'>;
+  readonly security: RelaySecurity;
+}
+
+export class Relay {
+  readonly #options: RelayOptions;
+  readonly #entrance: Entrance;
+
+  constructor(options: RelayOptions) {
+    this.#options = options;
+    this.#entrance = new Entrance({ credentials: options.security, isConverting: () => false });
+  }
+
+  /** `raw` allows half-open connections. */
+  take(raw: Socket): void {
+    raw.on('error', () => undefined);
+    raw.setNoDelay(true);
+    this.#entrance.accept(raw, (socket) => {
+      if (socket !== raw) keepUnderlying(socket, raw);
+      socket.on('error', () => undefined);
+      const judgement = judgementOf(socket);
+      const isAgent = judgement?.kind === 'trusted' && judgement.identity.role === 'agent';
+      const { current, isConverting } = this.#options.security;
+      if (current !== undefined && !isConverting && !isAgent) socket.destroy(); // R2
+      else void this.#connect(socket);
+    });
+  }
+
+  close(): void {
+    this.#entrance.close();
+  }
+
+  async #connect(socket: Socket): Promise<void> {
+    try {
+      const { replica: id, port: name, isUdp } = await hearRelay(socket);
+      const replica = this.#options.local.replica(id);
+      const port = replica?.wasReady === true ? replica.ports[name] : undefined; // R1
+      if (port === undefined) throw new Error('this replica is not ready on this machine');
+      if (isUdp === true) return await passDatagrams(socket, port);
+      const target = await openOnLoopback(port);
+      answerRelay(socket);
+      splice(socket, target, () => undefined);
+    } catch (error) {
+      answerRelay(socket, error);
+      socket.end();
+      socket.resume();
+    }
+  }
+}
+
+async function passDatagrams(socket: Socket, port: number): Promise<void> {
+  const target = await openDatagrams(port, {
+    onDatagram: (datagram) => other.send(datagram),
+    onClose: () => other.close(),
+  });
+  answerRelay(socket);
+  const other = framedDatagrams(socket, {
+    onDatagram: (datagram) => target.send(datagram),
+    onClose: () => target.close(),
+  });
+}

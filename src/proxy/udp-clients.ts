@@ -1,0 +1,93 @@
+// Clients of UDP ports. Each keeps its replica until it was silent for a while, since a protocol may need several datagrams.
+//
+// U1. At most `udpClientsMax`: the one that was silent for longest makes room.
+
+import { proxyLimits } from '../lib/limits.ts';
+import type { Balancer } from './balancer.ts';
+import type { Datagrams } from './datagrams.ts';
+import type { Target } from './published-ports.ts';
+import type { TrafficCounter } from './traffic-counter.ts';
+import type { DatagramClient } from './udp-ports.ts';
+
+interface UdpClientsOptions {
+  readonly backends: Pick<Balancer, 'choose' | 'begin' | 'openDatagrams'>;
+  readonly traffic: Pick<TrafficCounter, 'opened' | 'add'>;
+}
+
+interface Session {
+  /** What came before there was a replica. */
+  readonly waiting: Buffer[];
+  readonly idle: NodeJS.Timeout;
+  datagrams: Datagrams | undefined;
+  isOver: boolean;
+}
+
+export class UdpClients {
+  readonly #options: UdpClientsOptions;
+  /** By client and address to which it writes; the one that was silent for longest comes first. */
+  readonly #sessions = new Map<string, Session>();
+
+  constructor(options: UdpClientsOptions) {
+    this.#options = options;
+  }
+
+  take(datagram: Buffer, client: DatagramClient, target: Target): void {
+    const key = `${client.to} ${client.address} ${client.port}`;
+    const session = this.#sessions.get(key) ?? this.#begin(key, client, target);
+    this.#touch(key, session);
+    this.#options.traffic.add(target.service, { bytesIn: datagram.length, bytesOut: 0 });
+    if (session.datagrams !== undefined) session.datagrams.send(datagram);
+    else if (session.waiting.length < proxyLimits.udpWaitingMax) session.waiting.push(datagram);
+  }
+
+  #begin(key: string, client: DatagramClient, target: Target): Session {
+    const [longest] = this.#sessions;
+    if (this.#sessions.size >= proxyLimits.udpClientsMax && longest !== undefined) this.#end(...longest); // U1
+    const idle = setTimeout(() => this.#end(key, session), proxyLimits.udpIdleMs).unref();
+    const session: Session = { waiting: [], idle, datagrams: undefined, isOver: false };
+    this.#sessions.set(key, session);
+    void this.#connect(key, session, client, target);
+    return session;
+  }
+
+  async #connect(key: string, session: Session, client: DatagramClient, target: Target): Promise<void> {
+    const { backends, traffic } = this.#options;
+    const backend = backends.choose(target);
+    if (backend === undefined) return this.#end(key, session);
+    const end = backends.begin(backend);
+    const endTraffic = traffic.opened(target.service);
+    const onClose = (isFailure: boolean): void => {
+      endTraffic();
+      end(isFailure ? 'failed' : 'served');
+      this.#end(key, session);
+    };
+    const onDatagram = (datagram: Buffer): void => {
+      this.#touch(key, session);
+      traffic.add(target.service, { bytesIn: 0, bytesOut: datagram.length });
+      client.answer(datagram);
+    };
+    try {
+      const datagrams = await backends.openDatagrams(backend, target.port, { onDatagram, onClose });
+      if (session.isOver) return datagrams.close();
+      session.datagrams = datagrams;
+      for (const datagram of session.waiting.splice(0)) datagrams.send(datagram);
+    } catch {
+      onClose(true);
+    }
+  }
+
+  #touch(key: string, session: Session): void {
+    if (session.isOver) return;
+    session.idle.refresh();
+    this.#sessions.delete(key);
+    this.#sessions.set(key, session);
+  }
+
+  #end(key: string, session: Session): void {
+    if (session.isOver) return;
+    session.isOver = true;
+    clearTimeout(session.idle);
+    this.#sessions.delete(key);
+    session.datagrams?.close();
+  }
+}

@@ -1,0 +1,82 @@
+// Requests that a new process sends through itself before clients come. Until its code is compiled, each takes about five times as much
+// processor time, and a proxy that takes over has all clients of its predecessor at once.
+
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { systemClock } from '../lib/clock.ts';
+import { proxyLimits } from '../lib/limits.ts';
+import { Prng } from '../lib/prng.ts';
+import { Balancer } from './balancer.ts';
+import { Connections } from './connections.ts';
+import { openOnLoopback } from './dialler.ts';
+import { HttpFront } from './http/front.ts';
+import { LocalNodes } from './local-nodes.ts';
+import { NetworkTable } from './table.ts';
+import { TrafficCounter } from './traffic-counter.ts';
+
+const service = 'warm-up';
+const port = 'http';
+const clients = 16;
+const request = `GET / HTTP/1.1\r\nHost: ${service}\r\nAccept: */*\r\nUser-Agent: orion\r\n\r\n`;
+const answer = 'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello';
+
+/** Takes `warmUpMs` at most. Only this process is reached, at ports of its own. */
+export async function warmUp(): Promise<void> {
+  const replica = await listen((socket) => socket.on('data', () => socket.write(answer)));
+  const table = new NetworkTable();
+  const row = { id: service, index: 0, revision: 1, node: service, ports: { [port]: portOf(replica) } };
+  table.update(service, {
+    version: { epoch: 0, term: 0, version: 0 },
+    complete: true,
+    rows: { [`service/${service}`]: { ports: [{ name: port, protocol: 'tcp', port: 0 }], replicas: [row] } },
+  });
+  const backends = new Balancer({
+    table,
+    local: new LocalNodes(),
+    dialler: {
+      open: () => openOnLoopback(portOf(replica)),
+      openDatagrams: () => Promise.reject(new Error('it has no such port')),
+    },
+    clock: systemClock,
+    random: new Prng(0),
+  });
+  const traffic = new TrafficCounter(() => systemClock.monotonicMs());
+  const http = new HttpFront({
+    table,
+    backends,
+    secrets: { get: () => undefined, onChange: () => () => undefined },
+    observer: traffic,
+    ports: { claim: () => () => undefined },
+    log: () => undefined,
+  });
+  const connections = new Connections({ backends, traffic, http });
+  const front = await listen((socket) => connections.take(socket, { service, port }));
+  const untilMs = systemClock.monotonicMs() + proxyLimits.warmUpMs;
+  let left = proxyLimits.warmUpRequests;
+  const ask = async (): Promise<void> => {
+    const socket = await openOnLoopback(portOf(front));
+    socket.on('data', () => {
+      left -= 1;
+      if (left > 0 && systemClock.monotonicMs() < untilMs) socket.write(request);
+      else socket.destroy();
+    });
+    socket.write(request);
+    await once(socket, 'close');
+  };
+  await Promise.allSettled(Array.from({ length: clients }, ask));
+  http.close();
+  front.close();
+  replica.close();
+}
+
+async function listen(take: (socket: Socket) => void): Promise<Server> {
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    socket.on('error', () => undefined);
+    take(socket);
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return server;
+}
+
+const portOf = (server: Server): number => (server.address() as AddressInfo).port;

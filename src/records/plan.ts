@@ -1,0 +1,105 @@
+// What has to change in a zone: a pure function of its records, the hosts of routes and the addresses of nodes.
+//
+// R1. A record is ours if a TXT record beside it says so, with the id of this cluster and the types that are ours. Nothing else is
+//     ever changed or removed, and no type is added to a name that others use.
+// R2. That mark is written before the first record of a type, and removed after the last one: a peer that dies in between leaves nothing
+//     that the next leader takes for somebody else's.
+// R3. If nothing differs, nothing changes, however often the plan is made.
+
+import { isIP } from 'node:net';
+import type { Addresses } from './node-addresses.ts';
+import { isSameSet, type RecordSet, type RecordType } from './provider.ts';
+
+export interface Change {
+  /** Of a route, for which it is made. */
+  readonly host: string;
+  readonly before: RecordSet | undefined;
+  readonly after: RecordSet | undefined;
+}
+
+export interface Plan {
+  /** To be made in this order. Those of different hosts do not depend on each other. */
+  readonly changes: readonly Change[];
+  /** Hosts of routes that somebody else has records for. */
+  readonly foreign: readonly { readonly host: string; readonly types: readonly RecordType[] }[];
+}
+
+export interface ZoneFacts {
+  readonly records: readonly RecordSet[];
+  /** Of routes, in this zone: perhaps with `*.` in front. */
+  readonly hosts: ReadonlySet<string>;
+  /** Undefined: not known now; no address changes. */
+  readonly addresses: Addresses | undefined;
+  readonly clusterId: string;
+  readonly ttlSeconds: number;
+}
+
+type AddressType = keyof Addresses;
+const addressTypes: readonly AddressType[] = ['A', 'AAAA'];
+
+const markPrefix = '_orion.';
+/** The name of a record has `*` only as its first part. */
+const anyMarkPrefix = '_orion-any.';
+
+const markName = (host: string): string =>
+  host.startsWith('*.') ? anyMarkPrefix + host.slice(2) : markPrefix + host;
+
+function hostOfMark(name: string): string | undefined {
+  if (name.startsWith(anyMarkPrefix)) return `*.${name.slice(anyMarkPrefix.length)}`;
+  return name.startsWith(markPrefix) ? name.slice(markPrefix.length) : undefined;
+}
+
+export function planZone({ records, hosts, addresses, clusterId, ttlSeconds }: ZoneFacts): Plan {
+  const sets = new Map(records.map((set) => [`${set.type} ${set.name}`, set]));
+  const find = (type: RecordType, name: string): RecordSet | undefined => sets.get(`${type} ${name}`);
+  const beginning = `orion cluster=${clusterId} types=`;
+  const changes: Change[] = [];
+  const foreign: Plan['foreign'][number][] = [];
+  const marked = records.flatMap(({ type, name }) => (type === 'TXT' ? (hostOfMark(name) ?? []) : []));
+  for (const host of new Set([...marked, ...hosts].toSorted())) {
+    const isWanted = hosts.has(host);
+    if (isWanted && addresses === undefined) continue;
+    let mark = find('TXT', markName(host));
+    const said = mark?.values.find((value) => value.startsWith(beginning))?.slice(beginning.length);
+    const own = addressTypes.filter(
+      (type) => said?.split(',').includes(type) === true && hasAddresses(find(type, host)),
+    );
+    const others = ([...addressTypes, 'CNAME'] as const).filter(
+      (type) => find(type, host) !== undefined && !own.some((one) => one === type),
+    );
+    if (isWanted && others.length > 0) foreign.push({ host, types: others });
+    if (isWanted && others.includes('CNAME')) continue; // No other record can have its name.
+    const wanted = addressTypes.filter(
+      (type) =>
+        isWanted && (addresses?.[type].length ?? 0) > 0 && (others.length === 0 || own.includes(type)), // R1
+    );
+    const during = addressTypes.filter((type) => own.includes(type) || wanted.includes(type));
+    /** Keeps what others wrote there. */
+    const markAs = (types: readonly AddressType[]): void => {
+      const rest = (mark?.values ?? []).filter((value) => !value.startsWith(beginning));
+      const values = types.length === 0 ? rest : [...rest, beginning + types.join()];
+      const set = {
+        name: markName(host),
+        type: 'TXT',
+        values,
+        ttlSeconds: mark?.ttlSeconds ?? ttlSeconds,
+      } as const;
+      const after = values.length === 0 ? undefined : set;
+      if (!isSameSet(mark, after)) changes.push({ host, before: mark, after });
+      mark = after;
+    };
+    markAs(during); // R2
+    for (const type of during) {
+      const before = find(type, host);
+      const values = addresses?.[type] ?? [];
+      const after = wanted.includes(type) ? { name: host, type, values, ttlSeconds } : undefined;
+      if (!isSameSet(before, after)) changes.push({ host, before, after }); // R3
+    }
+    markAs(wanted);
+  }
+  return { changes, foreign };
+}
+
+/** Not so for what some providers have instead, as an alias for one of their machines: nobody but a person makes that. */
+const hasAddresses = (set: RecordSet | undefined): boolean =>
+  set === undefined || set.values.every((value) => isIP(value) !== 0);

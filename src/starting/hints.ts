@@ -1,0 +1,80 @@
+// What people can do about a folder or file that `orion start` cannot run by itself.
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+
+interface Kind {
+  readonly files: readonly string[];
+  readonly what: string;
+  /** Lines to type; `PATH` stands for what was given. */
+  readonly remedy: string;
+}
+
+const withCommand = (build: string, command: string): string =>
+  `orion start PATH --build '${build}' --command '${command}'`;
+
+const kinds: readonly Kind[] = [
+  {
+    files: ['orion.yaml', 'orion.yml', 'orion.json'],
+    what: 'a manifest of orion',
+    remedy: 'orion apply -f PATH',
+  },
+  {
+    files: ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'],
+    what: 'a Compose file',
+    remedy: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
+  },
+  {
+    files: ['ecosystem.config.js', 'ecosystem.config.cjs', 'ecosystem.config.json', 'Procfile'],
+    what: 'a list of processes',
+    remedy: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
+  },
+  {
+    files: ['manage.py'],
+    what: 'a Django project',
+    remedy: withCommand(
+      'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
+      '.venv/bin/python manage.py runserver --noreload',
+    ),
+  },
+  {
+    files: ['requirements.txt', 'pyproject.toml', 'app.py', 'main.py', 'setup.py'],
+    what: 'a Python project',
+    remedy: withCommand(
+      'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
+      '.venv/bin/python app.py',
+    ),
+  },
+  { files: ['go.mod'], what: 'a Go project', remedy: withCommand('go build -o server .', './server') },
+  {
+    files: ['Cargo.toml'],
+    what: 'a Rust project',
+    remedy: withCommand('cargo build --release', 'target/release/NAME'),
+  },
+  {
+    files: ['Gemfile', 'config.ru'],
+    what: 'a Ruby project',
+    remedy: withCommand('bundle install --deployment', 'bundle exec ruby app.rb'),
+  },
+  {
+    files: ['pom.xml'],
+    what: 'a Java project',
+    remedy: withCommand('mvn -q package', 'java -jar target/NAME.jar'),
+  },
+  {
+    files: ['Dockerfile', 'Containerfile'],
+    what: 'the recipe of an image',
+    remedy: 'docker build -t REGISTRY/NAME PATH && docker push REGISTRY/NAME && orion start REGISTRY/NAME',
+  },
+];
+
+/** What is known of `folder`, which was given as `path`, and what to type. */
+export function hintFor(folder: string, path: string): string {
+  for (const { files, what, remedy } of kinds) {
+    const file = files.find((one) => existsSync(join(folder, one)));
+    if (file === undefined) continue;
+    const typed = remedy.replace('FILE', join(path, file)).replaceAll('PATH', path);
+    return `it has ${file}, ${what}. Type:\n  ${typed}`;
+  }
+  return `it has neither a package.json, a program such as server.js, nor an index.html. Say what to run:\n  orion start ${path} --command './server --some-option'`;
+}

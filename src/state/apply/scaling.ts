@@ -1,0 +1,43 @@
+// The number of replicas of services whose load decides it (control/autoscaler.ts).
+
+import type { CommandResult } from '../../protocol/command.ts';
+import type { Service, ServiceSpec } from '../../protocol/objects.ts';
+import { withinScale } from '../../protocol/scaling.ts';
+import type { Overlay } from '../overlay.ts';
+import { recordEvent } from './event.ts';
+import { type CommandOf, stale } from './judge.ts';
+import { currentOf } from './revision.ts';
+
+/** `wanted` as it is applied to a service that has `replicas` now: a manifest says how many there are only at the beginning. */
+export function keepScale(wanted: ServiceSpec, replicas: number = wanted.replicas): ServiceSpec {
+  return wanted.scale === undefined ? wanted : { ...wanted, replicas: withinScale(wanted.scale, replicas) };
+}
+
+export function autoscaleService(overlay: Overlay, command: CommandOf<'service.autoscale'>): CommandResult {
+  const service = overlay.get('service', command.service);
+  const { scale } = service?.spec ?? {};
+  if (
+    service === undefined ||
+    scale === undefined ||
+    service.metadata.uid !== command.serviceUid ||
+    service.metadata.generation !== command.generation
+  ) {
+    return stale(`service "${command.service}" has changed`);
+  }
+  const { replicas: before } = service.spec;
+  const replicas = withinScale(scale, command.replicas);
+  if (replicas === before) return { kind: 'done' };
+  const scaled: Service = { ...service, spec: { ...service.spec, replicas } };
+  overlay.put('service', scaled);
+  const row = currentOf(overlay, scaled);
+  if (row !== undefined) overlay.putRevision({ ...row, spec: scaled.spec });
+  const { name, uid } = service.metadata;
+  recordEvent(overlay, {
+    regarding: { kind: 'Service', name, uid },
+    type: 'Normal',
+    reason: 'Scaled',
+    message: `scaled from ${before} to ${replicas} replicas: ${command.message}`,
+    source: 'scheduler',
+  });
+  return { kind: 'done' };
+}

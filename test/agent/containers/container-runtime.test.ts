@@ -1,0 +1,302 @@
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { ContainerRuntime } from '../../../agent/containers/container-runtime.ts';
+import type { Answer } from '../../../agent/hooks/command.ts';
+import type { RuntimeOptions } from '../../../agent/runtime.ts';
+import { present } from '../../../src/lib/assert.ts';
+import type { Workload } from '../../../src/protocol/objects.ts';
+import { newBoxKeys } from '../../../src/security/sealing.ts';
+import { sealSecretFor } from '../../../src/security/secrets.ts';
+import { until } from '../../e2e/until.ts';
+import { agentFor, assigned as assignment, gateway, isPidAlive, script, temporaryDirectory } from '../rig.ts';
+import { handleOf, RuntimeRig, runtimeSuite } from '../runtime-suite.ts';
+import { image, noContainers, TestEngine } from './engine.ts';
+import { Registry } from './registry.ts';
+
+const obstacle = noContainers();
+const engine = obstacle === undefined ? await TestEngine.start() : undefined;
+afterAll(() => engine?.remove());
+process.env['CONTAINER_HOST'] = `unix://${engine?.socket}`;
+
+const make = (options: RuntimeOptions): ContainerRuntime =>
+  new ContainerRuntime(options, () => engine?.socket);
+
+const container = (workload: Partial<Workload>): Workload => {
+  const { command: _command, ...rest } = script('', {
+    runtime: 'container',
+    image,
+    path: '/',
+    restart: 'never',
+  });
+  return { ...rest, ...workload };
+};
+const shell = (source: string, workload: Partial<Workload> = {}): Workload =>
+  container({ command: ['/bin/sh', '-c', source, 'sh'], ...workload });
+const forever = 'while :; do sleep 0.05; done';
+
+/** What a container writes until it ends. */
+async function outputOf(rig: RuntimeRig, ports: Readonly<Record<string, number>> = {}): Promise<string> {
+  const { started, exited } = await rig.start(make(rig.options), ports);
+  handleOf(started);
+  await exited;
+  return rig.logs;
+}
+
+/** Gives a replica secrets as a leader does. */
+function giveSecrets(rig: RuntimeRig, texts: Readonly<Record<string, string>>): void {
+  const box = newBoxKeys();
+  writeFileSync(join(rig.directory, 'credentials.json'), JSON.stringify({ box }));
+  const sealed = Object.entries(texts).map(([name, secret]) => {
+    const known = { generation: 1, publicKey: box.publicKey };
+    const { version, data, key } = sealSecretFor(known, name, Buffer.from(secret));
+    return [name, { version, data, key }] as const;
+  });
+  Object.assign(rig.assigned, { secrets: Object.fromEntries(sealed) });
+}
+
+const versionsOf = (...names: readonly string[]): Record<string, string> =>
+  Object.fromEntries(names.map((name) => [name, '1']));
+
+describe.skipIf(obstacle !== undefined)(
+  `with podman${obstacle === undefined ? '' : ` (${obstacle})`}`,
+  () => {
+    // The suite gives programs files below this folder.
+    const mounts = [{ source: tmpdir(), target: tmpdir() }];
+    runtimeSuite('containers', make, {
+      orderly: shell(`trap 'echo stopped; exit 7' TERM; echo started; ${forever}`, { mounts }),
+      stubborn: shell(`trap 'echo ignored' TERM; echo started; ${forever}`),
+      writer: shell('i=0; while [ $i -lt 20000 ]; do i=$((i+1)); echo "line $i"; done; exit 3'),
+      teller: shell('printf "%s\\n" "$@" "$GREETING" "$PORT" "$PORT_ADMIN" "$ORION_REPLICA_ID"'),
+      missing: container({ command: ['no-such-program'] }),
+    });
+
+    test('an image runs its own command where its service has none', async () => {
+      expect(await outputOf(new RuntimeRig(make, container({})))).toBe('from the image\n');
+      const args = ['/bin/echo', 'other'];
+      expect(await outputOf(new RuntimeRig(make, container({ args })))).toBe('other\n');
+    });
+
+    test('a container has its user, and files and folders of its service', async () => {
+      const folder = temporaryDirectory();
+      chmodSync(folder, 0o755);
+      writeFileSync(join(folder, 'given'), 'given');
+      const source = 'pwd; id -u; cat /data/given own /etc/other; touch /data/new 2>/dev/null || echo no';
+      const rig = new RuntimeRig(
+        make,
+        shell(source, {
+          container: { user: 'app' },
+          mounts: [{ source: folder, target: '/data', readOnly: true }],
+          files: [
+            { setting: 'a', path: 'own', data: ' setting' },
+            { setting: 'b', path: '/etc/other', data: ' other\n' },
+          ],
+        }),
+      );
+      expect(await outputOf(rig)).toBe('/work\n1000\ngiven setting other\nno\n');
+    });
+
+    test('a port with a target leads from loopback to the program', async () => {
+      const source = `echo "$PORT"; while :; do printf 'HTTP/1.0 200 OK\\r\\n\\r\\nhello' | nc -l -p 8080; done`;
+      const ports = [
+        { name: 'http', target: 8080 },
+        { name: 'same', target: 8080 },
+      ];
+      const rig = new RuntimeRig(make, shell(source, { ports }));
+      const { started } = await rig.start(rig.runtime(), { http: 20_003, same: 20_004 });
+      handleOf(started);
+      await rig.hasWritten('8080\n');
+      for (const port of [20_003, 20_004]) {
+        const answer = await until('it answers', async () =>
+          (await fetch(`http://127.0.0.1:${port}/`)).text(),
+        );
+        expect(answer).toBe('hello');
+      }
+    });
+
+    test('secrets are variables and files of a container, and stand in no file of its node', async () => {
+      const source = 'echo "$URL"; cat /run/key; id -u';
+      const usedSecrets = {
+        env: { URL: ['db://', { secret: 'word' }] },
+        files: [{ secret: 'key', path: '/run/key' }],
+        versions: versionsOf('word', 'key'),
+        bytes: 0,
+      };
+      const rig = new RuntimeRig(make, shell(source, { usedSecrets, container: { user: 'app' } }));
+      giveSecrets(rig, { word: 'hidden\n', key: 'of a door\n' });
+      expect(await outputOf(rig)).toBe('db://hidden\nof a door\n1000\n');
+      const folder = rig.options.secrets.filesOf(rig.assigned.assignmentId);
+      // An agent that is not root writes them again at the next start.
+      expect(readdirSync(folder).map((name) => statSync(join(folder, name)).mode & 0o777)).toEqual([0o644]);
+      rig.runtime().remove(rig.assigned);
+      expect(existsSync(folder)).toBe(false);
+    });
+
+    test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {
+      const registry = await Registry.open(engine?.files ?? '');
+      onTestFinished(() => registry.close());
+      const runtime = make(new RuntimeRig(make, container({})).options);
+      const fetchAs = (
+        workload: Partial<Workload>,
+      ): { rig: RuntimeRig; failure: Promise<string | undefined> } => {
+        const rig = new RuntimeRig(make, container(workload));
+        giveSecrets(rig, { registry: 'user:password' });
+        return { rig, failure: make(rig.options).obtain(rig.assigned, () => true) };
+      };
+      const open = `${registry.address}/public/tool:1`;
+      const both = [
+        new RuntimeRig(make, container({ image: open })),
+        new RuntimeRig(make, container({ image: open })),
+      ];
+      expect(await Promise.all(both.map(({ assigned }) => runtime.obtain(assigned, () => true)))).toEqual([
+        undefined,
+        undefined,
+      ]);
+      expect(registry.fetched).toBe(1);
+
+      const secret = `${registry.address}/private/tool:1`;
+      expect(await fetchAs({ image: secret }).failure).toMatch(
+        /name a secret with USER:PASSWORD in container.credentials/,
+      );
+      const usedSecrets = { env: {}, files: [], versions: versionsOf('registry'), bytes: 0 };
+      const known = fetchAs({ image: secret, container: { credentials: 'registry' }, usedSecrets });
+      expect(await known.failure).toBeUndefined();
+      expect(known.rig.logs).toMatch(/fetches the image .*\n.*has the image/);
+      expect(await fetchAs({ image: `${registry.address}/public/tool:2` }).failure).toMatch(
+        /there is no image .*tool:2/,
+      );
+      const never = fetchAs({ image: `${registry.address}/public/other:1`, container: { pull: 'never' } });
+      expect(await never.failure).toMatch(/container.pull is never/);
+    });
+
+    test('an agent fetches the image of a service before it starts one', async () => {
+      const registry = await Registry.open(engine?.files ?? '');
+      onTestFinished(() => registry.close());
+      const leader = await gateway();
+      leader.desire(assignment('a', container({ image: `${registry.address}/public/tool:1` })));
+      await agentFor(leader);
+      await leader.status('a', { state: 'exited', reason: 'COMPLETED' });
+    });
+
+    test('a container that needs more memory than its limit says so', async () => {
+      const resources = { cpu: 0, memory: 0, limits: { memory: 16 * 2 ** 20 } };
+      const rig = new RuntimeRig(make, shell('tail /dev/zero', { resources }));
+      await outputOf(rig);
+      expect(rig.runtime().endOf(rig.assigned)).toMatchObject({
+        code: 137,
+        outOfMemory: 'it needed more memory than its limit of 16Mi, and was killed',
+      });
+    });
+
+    test('a container runs on without its engine, which tells its end later', async () => {
+      const rig = new RuntimeRig(make, shell(`trap 'echo stopped; exit 7' TERM; echo started; ${forever}`));
+      const runtime = rig.runtime();
+      const { started, exited } = await rig.start(runtime);
+      const handle = handleOf(started);
+      await rig.hasWritten('started');
+      await engine?.stop();
+      expect(runtime.isAlive(handle)).toBe(true);
+      expect(runtime.signal(rig.assigned, handle, 'SIGTERM')).toBe(true);
+      await until('its process has ended', () => !isPidAlive(handle.pid));
+      expect(runtime.isGone(rig.assigned, handle)).toBe(false);
+      await engine?.serve();
+      await exited;
+      expect(runtime.endOf(rig.assigned)).toEqual({ kind: 'exited', code: 7, signal: undefined });
+      expect(rig.logs).toBe('started\nstopped\n');
+    });
+
+    test('a command in a container is connected to streams, and files go in and out', async () => {
+      const rig = new RuntimeRig(make, shell(forever));
+      const { assigned } = rig;
+      const runtime = rig.runtime();
+      handleOf((await rig.start(runtime)).started);
+      const argv = ['/bin/sh', '-c', 'cat; echo bad >&2; exit 3'];
+      const attached = await runtime.attach({ assigned, ports: {}, argv });
+      attached.input.end('given');
+      expect(
+        await Promise.all([text(attached.output), text(present(attached.errorOutput, 'no terminal'))]),
+      ).toEqual(['given', 'bad\n']);
+      expect(await attached.ended).toEqual({ code: 3 });
+      const terminal = { columns: 70, rows: 20, term: 'vt100' };
+      const shown = await runtime.attach({
+        assigned,
+        ports: {},
+        argv: [
+          '/bin/sh',
+          '-c',
+          'until [ -n "$(stty size 2>&-)" ]; do sleep 0.05; done; stty size; echo $TERM',
+        ],
+        terminal,
+      });
+      expect(await text(shown.output)).toBe('20 70\r\nvt100\r\n');
+
+      expect(await runtime.isFolder(assigned, '/etc')).toBe(true);
+      expect(await runtime.isFolder(assigned, '/etc/passwd')).toBe(false);
+      await runtime.writePath(assigned, '/tmp', await runtime.readPath(assigned, '/etc/group'));
+      expect(await text(await runtime.readPath(assigned, '/tmp/group'))).toContain('app:x:1000:');
+      await expect(runtime.readPath(assigned, '/nothing')).rejects.toThrow('/nothing does not exist');
+    });
+
+    test('commands of hooks run in a container of their own, before and beside that of the service', async () => {
+      const workload = shell(forever, {
+        env: { GREETING: 'hello' },
+        files: [{ setting: 'a', path: 'own', data: 'x\n' }],
+      });
+      const rig = new RuntimeRig(make, workload);
+      const logFile = join(rig.directory, 'hook.log');
+      writeFileSync(logFile, '');
+      const run = (source: string, signal = new AbortController().signal): Promise<Answer> => {
+        const argv = ['/bin/sh', '-c', source];
+        const hook = {
+          assigned: rig.assigned,
+          ports: {},
+          argv,
+          variables: { ORION_HOOK: 'beforeStart' },
+          logFile,
+        };
+        return make(rig.options).runHook(hook, signal);
+      };
+      expect(await run('echo $GREETING $ORION_HOOK; cat own; exit 3')).toEqual({
+        hasPassed: false,
+        words: 'exited with code 3',
+        output: 'hello beforeStart\nx',
+      });
+      expect(readFileSync(logFile, 'utf8')).toBe('hello beforeStart\nx\n');
+      expect(await run('true')).toMatchObject({ hasPassed: true });
+      const ended = new AbortController();
+      const answer = run(`trap 'exit 0' TERM; echo runs; ${forever}`, ended.signal);
+      await until('it runs', () => readFileSync(logFile, 'utf8').endsWith('runs\n'));
+      ended.abort();
+      expect(await answer).toEqual({ hasPassed: false, words: 'was ended', output: 'runs' });
+      expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
+    });
+
+    test('of a replica that is no more nothing is left, and containers of others stay', async () => {
+      const rig = new RuntimeRig(make, shell(forever));
+      const { assigned, options } = rig;
+      const runtime = rig.runtime();
+      const handle = handleOf((await rig.start(runtime)).started);
+      const other = new RuntimeRig(make, shell(forever));
+      const foreign = { ...other.options, agentId: 'another-agent' };
+      const kept = handleOf((await other.start(make(foreign))).started);
+      await rig.end(runtime, handle);
+      runtime.remove(assigned);
+      expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
+      expect(readdirSync(join(rig.directory, 'logs'))).toEqual([`${assigned.assignmentId}.log`]);
+      const labelled = (id: string): string =>
+        engine?.podman('ps', '--all', '--quiet', '--filter', `label=orion.assignment=${id}`) ?? '';
+      await until('its container is removed', () => labelled(assigned.assignmentId) === '');
+
+      // The last agent was killed before it could do so.
+      const again = await make(options)
+        .start({ assigned, ports: {}, onExit: () => {} })
+        .then(handleOf);
+      rmSync(options.runFileOf(assigned.assignmentId));
+      expect(await make(options).isInstalled()).toBe(true);
+      await until('the next agent removed it', () => !isPidAlive(again.pid));
+      expect(isPidAlive(kept.pid)).toBe(true);
+    });
+  },
+);

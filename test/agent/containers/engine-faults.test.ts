@@ -1,0 +1,146 @@
+// Moments that a real container engine does not show at will: here a test plays the engine, on a socket in a temporary folder.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { createServer, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { expect, onTestFinished, test } from 'vitest';
+import { runCommandContainer } from '../../../agent/containers/command-container.ts';
+import { writeRun } from '../../../agent/containers/container-run.ts';
+import { ContainerRuntime } from '../../../agent/containers/container-runtime.ts';
+import { Engine, EngineGone } from '../../../agent/containers/engine.ts';
+import { runInContainer } from '../../../agent/containers/exec.ts';
+import { LogPositionFile } from '../../../agent/containers/log-position.ts';
+import { bootId, identify } from '../../../agent/process-table.ts';
+import { present } from '../../../src/lib/assert.ts';
+import { agentFor, assigned, gateway, script, temporaryDirectory } from '../rig.ts';
+import { RuntimeRig } from '../runtime-suite.ts';
+
+const workload = script('', { runtime: 'container', image: 'me/web:3', path: '/', restart: 'never' });
+
+/** `answers`: by the beginning of a path. Everything else is not there. */
+async function play(
+  answers: Readonly<Record<string, (response: ServerResponse) => void>>,
+): Promise<{ readonly server: Server; readonly socket: string }> {
+  const socket = join(temporaryDirectory(), 'engine.sock');
+  const server = createServer(({ url = '' }, response) => {
+    const answer = Object.entries(answers).find(([path]) => url.startsWith(path))?.[1];
+    if (answer === undefined) response.writeHead(404).end('{"message":"it is not there"}');
+    else answer(response);
+  });
+  await once(server.listen(socket), 'listening');
+  onTestFinished(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  return { server, socket };
+}
+
+const saying =
+  (value: unknown) =>
+  (response: ServerResponse): void =>
+    void response.end(JSON.stringify(value));
+
+test('an agent fetches the image of a service before a replica starts, and tells why it cannot', async () => {
+  const { socket } = await play({
+    '/_ping': saying('OK'),
+    '/containers/json': saying([]),
+    '/images/create?fromImage=me%2Fweb&tag=3': saying({ error: 'manifest unknown' }),
+  });
+  process.env['CONTAINER_HOST'] = `unix://${socket}`;
+  const leader = await gateway();
+  leader.desire(assigned('a', workload));
+  await agentFor(leader);
+  const { message } = await leader.status('a', { state: 'failed' });
+  expect(message).toBe('there is no image me/web:3: check its name and its tag (manifest unknown)');
+});
+
+test('a hook that is ended while its container starts is stopped once it runs', async () => {
+  const ended = new AbortController();
+  let starting: ServerResponse | undefined;
+  let isStarted = false;
+  let stop = (): void => {};
+  const stopped = new Promise<void>((resolve) => (stop = resolve));
+  const { socket } = await play({
+    '/containers/c/start': (response) => {
+      starting = response;
+      ended.abort();
+    },
+    '/containers/c/stop': (response) => {
+      response.end();
+      if (isStarted) stop();
+      isStarted = true;
+      starting?.end();
+    },
+    '/containers/c/logs': (response) => void stopped.then(() => response.end()),
+    '/containers/c/json': saying({ State: { Running: false, ExitCode: 137 } }),
+  });
+  const answer = await runCommandContainer(new Engine(() => socket), 'c', '/dev/null', ended.signal);
+  expect(answer).toEqual({ hasPassed: false, words: 'was ended', output: '' });
+});
+
+test('of a hook whose container cannot be made nothing is left', async () => {
+  const { socket } = await play({
+    '/_ping': saying('OK'),
+    '/images/': saying({}),
+    '/containers/create': (response) => void response.writeHead(400).end('{"message":"no such folder"}'),
+  });
+  const make = (options: RuntimeRig['options']): ContainerRuntime =>
+    new ContainerRuntime(options, () => socket);
+  const rig = new RuntimeRig(make, { ...workload, files: [{ setting: 'a', path: 'own', data: 'x' }] });
+  const hook = { assigned: rig.assigned, ports: {}, argv: ['true'], variables: {}, logFile: '/dev/null' };
+  const { words } = await make(rig.options).runHook(hook, new AbortController().signal);
+  expect(words).toBe('could not run: no such folder');
+  expect(readdirSync(join(rig.directory, 'replicas'))).toEqual([]);
+});
+
+test('a health check that was ended holds no connection, even if its program cannot be killed', async () => {
+  const { server, socket } = await play({
+    '/containers/c/exec': saying({ Id: 'e' }),
+    '/exec/e/json': saying({ Running: true, ExitCode: null, Pid: 0 }),
+  });
+  const engine = new Engine(() => socket);
+  const end = runInContainer({ engine, container: 'c', argv: ['true'] }, () => expect.fail('it was ended'));
+  const [, connection] = (await once(server, 'upgrade')) as [unknown, Socket];
+  connection.write('HTTP/1.1 101 UPGRADED\r\nconnection: Upgrade\r\nupgrade: tcp\r\n\r\n');
+  const ended = once(connection.resume(), 'end');
+  end();
+  await ended;
+  connection.destroy();
+});
+
+test('an upload that its user breaks off ends at the engine, too', async () => {
+  const { server, socket } = await play({ '/files': () => {} });
+  const data = new PassThrough();
+  data.write('a part');
+  const answer = new Engine(() => socket).ask({ method: 'PUT', path: '/files', data });
+  await once(server, 'request');
+  data.destroy();
+  await expect(answer).rejects.toThrow(EngineGone);
+});
+
+test('a container is guarded while there is no engine', async () => {
+  const rig = new RuntimeRig((options) => new ContainerRuntime(options, () => undefined), workload);
+  const child = spawn('sleep', ['1000'], { stdio: 'ignore' });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const ended = once(child, 'exit');
+  const handle = present(identify(child.pid ?? 0), 'it runs');
+  const run = { format: 1, boot: bootId, container: 'c', process: handle } as const;
+  writeRun(rig.options.runFileOf(rig.assigned.assignmentId), run);
+  const leaseFile = join(rig.directory, 'lease');
+  writeFileSync(leaseFile, '0\n');
+  new ContainerRuntime({ ...rig.options, leaseFile }, () => undefined).guard(rig.assigned, handle);
+  expect(await ended).toEqual([null, 'SIGKILL']);
+});
+
+test('output that could not be written is copied as a whole to a log that was shortened since', () => {
+  const [log, path] = [join(temporaryDirectory(), 'log'), join(temporaryDirectory(), 'position')];
+  writeFileSync(log, 'x'.repeat(100));
+  const position = { second: 5, entries: 1, total: 7 };
+  writeFileSync(path, JSON.stringify({ ...position, size: 100 }));
+  truncateSync(log, 50);
+  expect(new LogPositionFile(path).read(log)).toEqual({ position, arrived: 0 });
+});

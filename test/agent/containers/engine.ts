@@ -1,0 +1,170 @@
+// A container engine of a test file's own: podman with its own storage, on a socket in a temporary folder, and an image without a registry.
+
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { until } from '../../e2e/until.ts';
+
+/** Its root file system is busybox, with a user `app` beside root. */
+export const image = 'localhost/orion-test/busybox:1';
+
+const commands = [
+  'cat',
+  'echo',
+  'env',
+  'false',
+  'head',
+  'id',
+  'kill',
+  'ls',
+  'nc',
+  'printf',
+  'pwd',
+  'seq',
+  'sh',
+  'sleep',
+];
+const more = ['stty', 'tail', 'tar', 'touch', 'true'];
+
+const findProgram = (name: string): string | undefined =>
+  [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
+    .map((folder) => join(folder, name))
+    .find((path) => existsSync(path));
+
+/** Why there can be no containers here; undefined where they work. */
+export function noContainers(): string | undefined {
+  if (process.platform !== 'linux') return 'only Linux has containers';
+  if (process.getuid?.() !== 0) return 'the test starts an engine as root';
+  const missing = ['podman', 'runc', 'busybox'].filter((name) => findProgram(name) === undefined);
+  return missing.length === 0 ? undefined : `not installed here: ${missing.join(', ')}`;
+}
+
+export class TestEngine {
+  readonly folder = mkdtempSync(join(tmpdir(), 'orion-engine-'));
+  readonly socket = join(this.folder, 'podman.sock');
+  /** Those of the image, as a tar file. */
+  readonly files = join(this.folder, 'files.tar');
+  #close = (): Promise<void> => Promise.resolve();
+
+  static async start(): Promise<TestEngine> {
+    const engine = new TestEngine();
+    await engine.#prepare();
+    return engine;
+  }
+
+  /** `podman ARGS`, with the storage of this engine. */
+  podman(...args: readonly string[]): string {
+    return execFileSync('podman', [...this.#places, ...args], { env: this.#environment, encoding: 'utf8' });
+  }
+
+  async serve(): Promise<void> {
+    const args = [...this.#places, 'system', 'service', '--time', '0', `unix://${this.socket}`];
+    // Its monitors leave files where it was started.
+    const service = spawn('podman', args, { cwd: this.folder, env: this.#environment, stdio: 'ignore' });
+    const ended = once(service, 'exit');
+    this.#close = async () => {
+      service.kill('SIGKILL');
+      await ended;
+      rmSync(this.socket, { force: true });
+    };
+    await until('the engine listens', () => existsSync(this.socket));
+  }
+
+  /** The engine goes; its containers stay. */
+  async stop(): Promise<void> {
+    await this.#close();
+  }
+
+  async remove(): Promise<void> {
+    await this.stop();
+    this.podman('rm', '--all', '--force', '--time', '0');
+    this.#endMonitors();
+    for (const place of this.#mounted()) execFileSync('umount', ['--lazy', place]);
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** Podman keeps one for each command that ran in a container, for five minutes, and then looks into its folders. */
+  #endMonitors(): void {
+    for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+      try {
+        const [program = '', ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+        const isOurs = program.endsWith('conmon') && args.some((arg) => arg.startsWith(`${this.folder}/`));
+        if (isOurs) process.kill(Number(pid), 'SIGKILL');
+      } catch {
+        // It has ended.
+      }
+    }
+  }
+
+  /** What podman keeps mounted, in its own folders. */
+  #mounted(): readonly string[] {
+    const places = readFileSync('/proc/self/mountinfo', 'utf8')
+      .split('\n')
+      .map((line) => line.split(' ')[4] ?? '');
+    return places.filter((place) => place.startsWith(`${this.folder}/`)).toReversed();
+  }
+
+  get #places(): readonly string[] {
+    const at = (name: string): string => join(this.folder, name);
+    return ['--root', at('root'), '--runroot', at('run'), '--tmpdir', at('tmp')];
+  }
+
+  get #environment(): NodeJS.ProcessEnv {
+    const { PATH } = process.env;
+    return {
+      PATH,
+      HOME: this.folder,
+      CONTAINERS_CONF: join(this.folder, 'containers.conf'),
+      CONTAINERS_REGISTRIES_CONF: join(this.folder, 'registries.conf'),
+    };
+  }
+
+  async #prepare(): Promise<void> {
+    // As much as this machine permits.
+    const conf = `[containers]
+default_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+[network]
+network_config_dir = "${join(this.folder, 'networks')}"
+`;
+    writeFileSync(join(this.folder, 'containers.conf'), conf);
+    writeFileSync(
+      join(this.folder, 'registries.conf'),
+      '[[registry]]\nlocation = "127.0.0.1"\ninsecure = true\n',
+    );
+    const files = join(this.folder, 'files');
+    for (const folder of ['bin', 'etc', 'tmp', 'work']) mkdirSync(join(files, folder), { recursive: true });
+    copyFileSync(findProgram('busybox') ?? '', join(files, 'bin/busybox'));
+    chmodSync(join(files, 'bin/busybox'), 0o755);
+    for (const name of [...commands, ...more]) symlinkSync('busybox', join(files, 'bin', name));
+    writeFileSync(join(files, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\napp:x:1000:1000::/:/bin/sh\n');
+    writeFileSync(join(files, 'etc/group'), 'root:x:0:\napp:x:1000:\n');
+    execFileSync('tar', ['-C', files, '-cf', this.files, '.']);
+    this.podman(
+      'import',
+      '--change',
+      'WORKDIR /work',
+      '--change',
+      'CMD ["/bin/echo", "from the image"]',
+      this.files,
+      image,
+    );
+    await this.serve();
+  }
+}

@@ -1,0 +1,87 @@
+// Control groups of replicas: version 2 in folders that play the kernel's, and what this machine offers.
+
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ControlGroups, memoryKillsIn } from '../../agent/control-groups.ts';
+import { present } from '../../src/lib/assert.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { temporaryDirectory } from './rig.ts';
+
+const most = { cpu: 0.5, memory: 64 * 2 ** 20 };
+const own = '/system.slice/orion-agent.service';
+
+/** A machine with version 2 and an agent in the group `own`. */
+function second(files: Readonly<Record<string, string>> = {}): {
+  readonly root: string;
+  readonly groups: ControlGroups;
+} {
+  const root = temporaryDirectory();
+  mkdirSync(join(root, own), { recursive: true });
+  for (const [file, text] of Object.entries({
+    'cgroup.controllers': 'cpuset cpu io memory pids',
+    ...files,
+  })) {
+    writeFileSync(join(root, file), text);
+  }
+  const mounts = `24 30 0:22 / /proc rw - proc proc rw\n35 24 0:30 / ${root} rw,nosuid - cgroup2 cgroup2 rw\n`;
+  return { root, groups: new ControlGroups('me', { groups: `0::${own}\n`, mounts }) };
+}
+
+test('version 2: a start has a group beside that of the agent, with its limits', () => {
+  const { root, groups } = second({ 'cgroup.subtree_control': 'memory pids' });
+  const [made, other] = groups.make('web-0-7', most);
+  expect(other).toBeUndefined();
+  const { path, limited } = present(made, 'there is a group');
+  expect(limited).toEqual(['memory', 'cpu']);
+  expect(path.startsWith(join(root, 'system.slice/orion-replicas-me/web-0-7.'))).toBe(true);
+  const read = (...names: string[]): string => readFileSync(join(...names), 'utf8');
+  expect(read(path, 'memory.max')).toBe('67108864');
+  expect(read(path, 'memory.oom.group')).toBe('1');
+  expect(read(path, 'cpu.max')).toBe('50000 100000');
+  expect(read(root, 'cgroup.subtree_control')).toBe('+cpu'); // `memory` is there.
+  expect(existsSync(join(root, 'system.slice/orion-replicas-me/cgroup.subtree_control'))).toBe(true);
+  expect(existsSync(join(root, own, 'cgroup.subtree_control'))).toBe(false);
+});
+
+test('version 2: the limit of the unit of the agent stays that of its replicas', () => {
+  const { groups } = second({ [`${own}/memory.max`]: '1073741824\n', [`${own}/cpu.max`]: 'max 100000\n' });
+  expect(groups.make('a', most).map(({ limited }) => limited)).toEqual([['cpu']]);
+  expect(groups.make('a', { memory: most.memory })).toEqual([]);
+});
+
+test('version 2: kills for memory are those that the kernel counted', () => {
+  const folder = temporaryDirectory();
+  const count = (oom: number, kills: number): void =>
+    writeFileSync(join(folder, 'memory.events'), `low 0\nhigh 0\nmax 9\noom ${oom}\noom_kill ${kills}\n`);
+  expect(memoryKillsIn(folder)).toBeUndefined();
+  count(1, 0);
+  expect(memoryKillsIn(folder)).toBeUndefined();
+  count(1, 2);
+  expect(memoryKillsIn(folder)).toEqual({ wasAtLimit: true });
+  count(0, 1);
+  expect(memoryKillsIn(folder)).toEqual({ wasAtLimit: false });
+});
+
+test('a system without groups, or whose groups belong to others, limits nothing', () => {
+  expect(new ControlGroups('me', { groups: '', mounts: '' }).make('a', most)).toEqual([]);
+  const mounts = '35 24 0:30 / /proc/sys rw - cgroup2 cgroup2 rw\n';
+  expect(new ControlGroups('me', { groups: '0::/\n', mounts }).make('a', most)).toEqual([]);
+});
+
+test('groups that a dead agent left behind are removed, those of a living one stay', () => {
+  const { root, groups } = second();
+  const folder = join(root, 'system.slice');
+  const nowMs = Date.now();
+  const name = (ageMs: number): string => `a.${(nowMs - ageMs).toString(36)}`;
+  for (const group of [
+    `orion-replicas-me/${name(1)}`,
+    `orion-replicas-dead/${name(limits.abandonedGroupMs + 1)}`,
+    `orion-replicas-other/${name(1)}`,
+    'others/a',
+  ]) {
+    mkdirSync(join(folder, group), { recursive: true });
+  }
+  groups.prune(nowMs);
+  expect(readdirSync(folder).toSorted()).toEqual(['orion-agent.service', 'orion-replicas-other', 'others']);
+});

@@ -1,0 +1,171 @@
+// Secrets of replicas: an agent whose leader the test plays, with real processes. The agent's key is written once it runs, so that the two
+// speak plain text.
+
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import { newBoxKeys } from '../../src/security/sealing.ts';
+import { sealSecretFor } from '../../src/security/secrets.ts';
+import { until } from '../e2e/until.ts';
+import type { FakeGateway } from './fake-gateway.ts';
+import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
+
+const box = newBoxKeys();
+
+async function agentWithKey(): Promise<{ leader: FakeGateway; dataDir: string }> {
+  const leader = await gateway();
+  leader.capabilities = 'tolerant,health,hooks';
+  const { dataDir } = await agentFor(leader);
+  writeFileSync(join(dataDir, 'credentials.json'), JSON.stringify({ box }));
+  return { leader, dataDir };
+}
+
+type Used = Partial<NonNullable<Workload['usedSecrets']>>;
+
+/** `workload` with these secrets, sealed to the agent. */
+function using(id: string, workload: Workload, texts: Record<string, string | Buffer>, used: Used): Assigned {
+  const sealed = Object.entries(texts).map(([name, text]) => {
+    const { version, data, key } = sealSecretFor(
+      { generation: 1, publicKey: box.publicKey },
+      name,
+      Buffer.from(text),
+    );
+    return [name, { version, data, key }] as const;
+  });
+  const versions = Object.fromEntries(sealed.map(([name, { version }]) => [name, version]));
+  const usedSecrets = { env: {}, files: [], versions, bytes: 0, ...used };
+  return { ...assigned(id, { ...workload, usedSecrets }), secrets: Object.fromEntries(sealed) };
+}
+
+const writes = (file: string, value: string): string =>
+  `require('node:fs').writeFileSync(${JSON.stringify(file)}, ${value}); ${forever}`;
+
+const written = (file: string): Promise<string> =>
+  until('it has written', () => (existsSync(file) && readFileSync(file, 'utf8')) || undefined);
+
+test('a replica has its secrets in variables and files, which go with it', async () => {
+  const { leader, dataDir } = await agentWithKey();
+  const path = temporaryDirectory();
+  const source = writes('seen', 'JSON.stringify([process.env.URL, process.env.HOME, process.env.__secrets])');
+  const odd = `it's $(odd) \`x\` "ü"\\`;
+  leader.desire(
+    using(
+      'a',
+      script(source, { path }),
+      { db: `${odd}\n`, key: Buffer.from([0, 255, 10]) },
+      {
+        env: { URL: ['pg://me:', { secret: 'db' }, '@host'], HOME: [{ secret: 'db' }] },
+        files: [{ secret: 'key', path: 'tls.key' }],
+      },
+    ),
+  );
+  expect(JSON.parse(await written(join(path, 'seen')))).toEqual([`pg://me:${odd}@host`, odd, null]);
+  const file = join(path, 'tls.key');
+  expect([...readFileSync(file)]).toEqual([0, 255, 10]);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  const kept = readlinkSync(file);
+  expect(kept).toMatch(/^\/dev\/shm\//);
+  const record = readFileSync(join(dataDir, 'replicas', 'a.json'), 'utf8');
+  expect(record).not.toContain('odd');
+
+  leader.desire();
+  await until('its files are gone', () => !existsSync(kept) && !lstatSync(file, { throwIfNoEntry: false }));
+});
+
+test('replicas with a file of the same path: it stays until the last one has ended', async () => {
+  const { leader } = await agentWithKey();
+  const path = temporaryDirectory();
+  const one = (id: string): Assigned =>
+    using(
+      id,
+      script(writes(`${id}-runs`, "'1'"), { path }),
+      { key: id },
+      {
+        files: [{ secret: 'key', path: 'key' }],
+      },
+    );
+  const [a, b] = [one('a'), one('b')];
+  leader.desire(a);
+  await written(join(path, 'a-runs'));
+  leader.desire(a, b);
+  await written(join(path, 'b-runs'));
+  expect(readFileSync(join(path, 'key'), 'utf8')).toBe('b');
+  leader.desire(a);
+  await until('it leads to the other one', () => readFileSync(join(path, 'key'), 'utf8') === 'a');
+  leader.desire();
+  await until('it is gone', () => !lstatSync(join(path, 'key'), { throwIfNoEntry: false }));
+});
+
+test('hooks and health checks have the variables, too', async () => {
+  const { leader } = await agentWithKey();
+  const path = temporaryDirectory();
+  const replica = using(
+    'a',
+    script(forever, { path }),
+    { db: 'pass' },
+    {
+      env: { DB: [{ secret: 'db' }] },
+      files: [{ secret: 'db', path: 'db' }],
+    },
+  );
+  leader.desire({
+    ...replica,
+    hooks: { beforeStart: [{ command: ['/bin/sh', '-c', 'echo "$(cat db) $DB" > new; mv new hooked'] }] },
+    health: { ready: { command: ['/bin/sh', '-c', '[ "$DB" = pass ]'], everySeconds: 1 } },
+  });
+  expect(await written(join(path, 'hooked'))).toBe('pass pass\n');
+  await until('it is ready', () =>
+    leader.messages.some((message) => message.type === 'status' && message.ready === true),
+  );
+});
+
+test('commands beside a replica have its secrets also while the agent cannot write', async () => {
+  const { leader, dataDir } = await agentWithKey();
+  const path = temporaryDirectory();
+  const used = { env: { DB: [{ secret: 'db' }] } };
+  leader.desire(using('a', script(writes('ran', "'1'"), { path }), { db: 'pass' }, used));
+  await written(join(path, 'ran'));
+  mkdirSync(join(dataDir, 'replicas', 'a.secrets.new'));
+  const actions = [{ command: ['/bin/sh', '-c', 'echo "$DB"'] as [string, ...string[]] }];
+  const run = { id: 'r1', hook: 'afterDeploy', revision: 1, actions } as const;
+  leader.broadcast({ type: 'hook.run', service: 'web', assignmentId: 'a', run });
+  const { end } = await until('the hook has ended', () =>
+    leader.messages.find((message) => message.type === 'hook.end'),
+  );
+  expect(end).toMatchObject({ hasPassed: true, output: 'pass' });
+});
+
+test.each([
+  [
+    'was not sent',
+    {},
+    { env: { A: [{ secret: 'db' }] }, versions: { db: 'x' } },
+    /has not sent the secret "db"/,
+  ],
+  ['holds NUL', { db: 'a\0b' }, { env: { A: [{ secret: 'db' }] } }, /variable A holds NUL/],
+  [
+    'has no directory',
+    { db: 'a' },
+    { files: [{ secret: 'db', path: 'no/file' }] },
+    /directory .*no does not exist/,
+  ],
+])('a replica does not start when a secret %s, and says so', async (_what, texts, used, message) => {
+  const { leader } = await agentWithKey();
+  const path = temporaryDirectory();
+  leader.desire(using('a', script(writes('ran', "'1'"), { path, restart: 'never' }), texts, used));
+  const failed = await until('it has failed', () =>
+    leader.messages.find((one) => one.type === 'status' && one.state === 'failed'),
+  );
+  expect(failed).toMatchObject({ reason: 'SPAWN_FAILED', message: expect.stringMatching(message) });
+  expect(existsSync(join(path, 'ran'))).toBe(false);
+});

@@ -1,0 +1,59 @@
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { createRuntimes } from '../../agent/runtimes.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import { script, temporaryDirectory } from './rig.ts';
+import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'orion-wasm-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** What program.wat does is chosen by the name of its file. */
+function program(name: string, overrides: Partial<Workload> = {}, path = folder): Workload {
+  copyFileSync(join(import.meta.dirname, 'wasm/program.wasm'), join(path, `${name}.wasm`));
+  const { command: _command, ...workload } = script('', { restart: 'never' });
+  return { ...workload, path, runtime: 'wasm', entry: `${name}.wasm`, ...overrides };
+}
+
+const make = (options: Parameters<typeof createRuntimes>[0]): ReturnType<typeof createRuntimes>['wasm'] =>
+  createRuntimes(options).wasm;
+
+runtimeSuite('wasm', make, {
+  orderly: program('waiter'),
+  writer: program('liner'),
+  teller: program('teller'),
+  missing: { ...program('waiter'), entry: 'no-such-program' },
+});
+
+async function outputOf(workload: Workload): Promise<string> {
+  const rig = new RuntimeRig(make, workload);
+  const runtime = rig.runtime();
+  const { started, exited } = await rig.start(runtime);
+  await exited;
+  await rig.isGone(runtime, handleOf(started));
+  return rig.logs;
+}
+
+test('a WebAssembly program changes only the folders that are mounted for it to write', async () => {
+  const root = temporaryDirectory();
+  const folders = ['own', 'data', 'fixed'].map((name) => join(root, name));
+  for (const path of folders) {
+    mkdirSync(path);
+    writeFileSync(join(path, 'old'), '');
+  }
+  const [own = '', data = '', fixed = ''] = folders;
+  const mounts = [
+    { source: data, target: '/data' },
+    { source: fixed, target: '/fixed', readOnly: true as const },
+  ];
+  // 76: it may not.
+  expect(await outputOf(program('files', { mounts }, own))).toBe('76\n0\n0\n0\n76\n0\n');
+  expect(folders.map((path) => readdirSync(path))).toEqual([['files.wasm', 'old'], ['new', 'old'], ['old']]);
+});
+
+test('a WebAssembly program gets no more memory than its limit', async () => {
+  const resources = { cpu: 0, memory: 0, limits: { memory: 100 * 65_536 } };
+  expect(await outputOf(program('grower', { resources }))).toBe('96\n');
+});

@@ -1,0 +1,253 @@
+// A locked cluster: who may call which route, and what each role sees.
+
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import type { FastifyInstance } from 'fastify';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { buildApi } from '../../src/api/api.ts';
+import { createBodies } from '../../src/api/bodies.ts';
+import type { CallerFacts } from '../../src/api/callers.ts';
+import { routes } from '../../src/api/routes/table.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Token } from '../../src/protocol/objects.ts';
+import { type Role, roles } from '../../src/protocol/roles.ts';
+import { clusterKeysOf } from '../../src/security/cluster-keys.ts';
+import { AccessTokens } from '../../src/security/tokens.ts';
+import { assignment, setting } from '../cli/objects.ts';
+import { FakeClock } from '../lib/fake-clock.ts';
+import { FakeControlPlane } from './fake-control-plane.ts';
+import { noArchives } from './no-archives.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
+import { noPlan } from './no-plan.ts';
+
+const machines = { '10.0.0.7': 'agent', '10.0.0.8': 'peer' } as const;
+const keys = [clusterKeysOf(randomBytes(32)).token];
+const accessTokens = new AccessTokens(() => keys);
+
+let peer: FakeControlPlane;
+let clock: FakeClock;
+let app: FastifyInstance;
+
+beforeEach(() => {
+  peer = new FakeControlPlane();
+  clock = new FakeClock();
+  const access: CallerFacts = {
+    isLocked: () => true,
+    verifyToken: (token) => accessTokens.verify(token),
+    machineOf: ({ remoteAddress = '' }) => {
+      const role = machines[remoteAddress as keyof typeof machines];
+      return role === undefined ? undefined : { role, name: 'pi-1' };
+    },
+    tokenSigner: () => tokenOf,
+  };
+  ({ app } = buildApi({
+    access,
+    controlPlane: peer,
+    bodies: createBodies(),
+    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
+    logs: { open: () => () => {} },
+    planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
+    allowedHosts: [],
+    clock,
+    log: () => {},
+  }));
+});
+
+afterEach(() => app.close());
+
+const tokenObject = (name: string, role: Role, expiresAt?: string): Token => ({
+  ...setting(name, ''),
+  kind: 'Token',
+  spec: { role, ...(expiresAt !== undefined && { expiresAt }) },
+});
+
+async function tokenOf({ metadata, spec }: Token): Promise<string> {
+  const { name, uid } = metadata;
+  const token = await accessTokens.sign({ name, uid, role: spec.role, expiresMs: undefined }, undefined);
+  return token ?? '';
+}
+
+/** A token of that role that the cluster knows. */
+async function bearer(role: Role, expiresAt?: string): Promise<string> {
+  const object = tokenObject(`a-${role}`, role, expiresAt);
+  peer.view.tableOf('token').rows.set(object.metadata.name, object);
+  return `Bearer ${await tokenOf(object)}`;
+}
+
+const read = (url: string, authorization: string) => app.inject({ url, headers: { authorization } });
+
+test('each route is served to the callers that the table of routes names, and to nobody else', async () => {
+  const tokens = Object.fromEntries(await Promise.all(roles.map(async (role) => [role, await bearer(role)])));
+  const callers = {
+    nobody: {},
+    ...Object.fromEntries(roles.map((role) => [role, { headers: { authorization: tokens[role] ?? '' } }])),
+    agent: { remoteAddress: '10.0.0.7' },
+    peer: { remoteAddress: '10.0.0.8' },
+  };
+  const permitted: Record<string, readonly string[]> = {
+    public: Object.keys(callers),
+    readonly: ['readonly', 'developer', 'admin'],
+    developer: ['developer', 'admin'],
+    admin: ['admin'],
+    agent: ['agent', 'peer'],
+    peer: ['peer'],
+    developerOrAgent: ['developer', 'admin', 'agent', 'peer'],
+  };
+  peer.leaderStats.answers.push(...Object.keys(callers).map(() => 'NO_LEADER' as const));
+  for (const { method, path, access } of routes) {
+    const served: string[] = [];
+    for (const [name, how] of Object.entries(callers)) {
+      // HEAD goes with GET, and opens no stream.
+      const asked = {
+        method: method === 'get' ? ('HEAD' as const) : method,
+        url: path.replace('{name}', 'x'),
+      };
+      const { statusCode } = await app.inject({ ...asked, ...how });
+      if (statusCode !== 401 && statusCode !== 403) served.push(name);
+      clock.advance(60_001); // No refusal delays the next one.
+    }
+    expect({ path, served }).toEqual({ path, served: permitted[access] });
+  }
+});
+
+test('without a token there is nothing but health, and what has a proof of its own', () => {
+  const open = routes.filter(({ access }) => access === 'public').map(({ path }) => path);
+  const proving = ['/api/certificates/renew', '/api/join', '/api/security/offer'];
+  expect(open.toSorted()).toEqual([...proving, '/health', '/livez', '/ready', '/readyz']);
+});
+
+test('a token that is altered, unsigned, foreign, expired or revoked is refused', async () => {
+  const good = await bearer('admin');
+  expect((await read('/api/whoami', good)).json()).toEqual({ name: 'a-admin', role: 'admin' });
+  const [header = '', payload = '', signature = ''] = good.slice('Bearer '.length).split('.');
+  const encoded = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
+  const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as object;
+  const foreign = new AccessTokens(() => [clusterKeysOf(randomBytes(32)).token]);
+  const subject = { name: 'a-admin', uid: 'uid-a-admin', role: 'admin', expiresMs: undefined };
+  const bad = {
+    altered: `Bearer ${header}.${encoded({ ...claims, sub: 'root' })}.${signature}`,
+    unsigned: `Bearer ${encoded({ alg: 'none' })}.${payload}.`,
+    foreign: `Bearer ${await foreign.sign(subject, undefined)}`,
+    rubbish: 'Bearer x',
+    'of another scheme': 'Basic YTpi',
+    expired: await bearer('developer', '2020-01-01T00:00:00.000Z'),
+  };
+  for (const [why, authorization] of Object.entries(bad)) {
+    const answer = await read('/api/services', authorization);
+    expect([why, answer.statusCode, answer.json().code]).toEqual([why, 401, 'UNAUTHENTICATED']);
+    clock.advance(60_001);
+  }
+  peer.view.tableOf('token').rows.delete('a-admin');
+  expect((await read('/api/services', good)).statusCode).toBe(401);
+});
+
+test('a token has the role of its object, whatever the token says', async () => {
+  const authorization = await bearer('admin');
+  peer.view.tableOf('token').rows.set('a-admin', tokenObject('a-admin', 'readonly'));
+  expect((await read('/api/whoami', authorization)).json()).toEqual({ name: 'a-admin', role: 'readonly' });
+});
+
+test('the role readonly sees no value of a setting, and cannot find one out by selectors', async () => {
+  const secret = 'hunter2';
+  const row = assignment('hello-1');
+  const workload = {
+    ...row.spec.workload,
+    env: { DB: secret },
+    files: [{ setting: 'db', path: 'db', data: secret }],
+  };
+  peer.view.tableOf('setting').rows.set('db', setting('db', secret));
+  peer.view.tableOf('assignment').rows.set('hello-1', { ...row, spec: { ...row.spec, workload } });
+  const selectors = ['spec.data', 'spec.workload.env.DB'].map(
+    (field) => `?fieldSelector=${field}%3D${secret}`,
+  );
+  const [readonly, developer] = [await bearer('readonly'), await bearer('developer')];
+  for (const path of ['settings', 'settings/db', 'assignments', 'assignments/hello-1']) {
+    expect((await read(`/api/${path}`, developer)).body).toContain(secret);
+    const { statusCode, body } = await read(`/api/${path}`, readonly);
+    expect([path, statusCode, body.includes(secret), body.includes('(hidden)')]).toEqual([
+      path,
+      200,
+      false,
+      true,
+    ]);
+  }
+  const counts = async (authorization: string): Promise<number[]> => [
+    (await read(`/api/settings${selectors[0]}`, authorization)).json().items.length,
+    (await read(`/api/assignments${selectors[1]}`, authorization)).json().items.length,
+  ];
+  expect(await counts(developer)).toEqual([1, 1]);
+  expect(await counts(readonly)).toEqual([0, 0]);
+});
+
+test('a write is recorded under the name of its token, also if a peer passes it on', async () => {
+  const headers = { authorization: await bearer('developer'), 'content-type': 'application/json' };
+  const write = { method: 'PUT', url: '/api/settings/a', payload: '{"data":"b"}' } as const;
+  await app.inject({ ...write, headers });
+  const passed = { 'content-type': 'application/json', 'orion-caller': 'developer alice' };
+  await app.inject({ ...write, headers: passed, remoteAddress: '10.0.0.8' });
+  expect(peer.origins.map(({ actor }) => actor)).toEqual(['a-developer', 'alice']);
+  const answer = await app.inject({ ...write, headers: passed, remoteAddress: '10.0.0.7' });
+  expect(answer.statusCode).toBe(403);
+});
+
+test('repeated guesses from one address wait longer and longer, and valid callers do not', async () => {
+  const authorization = await bearer('readonly');
+  for (let count = 0; count < 5; count += 1)
+    expect((await read('/api/services', 'Bearer x')).statusCode).toBe(401);
+  let isAnswered = false;
+  const guess = read('/api/services', 'Bearer x').then((answer) => {
+    isAnswered = true;
+    return answer;
+  });
+  expect((await read('/api/services', authorization)).statusCode).toBe(200);
+  expect(isAnswered).toBe(false);
+  clock.advance(200);
+  expect((await guess).statusCode).toBe(401);
+});
+
+test('a watch ends with the token that began it', async () => {
+  const authorization = await bearer('readonly');
+  const address = await app.listen({ host: '127.0.0.1', port: 0 });
+  const [watch] = (await once(get(`${address}/api/watch`, { headers: { authorization } }), 'response')) as [
+    IncomingMessage,
+  ];
+  const ended = new Promise((resolve) => watch.on('error', resolve));
+  watch.resume();
+  clock.advance(limits.tokenLookMs);
+  expect(watch.destroyed).toBe(false);
+  peer.view.tableOf('token').rows.delete('a-readonly');
+  clock.advance(limits.tokenLookMs);
+  expect(await ended).toMatchObject({ code: 'ECONNRESET' });
+});
+
+test('a new token is answered once, and the cluster keeps what it may do', async () => {
+  const object = tokenObject('ci', 'developer');
+  peer.answer = (body) =>
+    body.kind === 'token.create' ? { kind: 'object', created: true, object } : undefined;
+  const headers = { authorization: await bearer('admin'), 'content-type': 'application/json' };
+  const create = (payload: object) => app.inject({ method: 'POST', url: '/api/tokens', headers, payload });
+  const answer = await create({ name: 'ci', role: 'developer', ttlSeconds: 60 });
+  expect(answer.statusCode).toBe(201);
+  expect(await accessTokens.verify(answer.json().token)).toEqual({ name: 'ci', uid: 'uid-ci' });
+  expect(peer.proposed).toEqual([{ kind: 'token.create', name: 'ci', role: 'developer', ttlSeconds: 60 }]);
+  for (const wrong of [{ name: 'ci' }, { name: 'C I', role: 'admin' }, { name: 'ci', role: 'root' }]) {
+    expect((await create(wrong)).statusCode).toBeGreaterThanOrEqual(400);
+  }
+  expect((await create({ name: 'ci', role: 'admin', ttlSeconds: 0.5 })).statusCode).toBe(422);
+});
+
+test('a peer answers by any name to those who have a token', async () => {
+  const authorization = await bearer('readonly');
+  const headers = { host: 'pi-1.local:6060' };
+  const answers = [
+    await app.inject({ url: '/api/services', headers: { ...headers, authorization } }),
+    await app.inject({ url: '/api/services', headers: { ...headers, origin: 'https://evil.example' } }),
+  ];
+  expect(answers.map(({ statusCode }) => statusCode)).toEqual([200, 401]);
+});

@@ -1,0 +1,30 @@
+// Of an open cluster: no machine has a certificate.
+
+import type { Locking } from '../../src/api/locking.ts';
+import type { Registrar } from '../../src/api/security.ts';
+import { OrionError } from '../../src/lib/errors.ts';
+
+const refuse = async (): Promise<never> => {
+  throw new OrionError('CONFLICT', 'This cluster is open.');
+};
+
+export const openRegistrar: Registrar = {
+  status: () => ({ mode: 'open', authorities: [], machines: [], plain: [], localAuthorities: [] }),
+  invite: refuse,
+  join: refuse,
+  renew: refuse,
+  rotate: refuse,
+  sealSecret: () => {
+    throw new OrionError('CONFLICT', 'This cluster is open.');
+  },
+  readCertificate: () => {
+    throw new OrionError('CONFLICT', 'This cluster is open.');
+  },
+};
+
+export const noLocking: Locking = {
+  lock: refuse,
+  offer: () => {
+    throw new OrionError('CONFLICT', 'This peer has credentials already.');
+  },
+};

@@ -1,0 +1,162 @@
+// Several peers with real stores, and APIs that ask each other, in one process.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { createHash } from 'node:crypto';
+import { buildApi } from '../../src/api/api.ts';
+import { createBodies } from '../../src/api/bodies.ts';
+import { PeerArchives } from '../../src/archives/archives.ts';
+import { ArchiveKeeper } from '../../src/archives/keeper.ts';
+import { ArchiveClient } from '../../src/client/archives.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import { nodeHttp } from '../../src/lib/node-http.ts';
+import type { ArchiveName } from '../../src/protocol/archives.ts';
+import type { ClusterView } from '../../src/protocol/api.ts';
+import { service } from '../cli/objects.ts';
+import { FakeControlPlane } from '../api/fake-control-plane.ts';
+import { noPlan } from '../api/no-plan.ts';
+import { noUsage } from '../api/no-usage.ts';
+import { noLocking, openRegistrar } from '../api/open-registrar.ts';
+
+export class ArchivePeer {
+  readonly id: string;
+  readonly directory: string;
+  readonly controlPlane = new FakeControlPlane();
+  readonly logged: string[] = [];
+  archives!: PeerArchives;
+  url = '';
+  isVoter = true;
+  /** What it says of itself. */
+  alarm: string | undefined;
+  /** Learners that may become voters when this peer leads. */
+  promotable: readonly string[] | undefined;
+  /** On its disk. */
+  freeBytes = 2 ** 40;
+  #stop = async (): Promise<void> => {};
+
+  constructor(id: string, directory: string) {
+    this.id = id;
+    this.directory = directory;
+  }
+
+  async start(): Promise<void> {
+    const { controlPlane } = this;
+    const log = (fields: object, message: string): void =>
+      void this.logged.push(`${message} ${JSON.stringify(fields)}`);
+    this.archives = await PeerArchives.open({
+      directory: this.directory,
+      controlPlane,
+      http: nodeHttp,
+      security: () => undefined,
+      clock: systemClock,
+      report: log,
+      freeBytes: async () => this.freeBytes,
+    });
+    const keeper = new ArchiveKeeper({
+      archives: this.archives,
+      controlPlane,
+      clock: systemClock,
+      alarm: (message) => (this.alarm = message),
+      setPromotable: (learners) => (this.promotable = learners),
+      report: log,
+    });
+    keeper.start();
+    const { app } = buildApi({
+      controlPlane,
+      bodies: createBodies(),
+      metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
+      logs: { open: () => () => {} },
+      planner: noPlan,
+      usage: noUsage,
+      archives: this.archives,
+      registrar: openRegistrar,
+      locking: noLocking,
+      allowedHosts: [],
+      log,
+    });
+    await app.listen({ host: '127.0.0.1', port: this.url === '' ? 0 : Number(new URL(this.url).port) });
+    this.url = `http://127.0.0.1:${(app.server.address() as AddressInfo).port}`;
+    this.#stop = async () => {
+      keeper.stop();
+      await app.close();
+      await this.archives.close();
+    };
+  }
+
+  /** The state of this peer has a service with these files from now on, or none. */
+  use(source: ArchiveName | undefined): void {
+    const before = this.controlPlane.view.services.get('web');
+    const { spec, ...row } = service('web');
+    const named = source && { digest: source.digest, bytes: source.bytes };
+    const after = named && { ...row, spec: { ...spec, source: named } };
+    this.controlPlane.write({ before, after });
+  }
+
+  async stop(): Promise<void> {
+    await this.#stop();
+    this.#stop = async () => {};
+  }
+}
+
+export class ArchiveCluster {
+  readonly #directory = mkdtempSync(join(tmpdir(), 'orion-archives-'));
+  readonly peers: ArchivePeer[] = [];
+
+  static async start(count: number): Promise<ArchiveCluster> {
+    const cluster = new ArchiveCluster();
+    for (let at = 1; at <= count; at += 1) {
+      const peer = new ArchivePeer(`pi-${at}`, join(cluster.#directory, `pi-${at}`));
+      peer.controlPlane.cluster = () => cluster.#seenBy(peer);
+      peer.controlPlane.peerApis = () => [
+        peer.url,
+        ...cluster.peers.filter((one) => one !== peer).map(({ url }) => url),
+      ];
+      cluster.peers.push(peer);
+      await peer.start();
+    }
+    return cluster;
+  }
+
+  /** Asks all of them, or these. */
+  client(peers: readonly ArchivePeer[] = this.peers): ArchiveClient {
+    return new ArchiveClient(nodeHttp, () => peers.map(({ url }) => ({ target: url })));
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.peers.map((peer) => peer.stop()));
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  #seenBy({ id: self }: ArchivePeer): ClusterView {
+    const peers = this.peers.map(({ id, url, isVoter }) => ({
+      id,
+      storeId: `disk-${id}`,
+      api: url,
+      voter: isVoter,
+    }));
+    return { self, peers } as unknown as ClusterView;
+  }
+}
+
+/** What an upload needs to know of `content`. */
+export function archiveOf(content: Buffer): {
+  readonly digest: string;
+  readonly bytes: number;
+  readonly read: (offset: number) => Readable;
+} {
+  const digest = `sha256:${createHash('sha256').update(content).digest('hex')}`;
+  return {
+    digest,
+    bytes: content.length,
+    read: (offset) => Readable.from([content.subarray(offset)], { objectMode: false }),
+  };
+}
+
+export async function contentOf(source: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const pieces: Uint8Array[] = [];
+  for await (const piece of source) pieces.push(piece);
+  return Buffer.concat(pieces);
+}

@@ -1,0 +1,51 @@
+// `orion export`: what it prints can be applied again, and asks for the same.
+
+import { afterEach, expect, test } from 'vitest';
+import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { Service } from '../../src/protocol/objects.ts';
+import { FakeApi } from './fake-api.ts';
+import { service } from './objects.ts';
+import { orion } from './terminal.ts';
+
+const apis: FakeApi[] = [];
+afterEach(() => {
+  for (const api of apis.splice(0)) api.stop();
+});
+
+async function exported(services: readonly Service[], names: readonly string[]): Promise<string> {
+  const list = (items: readonly unknown[]) => ({ body: { resourceVersion: '7', items } });
+  const api = await FakeApi.start({ 'GET /api/services': list(services), 'GET /api/routes': list([]) });
+  apis.push(api);
+  const { stdout, stderr } = await orion(['export', ...names, '--peers', api.url]);
+  expect(stderr).toBe('');
+  return stdout;
+}
+
+const owned = (name: string, owner: string, spec: Partial<Service['spec']> = {}): Service => {
+  const one = service(name);
+  return { ...one, metadata: { ...one.metadata, owner }, spec: { ...one.spec, ...spec } };
+};
+
+test('a service comes back as it is, without defaults', async () => {
+  const web = owned('web', 'shop', { env: { A: '1' }, stop: { signal: 'SIGINT', graceSeconds: 10 } });
+  const text = await exported([web, owned('db', 'shop')], ['web']);
+  const [manifest] = parseManifests(text, 'yaml');
+  expect(manifest).toEqual({ owner: 'shop', services: [{ name: 'web', labels: {}, spec: web.spec }] });
+  expect(text).toContain('# "shop" has more services');
+  expect(text).not.toMatch(/placement|restart|graceSeconds/);
+});
+
+test('files in the cluster and a stop are told in comments', async () => {
+  const source = { digest: `sha256:${'a'.repeat(64)}`, bytes: 5 };
+  const site = owned('site', 'site', { source, path: '/', stopped: true });
+  const text = await exported([site], ['site']);
+  expect(text).toContain('# It is stopped, which no manifest says: orion start site');
+  expect(text).toContain('# These files are in the cluster.');
+  const { stopped: _stopped, ...spec } = site.spec;
+  expect(parseManifests(text, 'yaml')[0]?.services[0]?.spec).toEqual(spec);
+});
+
+test('services of several owners are several manifests', async () => {
+  const text = await exported([owned('a', 'one'), owned('b', 'two')], ['a', 'b']);
+  expect(parseManifests(text, 'yaml').map(({ owner }) => owner)).toEqual(['one', 'two']);
+});

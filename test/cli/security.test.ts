@@ -1,0 +1,75 @@
+// `orion cert …` and `orion cluster invite`: what is sent, and what people read.
+
+import { afterEach, expect, test } from 'vitest';
+import type { SecurityAnswer } from '../../src/protocol/machines.ts';
+import { FakeApi } from './fake-api.ts';
+import { orion } from './terminal.ts';
+
+const apis: FakeApi[] = [];
+afterEach(() => {
+  for (const api of apis.splice(0)) api.stop();
+});
+
+async function apiWith(answers: Parameters<typeof FakeApi.start>[0]): Promise<FakeApi> {
+  const api = await FakeApi.start(answers);
+  apis.push(api);
+  return api;
+}
+
+const day = (date: string): string => `${date}T00:00:00.000Z`;
+
+const locked: SecurityAnswer = {
+  mode: 'locked',
+  authorities: [
+    { fingerprint: 'aa'.repeat(32), expires: day('2035-01-01') },
+    { fingerprint: 'bb'.repeat(32), expires: day('2036-01-01') },
+  ],
+  machines: [
+    { role: 'agent', name: 'pi-2', since: day('2026-01-01'), expires: day('2026-04-01'), renewed: false },
+    { role: 'peer', name: 'pi-1', since: day('2026-01-01'), expires: day('2026-05-01'), renewed: true },
+  ],
+  plain: [],
+  localAuthorities: [],
+};
+
+test('cert status names each certificate, its end, and who has not renewed', async () => {
+  const shop = {
+    metadata: { name: 'shop', createdAt: day('2026-01-01') },
+    spec: { hosts: ['shop.example.org'], issuer: 'file' },
+    status: { notAfter: day('2036-02-01'), conditions: [] },
+  };
+  const api = await apiWith({
+    'GET /api/security': { body: locked },
+    'GET /api/certificates': { body: { items: [shop], resourceVersion: '9' } },
+  });
+  const { stdout, exitCode } = await orion(['cert', 'status', '--peers', api.url]);
+  expect(exitCode).toBe(0);
+  expect(stdout).toMatch(/^agent\/pi-2 +2026-01-01 +2026-04-01 +earlier$/m);
+  expect(stdout).toMatch(/^peer\/pi-1 +2026-01-01 +2026-05-01 +current$/m);
+  expect(stdout).toContain('authority bbbbbbbbbbbbbbbb, valid until 2036-01-01');
+  expect(stdout).toContain('waits for 1 of 2 machines');
+  expect(stdout).toMatch(/^shop +shop.example.org +file +2036-02-01 /m);
+});
+
+test('cert status of an open cluster says that nothing is encrypted', async () => {
+  const api = await apiWith({
+    'GET /api/security': { body: { mode: 'open', authorities: [], machines: [] } },
+  });
+  const { stdout } = await orion(['cert', 'status', '--peers', api.url]);
+  expect(stdout).toContain('This cluster is open');
+});
+
+test('cert rotate --finish forgets earlier keys, and tells the new text of the own token', async () => {
+  const api = await apiWith({ 'POST /api/security/rotate': { body: { ...locked, token: 'abc.def' } } });
+  const { stdout } = await orion(['cert', 'rotate', '--finish', '--peers', api.url]);
+  expect(api.asked.at(-1)?.body).toBe('{"finish":true}');
+  expect(stdout).toContain('yours is now abc.def');
+});
+
+test('cluster invite prints the token alone, and beside it what to do with it', async () => {
+  const api = await apiWith({ 'POST /api/invites': { status: 201, body: { token: 'T0KEN', expires: '' } } });
+  const { stdout, stderr } = await orion(['cluster', 'invite', '--agent', '--peers', api.url]);
+  expect(stdout).toBe('T0KEN\n');
+  expect(stderr).toContain('orion cluster join T0KEN');
+  expect(api.asked.at(-1)?.body).toBe('{"role":"agent"}');
+});

@@ -1,0 +1,102 @@
+// `orion start` of something new: what the cluster is asked for, and what is refused before.
+
+import { afterEach, expect, test } from 'vitest';
+import { parseManifests } from '../../src/protocol/manifest.ts';
+import { FakeApi } from './fake-api.ts';
+import { node, service } from './objects.ts';
+import { orion } from './terminal.ts';
+
+const apis: FakeApi[] = [];
+afterEach(() => {
+  for (const api of apis.splice(0)) api.stop();
+});
+
+const withContainers = node('pi-1', '10.0.0.1');
+withContainers.status.runtimes.push('container');
+const nodes = (items: readonly unknown[]) => ({ body: { resourceVersion: '7', items } });
+const applied = {
+  status: 202,
+  body: {
+    status: 'accepted',
+    resourceVersion: '8',
+    changes: [{ kind: 'Service', name: 'web', action: 'created' }],
+  },
+};
+
+async function started(
+  args: readonly string[],
+  answers: Parameters<typeof FakeApi.start>[0] = {},
+): Promise<{ readonly exitCode: number; readonly stderr: string; readonly specs: readonly unknown[] }> {
+  const api = await FakeApi.start({
+    'GET /api/nodes': nodes([withContainers]),
+    'POST /api/apply': applied,
+    ...answers,
+  });
+  apis.push(api);
+  const { exitCode, stderr } = await orion(['start', ...args, '--no-wait', '--peers', api.url]);
+  const requests = api.asked.filter(({ url }) => url === '/api/apply');
+  const specs = requests.flatMap(({ body }) =>
+    parseManifests(body, 'json').flatMap(({ services }) => services.map(({ spec }) => spec)),
+  );
+  return { exitCode, stderr, specs };
+}
+
+test('an image runs under its name, at the port that is asked for', async () => {
+  const { exitCode, stderr, specs } = await started([
+    'me/web:3',
+    '--port',
+    '8080:90',
+    '--replicas',
+    '2',
+    '-e',
+    'A=b=c',
+  ]);
+  expect([exitCode, stderr]).toEqual([0, 'service/web runs the image me/web:3\n']);
+  expect(specs).toMatchObject([
+    {
+      image: 'me/web:3',
+      replicas: 2,
+      env: { A: 'b=c' },
+      ports: [{ target: 90 }],
+      publish: { http: { port: 8080 } },
+    },
+  ]);
+});
+
+test('started again, it keeps what is not said anew, and runs even if it was stopped', async () => {
+  const web = service('web');
+  const spec = { ...web.spec, replicas: 5, env: { A: '1', B: '1' }, stopped: true };
+  const existing = { body: { ...web, spec } };
+  const answers = { 'GET /api/services/web': existing, 'POST /api/services/web/start': existing };
+  const { exitCode, specs } = await started(['me/web:4', '-e', 'B=2'], answers);
+  expect(exitCode).toBe(0);
+  expect(specs).toMatchObject([
+    { image: 'me/web:4', runtime: 'container', replicas: 5, env: { A: '1', B: '2' } },
+  ]);
+  expect(apis[0]?.asked.at(-1)?.url).toBe('/api/services/web/start');
+});
+
+test.each([
+  [['wbe'], {}, 'no node runs containers, and there is no service or file "wbe"'],
+  [['./wbe'], {}, 'there is no service, file or folder "./wbe"'],
+  [['me/web', '--port', '99999'], {}, '--port "99999" is no port'],
+  [
+    ['web', '--replicas', '3'],
+    { 'GET /api/services/web': { body: service('web') } },
+    '--replicas would change it',
+  ],
+  [
+    ['me/web'],
+    {
+      'GET /api/services/web': {
+        body: { ...service('web'), metadata: { ...service('web').metadata, owner: 'shop' } },
+      },
+    },
+    'service/web belongs to the manifest "shop"',
+  ],
+])('%j is refused before anything is applied', async (args, answers, message) => {
+  const given = { 'GET /api/nodes': nodes([node('pi-1', '10.0.0.1')]), ...answers };
+  const { exitCode, stderr, specs } = await started(args, given);
+  expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(message)]);
+  expect(specs).toEqual([]);
+});

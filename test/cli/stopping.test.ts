@@ -1,0 +1,47 @@
+// `orion stop` and `orion start` of services, and what other commands say of a stopped one.
+
+import { afterEach, expect, test } from 'vitest';
+import { FakeApi } from './fake-api.ts';
+import { service } from './objects.ts';
+import { orion } from './terminal.ts';
+
+const apis: FakeApi[] = [];
+afterEach(() => {
+  for (const api of apis.splice(0)) api.stop();
+});
+
+const stopped = { ...service('web'), spec: { ...service('web').spec, replicas: 3, stopped: true as const } };
+
+async function apiWith(answers: Parameters<typeof FakeApi.start>[0]): Promise<FakeApi> {
+  const api = await FakeApi.start(answers);
+  apis.push(api);
+  return api;
+}
+
+test('stop names the replicas that come back; start runs them', async () => {
+  const api = await apiWith({
+    'GET /api/services/web': { body: stopped },
+    'POST /api/services/web/stop': { body: stopped },
+    'POST /api/services/web/start': { body: service('web') },
+  });
+  const stop = await orion(['stop', 'service/web', '--peers', api.url]);
+  expect([stop.exitCode, stop.stdout]).toEqual([
+    0,
+    'service/web stopped, with 3 replica(s) to come back: orion start web\n',
+  ]);
+  const start = await orion(['start', 'web', '--peers', api.url]);
+  expect([start.exitCode, start.stdout]).toEqual([0, 'service/web started\n']);
+});
+
+test('nothing is stopped when one of the services is not there', async () => {
+  const api = await apiWith({ 'GET /api/services/web': { body: service('web') } });
+  const { exitCode, stderr } = await orion(['stop', 'web', 'wbe', '--peers', api.url]);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('/api/services/wbe')]);
+  expect(api.asked.map(({ method }) => method)).toEqual(['GET', 'GET']);
+});
+
+test('scale says that the service stays stopped', async () => {
+  const api = await apiWith({ 'POST /api/services/web/scale': { body: stopped } });
+  const { stdout } = await orion(['scale', 'web', '3', '--peers', api.url]);
+  expect(stdout).toBe('service/web scaled to 3; it stays stopped until orion start web\n');
+});

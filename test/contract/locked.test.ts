@@ -1,0 +1,76 @@
+// The operations of locked clusters against the OpenAPI document: each is carried out once, and its answer judged.
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { openApiDocument } from '../../src/api/openapi.ts';
+import { type InviteAnswer, provedText } from '../../src/protocol/machines.ts';
+import { newMachineKeys } from '../../src/security/certify.ts';
+import { parseInvitation } from '../../src/security/invitation.ts';
+import { signatureOf } from '../../src/security/public-key.ts';
+import type { Cluster } from '../e2e/cluster.ts';
+import { request } from '../e2e/http.ts';
+import { startLocked } from '../e2e/locked.ts';
+import { selfSigned } from '../proxy/http/self-signed.ts';
+import { Contract, lockedTags } from './contract.ts';
+
+/** They lock a cluster that is open (test/e2e/lock.test.ts). */
+const ofOpenClusters = ['post /api/security/lock', 'post /api/security/offer'];
+
+let cluster: Cluster;
+const contract = new Contract(openApiDocument(), (tag) => lockedTags.includes(tag));
+
+beforeAll(async () => {
+  ({ cluster } = await startLocked({ peers: 1, agents: 0 }));
+  const { security } = cluster;
+  await cluster.until('the state has the certificates', async () => {
+    const { status } = await request(`${cluster.peerUrls()[0]}/api/whoami`, { security });
+    return status === 200;
+  });
+});
+afterAll(() => cluster.stop());
+
+/** The answer to an administrator. */
+async function ask(name: string, body?: object): Promise<unknown> {
+  const [method = '', path = ''] = name.split(' ');
+  const url = `${cluster.peerUrls()[0]}${path.replace('{name}', 'one')}`;
+  const options = { method: method.toUpperCase(), security: cluster.security, body, timeoutMs: 60_000 };
+  const answer = await request<unknown>(url, options);
+  const text = answer.body === '' ? '' : JSON.stringify(answer.body);
+  const headers = Object.fromEntries(answer.headers.entries());
+  expect([name, contract.judge(name, { status: answer.status, headers, text })]).toEqual([
+    name,
+    expect.stringMatching(/^20[0-4]$/),
+  ]);
+  return answer.body;
+}
+
+test('every operation of a locked cluster answers what the document says', async () => {
+  await ask('get /api/whoami');
+  await ask('post /api/tokens', { name: 'one', role: 'readonly' });
+  await ask('put /api/secrets/{name}', { data: 'first' });
+  await ask('put /api/secrets/{name}', { data: 'second' });
+  for (const host of ['a.example', 'b.example']) {
+    const { chain, privateKey } = selfSigned(host);
+    await ask('put /api/certificates/{name}', { chain, key: privateKey });
+  }
+  for (const kind of ['tokens', 'secrets', 'certificates']) {
+    await ask(`get /api/${kind}`);
+    await ask(`get /api/${kind}/{name}`);
+    await ask(`delete /api/${kind}/{name}`);
+  }
+  const { secret } = parseInvitation(
+    ((await ask('post /api/invites', { role: 'agent' })) as InviteAnswer).token,
+  );
+  const { publicKey, privateKey, box } = newMachineKeys();
+  const machine = { role: 'agent', name: 'one', publicKey, box: box.publicKey, addresses: [] } as const;
+  const proof = signatureOf(provedText(secret, machine), privateKey);
+  await ask('post /api/join', { secret, machines: [{ ...machine, proof }] });
+  await ask('post /api/certificates/renew', { addresses: ['127.0.0.1'] });
+  await ask('post /api/security/rotate', {});
+  await ask('get /api/security');
+
+  expect(contract.failures).toEqual([]);
+  const successes = contract
+    .missing([])
+    .filter((place) => / 20\d$/.test(place) && !ofOpenClusters.some((name) => place.startsWith(name)));
+  expect(successes).toEqual([]);
+});

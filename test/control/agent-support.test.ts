@@ -1,0 +1,60 @@
+// Services run only where the agent supports what they use: agents of different builds share a cluster.
+
+import { expect, test } from 'vitest';
+import type { Capability } from '../../src/protocol/capabilities.ts';
+import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import { whyOf } from '../../src/protocol/why.ts';
+import { applying } from '../state/lab.ts';
+import { World } from './world.ts';
+
+const checked: Partial<ServiceSpec> = {
+  health: { ready: { tcp: 'http' } },
+};
+
+/** pi-1 with an agent of this build, pi-2 with one that has `capabilities`. */
+function worldWith(capabilities: readonly Capability[]): World {
+  const world = new World();
+  world.lab.raiseLevel(2);
+  world.control.start(1);
+  world.connect('pi-1');
+  world.connect('pi-2', { capabilities });
+  return world;
+}
+
+test('a service with health checks avoids a node whose agent is too old; one without does not', async () => {
+  const world = worldWith([]);
+  world.run(applying('shop', { web: { replicas: 2, ...checked }, plain: { replicas: 2 } }));
+  await world.settle();
+  expect(world.replicas('web')).toEqual(['0@pi-1', '1@pi-1']);
+  expect(world.replicas('plain')).toContain('0@pi-2');
+});
+
+test('each field asks for its own capability, and `why` names the agent to upgrade', async () => {
+  const world = worldWith(['health']);
+  world.run(applying('shop', { web: { replicas: 1, ...checked, onIsolation: 'stop' } }));
+  const { services, nodes } = world.lab.state;
+  const why = whyOf('web', {
+    services: [...services.values()],
+    nodes: [...nodes.values()],
+    assignments: [],
+    events: [],
+    wallMs: 0,
+  });
+  const verdicts = why?.nodes.map(({ filters }) => filters.find(({ filter }) => filter === 'agent')?.detail);
+  expect(verdicts).toEqual([
+    'supports health, onIsolation',
+    'upgrade the agent of pi-2: it does not support onIsolation',
+  ]);
+});
+
+test('once the agent is upgraded, its node takes such services', async () => {
+  const world = worldWith([]);
+  world.run(applying('shop', { web: { replicas: 2, placement: apart, ...checked } }));
+  await world.settle();
+  expect(world.condition('web', 'Placed')).toContain('1 node(s) have an agent too old for health');
+  world.connect('pi-2');
+  await world.settle();
+  expect(world.replicas('web')).toEqual(['0@pi-1', '1@pi-2']);
+});
+
+const apart = { labels: {}, strategy: 'spread', apart: true } as const;

@@ -1,0 +1,87 @@
+// How many replicas a service with `scale` gets.
+
+import { expect, test } from 'vitest';
+import { Autoscaler, type Load } from '../../src/control/autoscaler.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Scale } from '../../src/protocol/scaling.ts';
+import { applying } from '../state/lab.ts';
+import { World } from './world.ts';
+
+async function scaled(scale: Scale, cpu = 1) {
+  const world = new World();
+  world.lab.raiseLevel(2);
+  world.control.start(1);
+  for (const node of ['n1', 'n2', 'n3', 'n4']) world.connect(node, { cpu: 100 });
+  const apply = (replicas: number) =>
+    world.run(applying('web', { web: { replicas, resources: { cpu, memory: 0 }, scale } }));
+  apply(1);
+  await world.settle();
+  let nowMs = 0; // settling takes no time
+  const load: { cpu?: number; requestsPerSecond?: number } = {};
+  const scaler = new Autoscaler({
+    view: world.lab.state,
+    loadOf: (): Load => ({ cpu: load.cpu, requestsPerSecond: load.requestsPerSecond }),
+    propose: async (term, body) => {
+      expect(term).toBe(1);
+      const result = world.run(body);
+      return { result };
+    },
+    nowMs: () => nowMs,
+    onError: (error) => world.errors.push(error),
+  });
+  scaler.start(1);
+  /** Lets it look for so many seconds. */
+  const pass = async (seconds: number): Promise<number> => {
+    for (let left = seconds * 1_000; left > 0; left -= limits.scaleEveryMs) {
+      nowMs += limits.scaleEveryMs;
+      scaler.tick();
+      await world.settle();
+    }
+    expect(world.errors).toEqual([]);
+    return world.running('web').length;
+  };
+  return { world, load, scaler, pass, apply };
+}
+
+test('more load brings more replicas, at most twice as many at once and never above max', async () => {
+  const { load, pass, world } = await scaled({ min: 1, max: 6, requestsPerSecond: 100, downSeconds: 60 });
+  expect(await pass(60)).toBe(1); // nobody tells of a load
+  load.requestsPerSecond = 105;
+  expect(await pass(30)).toBe(1); // within a tenth
+  load.requestsPerSecond = 10_000;
+  expect(await pass(10)).toBe(2);
+  expect(await pass(10)).toBe(4);
+  expect(await pass(20)).toBe(6);
+  const messages = [...world.lab.state.events.values()]
+    .filter(({ spec }) => spec.reason === 'Scaled')
+    .map(({ spec }) => spec.message);
+  expect(messages).toContain(
+    'scaled from 1 to 2 replicas: its replicas answer 10000.0 requests/s on average, and should answer 100',
+  );
+});
+
+test('fewer replicas are left only when they were enough for downSeconds, and by a leader that saw it', async () => {
+  const { load, pass, scaler } = await scaled({ min: 2, max: 9, cpu: 50, downSeconds: 60 }, 2);
+  expect(await pass(10)).toBe(2);
+  load.cpu = 2;
+  expect(await pass(30)).toBe(9);
+  load.cpu = 0.1;
+  expect(await pass(50)).toBe(9);
+  scaler.start(1);
+  expect(await pass(50)).toBe(9);
+  delete load.cpu;
+  expect(await pass(10)).toBe(9);
+  load.cpu = 0.1;
+  expect(await pass(50)).toBe(9); // what was needed in between is not known
+  expect(await pass(30)).toBe(2);
+});
+
+test('an apply keeps the number, and people cannot change it by hand', async () => {
+  const { load, pass, apply, world } = await scaled({ min: 1, max: 9, requestsPerSecond: 10 });
+  load.requestsPerSecond = 40;
+  expect(await pass(30)).toBe(4);
+  expect(apply(1)).toMatchObject({ changes: [{ action: 'unchanged' }] });
+  expect(world.lab.service('web').spec.replicas).toBe(4);
+  expect(world.lab.service('web').status.revision).toBe(1);
+  expect(world.run({ kind: 'service.scale', name: 'web', replicas: 2 })).toMatchObject({ code: 'CONFLICT' });
+});

@@ -1,0 +1,77 @@
+// A locked cluster of three boxes: everybody works over TLS, and callers that belong to none of them are refused.
+
+import { expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { OrionClient } from '../../src/client/index.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { openWebSocket } from '../../src/lib/sockets.ts';
+import { fingerprintOf } from '../../src/security/trust.ts';
+import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns';
+import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
+import { testCluster } from '../security/test-cluster.ts';
+import { request } from './http.ts';
+import { startLocked, tokenFor } from './locked.ts';
+
+test('three peers and their agents work over TLS alone, also after the leader was killed', async () => {
+  const { cluster, signer } = await startLocked({ peers: 3, agents: 2 });
+  onTestFinished(() => cluster.stop());
+  const token = await tokenFor(cluster, 'tests');
+  const peers = cluster.peerUrls();
+  const byHash = new OrionClient({
+    peers,
+    ca: fingerprintOf(new X509Certificate(signer.certificate)),
+    token,
+  });
+  const script = "console.log('hello'); setInterval(() => {}, 1000);";
+  const manifest = JSON.stringify(cluster.manifest('locked', [{ name: 'web', script, replicas: 2 }]));
+  await byHash.apply(manifest, { format: 'json' });
+  await cluster.untilRuns('web', 2);
+  const lines: string[] = [];
+  for await (const { line } of byHash.logs('web')) lines.push(line);
+  expect(lines).toEqual(['hello', 'hello']);
+
+  const leader = await cluster.leader();
+  await leader.kill();
+  const byCertificate = new OrionClient({ peers, ca: signer.certificate, token });
+  await byCertificate.scale('web', 3);
+  await cluster.untilRuns('web', 3);
+});
+
+test('strangers, foreign certificates and agents that act for others are refused', async () => {
+  const { cluster, signer } = await startLocked({ peers: 1, agents: 2 });
+  onTestFinished(() => cluster.stop());
+  const api = cluster.peerUrls()[0] ?? '';
+  expect(await request(`${api}/api/services`)).toMatchObject({ status: 403, body: { code: 'LOCKED' } });
+  const anybody = { peers: [api], ca: signer.certificate };
+  await expect(new OrionClient(anybody).list('services')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  const elsewhere = await testCluster(signer.domain);
+  const misled = new OrionClient({ peers: [api], ca: elsewhere.authority.certificate });
+  await expect(misled.list('services')).rejects.toThrow(/not signed by the authority/);
+
+  /** What a peer says to an agent that says that it is `node`. */
+  const greet = (node: string, security?: Credentials): Promise<string> =>
+    new Promise((resolve) => {
+      const socket =
+        security === undefined
+          ? new WebSocket(`${api.replace('http', 'ws')}/ws`)
+          : openWebSocket({ target: api, security }, '/ws', { lookup });
+      socket.on('error', (error) => resolve(messageOf(error)));
+      socket.on('message', (data: Buffer) => resolve(data.toString()));
+      socket.on('close', (code) => resolve(`closed without a word: ${code}`));
+      socket.on('open', () => {
+        const runtimes = ['node'];
+        const capacity = { cpu: 1, memory: 1_000_000 };
+        const about = { agentId: 'a'.repeat(32), name: node, address: '127.0.0.1', labels: {}, running: [] };
+        socket.send(
+          JSON.stringify({ type: 'hello', protocol: 1, nodeId: node, ...about, capacity, runtimes }),
+        );
+      });
+    });
+  const own = new CredentialFile(cluster.agents[0]?.dataDir ?? '').current;
+  expect(await greet('node-2', own)).toMatch(/certificate is that of node \\"node-1\\"/);
+  expect(await greet('node-2')).toMatch(/403/);
+  const foreign = await elsewhere.credentialsOf({ role: 'agent', name: 'node-2' });
+  const misledAgent = { ...foreign, authorities: [signer.certificate] };
+  expect(await greet('node-2', misledAgent)).toMatch(/401/);
+});

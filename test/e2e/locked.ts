@@ -1,0 +1,94 @@
+// A locked cluster of real processes: as `Cluster` makes it, with the credentials of one authority in every data directory.
+//
+// `cluster.security` is the identity of its first peer: with it, requests of tests speak for an administrator.
+
+import { createPublicKey } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { present } from '../../src/lib/assert.ts';
+import { recipientOf } from '../../src/protocol/security.ts';
+import { tokenOfBox } from '../../src/security/box-token.ts';
+import { issueHere } from '../../src/security/certificate.ts';
+import { certify, newMachineKeys, recordOf, type Signer, signerOf } from '../../src/security/certify.ts';
+import { newSecret, sealAuthorityKey, sealSecret } from '../../src/security/cluster-secret.ts';
+import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
+import { writeFirstCommand } from '../../src/security/first-command.ts';
+import { type Identity, newDomain } from '../../src/security/identity.ts';
+import { newAuthority } from '../../src/security/issuing.ts';
+import { keyHashOf } from '../../src/security/public-key.ts';
+import { newRecoveryKey } from '../../src/security/recovery-key.ts';
+import { Cluster, type ClusterOptions } from './cluster.ts';
+
+export interface LockedCluster {
+  readonly cluster: Cluster;
+  readonly signer: Signer;
+}
+
+/** Resolves once every peer and every node is ready. */
+export async function startLocked(options: ClusterOptions = {}): Promise<LockedCluster> {
+  const cluster = await Cluster.create(options);
+  try {
+    const signer = await equip(cluster);
+    await cluster.startAll();
+    return { cluster, signer };
+  } catch (error) {
+    await cluster.stop();
+    throw error;
+  }
+}
+
+/** An admin token of this name, as people on the box of its first peer get it. */
+export function tokenFor(cluster: Cluster, name: string): Promise<string> {
+  const { dataDir, api } = present(cluster.peers[0], 'a cluster has peers');
+  return cluster.until(`${name} has a token`, () => tokenOfBox({ directory: dataDir, api, name }));
+}
+
+async function equip(cluster: Cluster): Promise<Signer> {
+  const nowMs = Date.now();
+  const domain = newDomain();
+  const signer = signerOf(domain, await newAuthority(domain, nowMs, issueHere));
+  const identities: readonly Identity[] = [
+    ...cluster.peers.map(({ id }) => ({ role: 'peer', name: id }) as const),
+    ...cluster.agents.map(({ id }) => ({ role: 'agent', name: id }) as const),
+  ];
+  const machines = await Promise.all(identities.map((identity) => machineOf(signer, identity, nowMs)));
+  const secret = newSecret(1);
+  const recovery = newRecoveryKey().publicKey;
+  const boxes = [
+    ['recovery', recovery],
+    ...machines.flatMap(({ record }) =>
+      record.role === 'peer' ? [[recipientOf(record.name), record.box]] : [],
+    ),
+  ] as const;
+  const command = {
+    kind: 'security.found',
+    mode: 'locked',
+    domain,
+    authority: recordOf(signer),
+    authorityKey: sealAuthorityKey(secret, signer, domain),
+    secret: Object.fromEntries(boxes.map(([to = '', box = '']) => [to, sealSecret(secret, domain, box)])),
+    recoveryKey: recovery,
+    machines: machines.map(({ record }) => record),
+  } as const;
+  for (const [at, { dataDir }] of [...cluster.peers, ...cluster.agents].entries()) {
+    mkdirSync(dataDir, { recursive: true });
+    const credentials = machines[at]?.credentials;
+    if (credentials !== undefined) new CredentialFile(dataDir).replace(credentials);
+  }
+  for (const { dataDir } of cluster.peers) writeFirstCommand(dataDir, command); // the first leader proposes it
+  cluster.security = machines[0]?.credentials;
+  return signer;
+}
+
+async function machineOf(signer: Signer, identity: Identity, nowMs: number) {
+  const { publicKey, privateKey, box } = newMachineKeys();
+  const subject = { identity, publicKey, addresses: ['127.0.0.1'] };
+  const { certificate, issued } = await certify(signer, subject, { nowMs, issue: issueHere });
+  const credentials: Credentials = {
+    certificates: [certificate],
+    privateKey,
+    authorities: [signer.certificate],
+    box,
+  };
+  const key = keyHashOf(createPublicKey(publicKey));
+  return { credentials, record: { ...identity, key, box: box.publicKey, ...issued } };
+}

@@ -1,0 +1,329 @@
+// Seeded events over services of all runtimes, on real processes: what runs afterwards is exactly what is asked for.
+
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { present } from '../../src/lib/assert.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { Prng } from '../../src/lib/prng.ts';
+import type { Node, Service } from '../../src/protocol/objects.ts';
+import type { TestEngine } from '../agent/containers/engine.ts';
+import { makeAgent } from '../e2e/agent.ts';
+import { Cluster } from '../e2e/cluster.ts';
+import { request } from '../e2e/http.ts';
+import { canMountTmpfs, fillUp, mountTmpfs } from '../e2e/mounts.ts';
+import { mainFile, type Program } from '../e2e/program.ts';
+import { type Copy, copiesOf, doubled } from './copies.ts';
+import { Fleet } from './fleet.ts';
+
+/** Events at once; then everything settles. */
+const roundEvents = 10;
+const replicasMax = 3;
+const diskMegabytes = 512;
+/** Between two looks for doubled replicas, in milliseconds. */
+const lookMs = 200;
+
+export interface EventsReport {
+  readonly events: Readonly<Record<string, number>>;
+  readonly runtimes: readonly string[];
+  readonly looks: number;
+  /** Of each agent, after the first round and at the end: resident megabytes and open files. */
+  readonly agents: readonly { readonly before: Footprint; readonly after: Footprint }[];
+  /** Empty when all is well. */
+  readonly failures: readonly string[];
+}
+
+interface Footprint {
+  readonly megabytes: number;
+  readonly files: number;
+}
+
+const run = promisify(execFile);
+
+export async function runEvents(options: {
+  readonly events: number;
+  readonly seed: number;
+  /** Undefined: without containers. */
+  readonly engine: TestEngine | undefined;
+  readonly onRound: (events: number) => void;
+}): Promise<EventsReport> {
+  const cluster = await Cluster.create({ peers: 3, agents: 0 });
+  const prefix =
+    options.engine === undefined ? [] : ['env', `CONTAINER_HOST=unix://${options.engine.socket}`];
+  for (const id of ['node-1', 'node-2']) {
+    const agent = makeAgent({ folder: cluster.folder, id, peers: cluster.peerUrls(), prefix });
+    mkdirSync(agent.dataDir, { recursive: true, mode: 0o700 });
+    if (canMountTmpfs) cluster.closers.push(mountTmpfs(agent.dataDir, diskMegabytes));
+    cluster.agents.push(agent);
+  }
+  try {
+    await cluster.startAll();
+    await cluster.atHighestLevel();
+    return await new World(cluster, options).run();
+  } finally {
+    await cluster.stop();
+  }
+}
+
+class World {
+  readonly #cluster: Cluster;
+  readonly #options: Parameters<typeof runEvents>[0];
+  readonly #prng: Prng;
+  readonly #failures: string[] = [];
+  readonly #counts: Record<string, number> = {};
+  #fleet: Fleet | undefined;
+  #agentIds: ReadonlySet<string> = new Set();
+  #looks = 0;
+
+  /** Each answers what it is called, or undefined when it does not fit now. Drawn by weight. */
+  readonly #events: readonly (readonly [weight: number, name: string, event: () => Promise<void>])[] = [
+    [30, 'replica killed', () => this.#killReplica()],
+    [15, 'service stopped', () => this.#post('stop')],
+    [20, 'service started', () => this.#post('start')],
+    [10, 'service scaled', () => this.#scale()],
+    [10, 'new version deployed', () => this.#deploy()],
+    [6, 'agent killed', () => this.#killAgent()],
+    [4, 'leader killed', () => this.#killLeader()],
+    [3, 'broken upload', () => this.#uploadBroken()],
+  ];
+
+  constructor(cluster: Cluster, options: Parameters<typeof runEvents>[0]) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#prng = new Prng(options.seed);
+  }
+
+  get fleet(): Fleet {
+    return present(this.#fleet, 'the services are written');
+  }
+
+  async run(): Promise<EventsReport> {
+    const cluster = this.#cluster;
+    const nodes = await cluster.until('each node tells all its runtimes', async () => {
+      const all = await cluster.list<Node>('nodes');
+      return all.every(({ status }) => status.runtimeVersions !== undefined) && all;
+    });
+    const runtimes = new Set<string>(nodes.flatMap(({ status }) => status.runtimes));
+    const folder = join(cluster.folder, 'fleet');
+    mkdirSync(folder);
+    this.#fleet = new Fleet(folder, runtimes);
+    this.#agentIds = new Set(cluster.agents.map(agentIdOf));
+    await this.#orion('apply', '-f', this.fleet.manifestFile, '--wait', '--timeout', '5m');
+    const timer = setInterval(() => this.#look(), lookMs);
+    try {
+      const before: Footprint[] = [];
+      for (let done = 0; done < this.#options.events;) {
+        const count = Math.min(roundEvents, this.#options.events - done);
+        await this.#round(count);
+        done += count;
+        if (before.length === 0) before.push(...cluster.agents.map(footprintOf));
+        this.#options.onRound(done);
+      }
+      await this.#rebootAlone();
+      await this.#settle();
+      const after = cluster.agents.map(footprintOf);
+      await this.#removeAll();
+      return {
+        events: this.#counts,
+        runtimes: [...runtimes],
+        looks: this.#looks,
+        agents: before.map((footprint, at) => ({
+          before: footprint,
+          after: present(after[at], 'each agent runs'),
+        })),
+        failures: this.#failures,
+      };
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  /** Events at once, on a full disk now and then; afterwards everything is as asked for. */
+  async #round(count: number): Promise<void> {
+    const isDiskFull = canMountTmpfs && this.#prng.chance(0.05);
+    const release = isDiskFull ? this.#cluster.agents.map(({ dataDir }) => fillUp(dataDir, 0)) : [];
+    if (isDiskFull) this.#counts['disk full'] = (this.#counts['disk full'] ?? 0) + 1;
+    await Promise.all(Array.from({ length: count }, () => this.#draw()));
+    for (const free of release) free();
+    if (this.#prng.chance(0.04)) await this.#rebootAlone();
+    await this.#settle();
+  }
+
+  async #draw(): Promise<void> {
+    const total = this.#events.reduce((sum, [weight]) => sum + weight, 0);
+    let left = this.#prng.int({ from: 0, to: total });
+    const [, name, event] = present(
+      this.#events.find(([weight]) => (left -= weight) < 0),
+      'the weights add up',
+    );
+    this.#counts[name] = (this.#counts[name] ?? 0) + 1;
+    try {
+      await event();
+    } catch (error) {
+      this.#failures.push(`${name}: ${messageOf(error)}`);
+    }
+  }
+
+  #service(): string {
+    const { names } = this.fleet;
+    return present(names[this.#prng.int({ from: 0, to: names.length })], 'a service was drawn');
+  }
+
+  async #killReplica(): Promise<void> {
+    const copies = copiesOf(this.#agentIds);
+    const victim = copies[this.#prng.int({ from: 0, to: Math.max(1, copies.length) })];
+    if (victim !== undefined) signal(victim.pid);
+  }
+
+  /** A write through any peer, again until one takes it. */
+  async #write(method: string, path: string, body?: object): Promise<void> {
+    await this.#cluster.until(`${method} ${path} is taken`, async () => {
+      const peer = this.#cluster.peers.find(({ running }) => running);
+      const answer = await request(`${peer?.api}${path}`, { method, ...(body !== undefined && { body }) });
+      if (answer.status < 300) return true;
+      throw new Error(JSON.stringify(answer.body));
+    });
+  }
+
+  #post(action: 'stop' | 'start'): Promise<void> {
+    return this.#write('POST', `/api/services/${this.#service()}/${action}`);
+  }
+
+  #scale(): Promise<void> {
+    const replicas = this.#prng.int({ from: 1, to: replicasMax + 1 });
+    return this.#write('POST', `/api/services/${this.#service()}/scale`, { replicas });
+  }
+
+  async #deploy(): Promise<void> {
+    this.fleet.change(this.#service());
+    await this.#orion('apply', '-f', this.fleet.manifestFile, '--no-wait');
+  }
+
+  async #killAgent(): Promise<void> {
+    const agent = this.#cluster.agents[this.#prng.int({ from: 0, to: this.#cluster.agents.length })];
+    if (agent?.running !== true) return;
+    await agent.kill();
+    if (!agent.running) agent.start();
+  }
+
+  async #killLeader(): Promise<void> {
+    const leader = await this.#cluster.leader();
+    await leader.kill();
+    if (!leader.running) leader.start();
+  }
+
+  async #uploadBroken(): Promise<void> {
+    const digest = `sha256:${createHash('sha256').update(String(this.#prng.next())).digest('hex')}`;
+    const peer = present(
+      this.#cluster.peers.find(({ running }) => running),
+      'a peer runs',
+    );
+    const response = await fetch(`${peer.api}/api/archives/${digest}/content?offset=0&bytes=5`, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/octet-stream' },
+      body: 'other',
+    }).catch(() => undefined); // The peer may be killed meanwhile.
+    if (response?.ok === true) throw new Error('a peer took an archive whose digest is another one');
+  }
+
+  /** The power is back, and no peer answers: each node runs what it ran, and nothing twice. */
+  async #rebootAlone(): Promise<void> {
+    await this.#settle();
+    this.#counts['reboot without peers'] = (this.#counts['reboot without peers'] ?? 0) + 1;
+    const before = idsOf(copiesOf(this.#agentIds));
+    await Promise.all(this.#cluster.peers.map((peer) => peer.kill()));
+    await Promise.all(this.#cluster.agents.map((agent) => agent.kill()));
+    for (const { pid } of copiesOf(this.#agentIds)) signal(pid);
+    for (const agent of this.#cluster.agents) agent.start();
+    await this.#cluster.until('all replicas run again without a peer', () => {
+      const now = idsOf(copiesOf(this.#agentIds));
+      if (now.join() === before.join()) return true;
+      throw new Error(`${now.length} of ${before.length} run`);
+    });
+    for (const peer of this.#cluster.peers) peer.start();
+  }
+
+  /** Resolves once exactly what is asked for runs, by the cluster's word and by the machine's. */
+  async #settle(): Promise<void> {
+    const cluster = this.#cluster;
+    await cluster.ready();
+    await cluster.until(
+      'exactly what is asked for runs',
+      async () => {
+        const services = await cluster.list<Service>('services');
+        const wanted = services.flatMap(({ metadata, spec }) =>
+          spec.stopped === true
+            ? []
+            : Array.from({ length: spec.replicas }, (_, index) => `${metadata.name}-${index}`),
+        );
+        const now = copiesOf(this.#agentIds).map(({ replica }) => replica);
+        const unready = services.filter(({ status }) => status.ready !== status.desired);
+        const isSame = now.toSorted().join() === wanted.toSorted().join();
+        if (isSame && unready.length === 0) return true;
+        const missing = wanted.filter((one) => !now.includes(one));
+        const excess = now.filter((one, at) => !wanted.includes(one) || now.indexOf(one) !== at);
+        const names = unready.map(({ metadata }) => metadata.name);
+        throw new Error(
+          `missing: ${missing.join(' ')}; too many: ${excess.join(' ')}; not ready: ${names.join(' ')}`,
+        );
+      },
+      300_000,
+    );
+  }
+
+  #look(): void {
+    const copies = copiesOf(this.#agentIds);
+    const sole = copies.filter(({ replica }) =>
+      this.fleet.isSole(replica.slice(0, replica.lastIndexOf('-'))),
+    );
+    const found = [
+      ...doubled(copies, ({ assignment }) => assignment),
+      ...doubled(sole, ({ replica }) => replica),
+    ];
+    this.#looks += 1;
+    for (const one of found) this.#failures.push(`twice at once: ${one}`);
+  }
+
+  async #removeAll(): Promise<void> {
+    for (const name of this.fleet.names) await this.#write('DELETE', `/api/services/${name}`);
+    await this.#cluster.until('nothing of the services is left', () => {
+      const left = copiesOf(this.#agentIds).map(({ replica }) => replica);
+      const records = this.#cluster.agents.flatMap(({ dataDir }) => readdirSync(join(dataDir, 'replicas')));
+      const containers = this.#options.engine?.podman('ps', '--all', '--quiet').split('\n').filter(Boolean);
+      const all = [...left, ...records, ...(containers ?? [])];
+      if (all.length === 0) return true;
+      throw new Error(all.join(' '));
+    });
+  }
+
+  async #orion(...args: readonly string[]): Promise<void> {
+    const peers = this.#cluster.peerUrls().join(',');
+    await run(process.execPath, [mainFile, ...args, '--peers', peers], { timeout: 600_000 });
+  }
+}
+
+const idsOf = (copies: readonly Copy[]): readonly string[] =>
+  copies.map(({ assignment }) => assignment).toSorted();
+
+function signal(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch {
+    // It has ended by itself.
+  }
+}
+
+function agentIdOf({ dataDir }: Program): string {
+  const { agentId } = JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8')) as {
+    readonly agentId: string;
+  };
+  return agentId;
+}
+
+function footprintOf({ pid }: Program): Footprint {
+  const [, kilobytes = '0'] = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+  const files = existsSync(`/proc/${pid}/fd`) ? readdirSync(`/proc/${pid}/fd`).length : 0;
+  return { megabytes: Math.round(Number(kilobytes) / 1_024), files };
+}

@@ -1,0 +1,71 @@
+// What agents tell of the usage of their replicas, on its way to readers.
+
+import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
+import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
+import { clock, gateway, joined, peer, until } from './harness.ts';
+
+const capable = { 'orion-capabilities': 'tolerant,usage' };
+const running = (name: string, node: string, index: number) => ({
+  after: assignmentRow(name, { node, index, state: 'running' }),
+});
+
+test('the newest figures of all replicas and nodes are there, and go with the session', async () => {
+  peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') });
+  peer.write(running('b', 'n1', 1), running('a', 'n2', 0), running('gone', 'n3', 2));
+  const agent = await joined('n1', {}, capable);
+  const old = await joined('n2');
+  for (const one of [agent, old]) {
+    one.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 1.5, memory: 100 } });
+  }
+  const replicas = [{ assignmentId: 'b', cpu: 0.25, memory: 7, eventLoopLagMs: 3 }];
+  agent.say({ type: 'usage', disk: { used: 1, size: 2 }, replicas });
+  await until(() => gateway.usage.now().replicas.some(({ cpu }) => cpu !== undefined));
+  await until(() => gateway.usage.now().nodes.length === 2);
+  const capacity = { cpu: 4, memory: 1024 };
+  expect(gateway.usage.now()).toMatchObject({
+    nodes: [
+      { node: 'n1', cpu: 1.5, memory: 100, disk: 1, capacity: { ...capacity, disk: 2 } },
+      { node: 'n2', cpu: 1.5, memory: 100, capacity },
+    ],
+    replicas: [
+      { service: 'hello', index: 0, assignment: 'a', node: 'n2', restarts: 0 },
+      { index: 1, assignment: 'b', node: 'n1', cpu: 0.25, memory: 7, eventLoopLagMs: 3 },
+    ],
+  });
+  agent.socket.terminate();
+  await until(() => gateway.usage.now().nodes.length === 1);
+  expect(gateway.usage.now().replicas).toEqual([
+    { service: 'hello', index: 0, assignment: 'a', node: 'n2', restarts: 0 },
+  ]);
+});
+
+test('the last minutes are asked of agents that keep them; the other nodes are named', async () => {
+  peer.write({ after: nodeRow('n1') }, running('b', 'n1', 1), running('a', 'n2', 0), running('c', 'n3', 2));
+  const agent = await joined('n1', {}, capable);
+  const old = await joined('n2');
+  const asked = gateway.usage.ofService('hello');
+  const { requestId, service } = await agent.next('usage.read');
+  expect(service).toBe('hello');
+  const series = { cpu: [0.1, null], memory: [1, 2] };
+  agent.say({ type: 'usage.history', requestId, replicas: [{ assignmentId: 'b', ...series }] });
+  expect(await asked).toEqual({
+    stepSeconds: 10,
+    replicas: [{ index: 1, assignment: 'b', node: 'n1', ...series }],
+    missing: ['n2', 'n3'],
+  });
+  expect(old.received.some(({ type }) => type === 'usage.read')).toBe(false);
+  expect(await gateway.usage.ofNode('n2')).toBeUndefined();
+});
+
+test('an agent that does not answer holds up nobody for long', async () => {
+  const agent = await joined('n1', {}, capable);
+  const late = gateway.usage.ofNode('n1');
+  await agent.next('usage.read');
+  clock.advance(limits.usageAnswerMs);
+  expect(await late).toBeUndefined();
+  const ended = gateway.usage.ofNode('n1');
+  await agent.next('usage.read');
+  agent.socket.terminate();
+  expect(await ended).toBeUndefined();
+});

@@ -1,0 +1,31 @@
+// A folder with files for one test, and what a manifest made from it holds.
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { variablesOfFile } from '../../src/importing/variables.ts';
+import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { ManifestService } from '../../src/protocol/command.ts';
+
+/** Absolute; it goes with the test. */
+export function folderWith(files: Readonly<Record<string, string>>, name = 'shop'): string {
+  const parent = mkdtempSync(join(tmpdir(), 'orion-import-'));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  const folder = join(parent, name);
+  mkdirSync(folder);
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), text);
+  }
+  return folder;
+}
+
+/** The services of a manifest whose sources were packed. */
+export function servicesIn(text: string): Readonly<Record<string, ManifestService['spec']>> {
+  const [manifest] = parseManifests(text, 'yaml', {
+    readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }),
+    readEnvFile: variablesOfFile,
+  });
+  return Object.fromEntries((manifest?.services ?? []).map(({ name, spec }) => [name, spec]));
+}

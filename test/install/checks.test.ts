@@ -1,0 +1,76 @@
+// What `orion doctor` finds on a machine, and what it advises.
+
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Box } from '../../src/install/box.ts';
+import { examine, type Finding, type Examined } from '../../src/install/checks.ts';
+import { askNeighbours } from '../../src/install/neighbours.ts';
+import type { System } from '../../src/install/system.ts';
+import { testCluster } from '../security/test-cluster.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+
+const box: Box = { role: 'founder', name: 'pi-1', cluster: 'home', peers: ['https://10.0.0.1:6060'] };
+const answers = { url: 'https://10.0.0.1:6060', aheadMs: 300, problem: '' };
+
+/** `run`: answers what `systemctl` does. */
+async function siteOf(changes: Partial<Examined>, run: System['run'] = () => ''): Promise<Examined> {
+  const folder = await tempDirectory();
+  const cluster = await testCluster();
+  for (const role of ['peer', 'agent'] as const) {
+    mkdirSync(join(folder, role), { mode: 0o700 });
+    await cluster.equip(join(folder, role), { role, name: 'pi-1' });
+  }
+  const units = join(folder, 'etc/systemd/system');
+  mkdirSync(units, { recursive: true });
+  writeFileSync(join(units, 'orion-agent.service'), `EnvironmentFile=${folder}/orion.env\n`);
+  return {
+    box,
+    folder,
+    neighbours: [answers],
+    system: { root: folder, isRoot: true, hasSystemd: true, run, asRoot: () => 1 },
+    ...changes,
+  };
+}
+
+const about = (findings: readonly Finding[], check: string): Finding | undefined =>
+  findings.find((finding) => finding.check === check);
+
+test('a sound box has nothing to mend', async () => {
+  const findings = await examine(await siteOf({}));
+  // How fast the disk of this machine is says nothing about the program.
+  expect(findings.filter(({ state, check }) => state !== 'good' && check !== 'disk')).toEqual([]);
+  expect(about(findings, 'services')?.found).toContain('pi-1 in cluster home');
+});
+
+test('services that have ended, silent peers, wrong clocks and open keys are found, each with its remedy', async () => {
+  const silent = { url: 'https://10.0.0.2:6060', aheadMs: undefined, problem: 'connect EHOSTUNREACH' };
+  const ahead = { url: 'https://10.0.0.3:6060', aheadMs: -3_600_000, problem: '' };
+  const site = await siteOf({ neighbours: [answers, silent, ahead] }, () => {
+    throw new Error('inactive');
+  });
+  chmodSync(join(site.folder, 'agent', 'credentials.json'), 0o644);
+  const findings = await examine(site);
+  expect(about(findings, 'services')).toMatchObject({
+    state: 'wrong',
+    remedy: expect.stringContaining('journalctl -u orion-peer.service'),
+  });
+  expect(about(findings, 'ports')).toMatchObject({
+    state: 'warning',
+    found: expect.stringContaining('10.0.0.2'),
+  });
+  expect(about(findings, 'clock')).toMatchObject({
+    state: 'warning',
+    found: expect.stringContaining('3600 s away'),
+  });
+  expect(about(findings, 'permissions')).toMatchObject({
+    state: 'wrong',
+    remedy: expect.stringContaining('chmod 600'),
+  });
+});
+
+test('a damaged list of peers does not keep the doctor from its work', async () => {
+  const { folder } = await siteOf({});
+  writeFileSync(join(folder, 'agent', 'peers.json'), '{"format":1,"pe');
+  expect(await askNeighbours({ ...box, peers: [] }, folder)).toEqual([]);
+});

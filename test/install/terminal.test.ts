@@ -1,0 +1,43 @@
+// The peer and the agent of a box in a terminal: here a small program takes the place of both.
+
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { Terminal } from '../../src/install/terminal.ts';
+import { until } from '../e2e/until.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+/** Writes 17 MiB, and then line after line. */
+const talkative = `
+import { writeSync } from 'node:fs';
+for (let i = 0; i < 17; i += 1) writeSync(1, ('x'.repeat(1023) + '\\n').repeat(1024));
+let number = 0;
+setInterval(() => writeSync(1, 'line ' + number++ + '\\n'), 5);
+process.on('message', () => process.exit(0));
+`;
+
+test('logs stay bounded while the box runs', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  const folder = await tempDirectory();
+  const mainFile = join(folder, 'main.mjs');
+  writeFileSync(mainFile, talkative);
+  const terminal = new Terminal({ folder, mainFile, say: () => {} });
+  await terminal.start({ role: 'agent', name: 'pi-1', cluster: 'home', peers: [] });
+  const ended = terminal.untilInterrupted();
+  const log = join(folder, 'logs', 'agent.log');
+  const lines = (file: string): readonly string[] => readFileSync(file, 'utf8').match(/line \d+/g) ?? [];
+  await until('its log is long', () => lines(log).length > 0);
+  vi.advanceTimersByTime(10_000);
+  expect(statSync(`${log}.1`).size).toBeGreaterThan(17 * 1024 ** 2);
+  expect(statSync(log).size).toBeLessThan(1024 ** 2);
+  await until('it writes on', () => lines(log).length > 10);
+  process.emit('SIGHUP');
+  await ended;
+  const all = [...lines(`${log}.1`), ...lines(log)];
+  expect(all).toEqual(all.map((_, number) => `line ${number}`));
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.off(signal, process.listeners(signal).at(-1) ?? (() => {}));
+  }
+});

@@ -1,0 +1,76 @@
+// Expressions of users against lines: the same answer as JavaScript's own, but never after more than a moment.
+
+import { expect, test } from 'vitest';
+import { LinePattern } from '../../src/lib/line-pattern.ts';
+import { Prng } from '../../src/lib/prng.ts';
+
+const matches = (source: string, line: string, ignoreCase = false): boolean =>
+  new LinePattern(source, { ignoreCase }).matches(line);
+
+test('it finds what JavaScript finds, for expressions and lines of all kinds', () => {
+  const prng = new Prng(7);
+  const pick = (items: readonly string[]): string => items[Math.floor(prng.fraction() * items.length)] ?? '';
+  const units = [
+    'a',
+    'b',
+    'B',
+    'é',
+    '_',
+    '.',
+    String.raw`\d`,
+    String.raw`\w`,
+    String.raw`\S`,
+    '[ab-]',
+    '[^a1]',
+    '[a-c\\s]',
+  ];
+  const asserts = ['^', '$', String.raw`\b`, String.raw`\B`];
+  const expression = (depth: number): string => {
+    const items = Array.from({ length: 1 + Math.floor(prng.fraction() * 3) }, () => {
+      if (prng.fraction() < 0.15) return pick(asserts);
+      const isGroup = depth > 0 && prng.fraction() < 0.4;
+      const item = isGroup ? `${pick(['(', '(?:', '(?<n>'])}${expression(depth - 1)})` : pick(units);
+      return (
+        item.replace('<n>', `<n${Math.floor(prng.fraction() * 1e9)}>`) +
+        pick(['', '', '*', '+', '?', '+?', '{2}', '{1,2}', '{0,}'])
+      );
+    });
+    return items.join(pick(['', '', '|']));
+  };
+  const answers = { true: 0, false: 0 };
+  for (let i = 0; i < 1_000; i += 1) {
+    const source = expression(2);
+    const ignoreCase = prng.fraction() < 0.3;
+    const own = new LinePattern(source, { ignoreCase });
+    const theirs = new RegExp(source, ignoreCase ? 'i' : '');
+    for (let j = 0; j < 5; j += 1) {
+      const length = Math.floor(prng.fraction() * 8);
+      const line = Array.from({ length }, () =>
+        pick(['a', 'b', 'A', 'B', 'c', '1', ' ', '-', '_', 'é', 'É', '\t']),
+      ).join('');
+      expect(own.matches(line), `/${source}/ on "${line}"`).toBe(theirs.test(line));
+      answers[`${theirs.test(line)}`] += 1;
+    }
+  }
+  expect(Math.min(answers.true, answers.false)).toBeGreaterThan(500);
+});
+
+test('an expression that takes other engines years is answered', () => {
+  expect(matches('^(a+)+$', `${'a'.repeat(16_000)}!`)).toBe(false);
+  expect(matches('(.*a){20}b', 'a'.repeat(16_000))).toBe(false);
+  expect(matches('(((((){9999}){9999}){9999}){9999}){9999}b', 'ab')).toBe(true);
+});
+
+test.each([
+  ['a(b', 'a "(" without its ")" at character 4'],
+  ['a)', 'a ")" without its "("'],
+  ['*a', 'nothing that could be repeated at character 1'],
+  ['[a', 'a "[" without its "]"'],
+  ['[b-a]', 'no range within "[]"'],
+  [String.raw`(a)\1`, 'a reference back to a group'],
+  ['a(?=b)', 'a condition on what stands before or after'],
+  [String.raw`\q`, String.raw`"\q", which means nothing here at character 1`],
+  ['(a{1000}){1000}', 'too large'],
+])('%s is refused: %s', (source, message) => {
+  expect(() => matches(source, '')).toThrow(message);
+});

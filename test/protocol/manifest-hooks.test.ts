@@ -1,0 +1,104 @@
+// `hooks` in manifests: what the short forms mean, what is stored, and which forms are refused with the form to write.
+
+import { expect, test } from 'vitest';
+import { isOrionError } from '../../src/lib/errors.ts';
+import type { Manifest } from '../../src/protocol/command.ts';
+import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
+import { levelOf } from '../../src/protocol/spec-level.ts';
+
+const manifestsOf = (hooks: string): readonly Manifest[] =>
+  parseManifests(
+    `apiVersion: orion/v1
+kind: Config
+metadata: { name: shop }
+spec:
+  services:
+    - name: web
+      path: /srv
+      runtime: node
+      entry: a.js
+      hooks:
+${hooks.replaceAll(/^/gm, '        ')}
+`,
+    'yaml',
+  );
+
+const hooksOf = (hooks: string): unknown => manifestsOf(hooks)[0]?.services[0]?.spec.hooks;
+
+const migrate = { command: ['node', 'migrate.js'] };
+
+test.each([
+  ['beforeStart: node migrate.js', [migrate]],
+  ['beforeStart: [node, migrate.js]', [migrate]],
+  ['beforeStart: [node, migrate.js, 8080]', [{ command: ['node', 'migrate.js', '8080'] }]],
+  ['beforeStart: { command: node migrate.js, timeoutSeconds: 60, retries: 0 }', [migrate]],
+  [
+    'beforeStart: [[node, migrate.js], { command: "true", retries: "3" }]',
+    [migrate, { command: ['true'], retries: 3 }],
+  ],
+  [
+    'beforeStart:\n  - node migrate.js\n  - http: https://example.org/a',
+    [migrate, { http: { url: 'https://example.org/a' } }],
+  ],
+  [
+    'beforeStart: { http: { url: "${HOME_URL}/a", method: put, headers: [X-Key=1], body: { text: hi } } }',
+    [{ http: { url: '${HOME_URL}/a', method: 'PUT', headers: { 'X-Key': '1' }, body: '{"text":"hi"}' } }],
+  ],
+])('%s', (hooks, beforeStart) => {
+  expect(hooksOf(hooks)).toEqual({ beforeStart });
+});
+
+test('hooks without actions are none, and ask for no feature level', () => {
+  const level = (hooks: string): number =>
+    levelOf({ kind: 'manifest.apply', manifests: manifestsOf(hooks), prune: false });
+  expect(hooksOf('beforeStart: []\nonFailure:')).toBeUndefined();
+  expect([level('beforeStart: []'), level('onFailure: "true"')]).toEqual([1, 2]);
+});
+
+test('the normal form parses to the same', () => {
+  const manifests = manifestsOf('afterDeploy: [{ http: "http://a.test" }, { command: "a b", retries: 1 }]');
+  expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
+});
+
+test.each([
+  [
+    'afterDeploy:\n  - npm run a\n  - npm run b',
+    '11: afterDeploy: these are the words of one command, whose program would be "npm run a": write each step as - command: npm run a',
+  ],
+  [
+    'afterDeploy: https://a.test/b',
+    '11: afterDeploy: it would be a command: write { http: "https://a.test/b" }',
+  ],
+  ['afterDeploy: {}', '11: afterDeploy[0]: it needs exactly one of command and http'],
+  [
+    'afterDeploy: { command: a, http: "http://a.test" }',
+    '11: afterDeploy[0]: it needs exactly one of command and http',
+  ],
+  [
+    'afterDeploy: { http: example.org }',
+    '11: afterDeploy[0].http.url: a URL begins with http:// or https://',
+  ],
+  [
+    'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${settings.key}" } } }',
+    '11: afterDeploy[0].http: settings stand in env alone: give the service a variable that holds it, and write ${NAME} here',
+  ],
+  [
+    'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${secrets.key}" } } }',
+    '11: afterDeploy[0].http: requests cannot use secrets: write a command, which finds them in variables of the service',
+  ],
+  [
+    'afterDeploy: { http: { url: "http://a.test", method: get, body: a } }',
+    '11: afterDeploy[0].http.body: a request by GET has none',
+  ],
+  ['afterDeploy: { command: a, timeout: 3 }', '11: afterDeploy[0].timeout: unknown key'],
+  ['beforeStop: a', '11: beforeStop: unknown key'],
+])('%s is refused', (hooks, problem) => {
+  try {
+    manifestsOf(hooks);
+    expect.unreachable();
+  } catch (error) {
+    if (!isOrionError(error, 'INVALID')) throw error;
+    const told = error.issues.map(({ line, path, message }) => `${line}: ${path}: ${message}`);
+    expect(told).toEqual([problem.replace(': ', ': spec.services[0].hooks.')]);
+  }
+});

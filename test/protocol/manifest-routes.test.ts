@@ -1,0 +1,99 @@
+import { expect, test } from 'vitest';
+import { isOrionError } from '../../src/lib/errors.ts';
+import type { ManifestRoute } from '../../src/protocol/command.ts';
+import { parseManifests, type ParseOptions, renderManifests } from '../../src/protocol/manifest.ts';
+
+const manifest = (route: string): string =>
+  `{ apiVersion: orion/v1, kind: Config, metadata: { name: shop }, spec: { services: [], routes: [${route}] } }`;
+
+function routeOf(route: string, options: ParseOptions = {}): ManifestRoute | undefined {
+  const manifests = parseManifests(manifest(route), 'yaml', options);
+  expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
+  return manifests[0]?.routes?.[0];
+}
+
+function problemsOf(route: string): readonly string[] {
+  try {
+    parseManifests(manifest(route), 'yaml');
+  } catch (error) {
+    if (isOrionError(error))
+      return error.issues.map(({ path, message }) => `${path.replace('spec.routes[0]', '')}: ${message}`);
+    throw error;
+  }
+  return [];
+}
+
+test('a route is stored without what applies anyway, and written again as it was', () => {
+  expect(routeOf('{ service: web }')).toEqual({
+    name: 'any',
+    spec: { path: '/', tls: 'off', service: 'web' },
+  });
+  const long =
+    '{ host: Shop.Example.org, path: /api/, service: web, strip: true, sticky: false, headers: {}, allow: 10.0.0.0/8, bodyMax: 10Mi, timeoutSeconds: "5" }';
+  expect(routeOf(long)).toEqual({
+    name: 'shop-example-org-api',
+    spec: {
+      host: 'shop.example.org',
+      path: '/api',
+      service: 'web',
+      tls: 'off',
+      strip: true,
+      allow: ['10.0.0.0/8'],
+      bodyMax: 10 * 1024 ** 2,
+      timeoutSeconds: 5,
+    },
+  });
+});
+
+test('names are labels of DNS, whatever the host and path', () => {
+  expect(routeOf('{ host: "*.example.org", service: web }')?.name).toBe('wildcard-example-org');
+  const long = (path: string): string | undefined =>
+    routeOf(`{ path: /${'long-'.repeat(20)}${path}, service: web }`)?.name;
+  expect(long('a')).toMatch(/^any-long-[a-z0-9-]{54}$/);
+  expect(long('a')).not.toBe(long('b'));
+  const short = (path: string): string | undefined => routeOf(`{ path: ${path}, service: web }`)?.name;
+  expect(short('/api')).toBe('any-api');
+  expect(short('/API')).toMatch(/^any-api-[a-z0-9]+$/);
+});
+
+test('an error page is a file for the command line, and text for the API', () => {
+  const route = '{ service: web, errorPage: down.html }';
+  expect(routeOf(route, { readPage: (path) => `<p>${path}` })?.spec.errorPage).toBe('<p>down.html');
+  expect(problemsOf(route)).toEqual(['.errorPage: HTML is expected here: only the command line reads files']);
+});
+
+test.each([
+  ['{}', ': exactly one of service and redirect is needed'],
+  ['{ redirect: "https://a.example", strip: true }', '.strip: only a route to a service has it'],
+  ['{ service: web, path: api/* }', '.path: a path begins with a slash: write /api'],
+  ['{ service: web, path: /api/* }', '.path: everything below a path belongs to it: write /api'],
+  ['{ service: web, path: /a/../b }', '.path: no part of a path is empty, . or ..'],
+  [
+    '{ service: web, host: "a.example:80" }',
+    '.host: a host is a name, as shop.example.org or *.example.org, without scheme, port and path: write a.example',
+  ],
+  ['{ service: web, tls: true, host: a.example }', '.tls: write auto'],
+  [
+    '{ service: web, tls: auto }',
+    '.tls: a certificate needs a name: add a host, or write the name of a certificate',
+  ],
+  [
+    '{ service: web, allow: [10.0.0.0/33] }',
+    '.allow[0]: an address, or a range of them, as 10.0.0.0/8 or fd00::/8',
+  ],
+  [
+    '{ service: web, allow: ["fd00::/8", 300.0.0.1] }',
+    '.allow[1]: an address, or a range of them, as 10.0.0.0/8 or fd00::/8',
+  ],
+  ['{ service: web, headers: { x: "a\\nb" } }', '.headers.x: a header has one line, of visible characters'],
+  [
+    '{ service: web, headers: { Content-Length: 5 } }',
+    '.headers.Content-Length: nodes set this header themselves: it says how a message ends',
+  ],
+  [
+    '{ service: web, canary: { service: web, percent: 5 } }',
+    '.canary.service: it is the service of the route: name another one',
+  ],
+])('%s is refused', (route, problem) => {
+  expect(problemsOf(route)).toEqual([problem]);
+});

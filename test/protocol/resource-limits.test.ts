@@ -1,0 +1,87 @@
+// `resources.limits` in manifests, and on its way to agents.
+
+import { expect, test } from 'vitest';
+import { isOrionError } from '../../src/lib/errors.ts';
+import type { Manifest } from '../../src/protocol/command.ts';
+import { parseCapabilities } from '../../src/protocol/capabilities.ts';
+import { takenBy, unsupportedFields } from '../../src/protocol/field-capabilities.ts';
+import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
+import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import { levelOf } from '../../src/protocol/spec-level.ts';
+
+const manifestsOf = (resources: string): readonly Manifest[] =>
+  parseManifests(
+    `apiVersion: orion/v1
+kind: Config
+metadata: { name: shop }
+spec:
+  services:
+    - { name: web, path: /srv, runtime: node, entry: a.js, resources: ${resources} }`,
+    'yaml',
+  );
+
+const specOf = (resources: string): ServiceSpec => manifestsOf(resources)[0]!.services[0]!.spec;
+
+function issuesOf(resources: string): readonly string[] {
+  try {
+    manifestsOf(resources);
+  } catch (error) {
+    if (!isOrionError(error, 'INVALID')) throw error;
+    return error.issues.map(
+      ({ path, message }) => `${path.replace('spec.services[0].resources.', '')}: ${message}`,
+    );
+  }
+  return [];
+}
+
+test('limits take the forms of what is reserved, and are stored only where somebody asks for them', () => {
+  const limits = '{ cpu: 500m, memory: 256Mi }';
+  expect(specOf(`{ memory: 128Mi, limits: ${limits} }`).resources).toEqual({
+    cpu: 0,
+    memory: 128 * 2 ** 20,
+    limits: { cpu: 0.5, memory: 256 * 2 ** 20 },
+  });
+  for (const none of ['{}', '{ limits: }', '{ limits: {} }', '{ limits: { cpu: } }']) {
+    expect(specOf(none).resources).toEqual({ cpu: 0, memory: 0 });
+  }
+  const manifests = manifestsOf(`{ limits: ${limits} }`);
+  expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
+});
+
+test.each([
+  [
+    '{ limits: { memory: 512 } }',
+    'limits.memory: no program starts with 512 bytes: write 512Mi for mebibytes',
+  ],
+  ['{ limits: { memory: 0 } }', 'limits.memory: no program starts with 0 bytes: write 64Mi for mebibytes'],
+  ['{ memory: 1Gi, limits: { memory: 512Mi } }', 'limits.memory: it is below the 1Gi that are reserved'],
+  ['{ cpu: 2, limits: { cpu: 500m } }', 'limits.cpu: it is below the 2 that are reserved'],
+  ['{ limits: { cpu: 0 } }', 'limits.cpu: a limit is at least 0.01 cores'],
+  ['{ limits: { gpu: 1 } }', 'limits.gpu: unknown key'],
+])('%s is refused with its place', (resources, issue) => {
+  expect(issuesOf(resources)).toEqual([issue]);
+});
+
+test('limits need level 2, and an agent that keeps them: others are told nothing of them', () => {
+  const level = (resources: string): number =>
+    levelOf({ kind: 'manifest.apply', manifests: manifestsOf(resources), prune: false });
+  expect([level('{ memory: 1Gi }'), level('{ limits: { cpu: 1 } }')]).toEqual([1, 2]);
+  const {
+    replicas: _replicas,
+    placement: _placement,
+    files: _files,
+    ...workload
+  } = specOf('{ limits: { cpu: 1 } }');
+  const assigned = {
+    assignmentId: 'a',
+    service: 'web',
+    index: 0,
+    revision: 1,
+    desired: 'running',
+    workload,
+  } as const;
+  expect(takenBy(parseCapabilities('tolerant,usage'), assigned)).toEqual(assigned);
+  expect(takenBy(parseCapabilities('tolerant'), assigned).workload.resources).toEqual({ cpu: 0, memory: 0 });
+  expect(unsupportedFields(specOf('{ limits: { cpu: 1 } }'), ['health'])).toEqual(['resources.limits']);
+  expect(unsupportedFields(specOf('{ cpu: 1 }'), [])).toEqual([]);
+});

@@ -1,0 +1,105 @@
+import { X509Certificate } from 'node:crypto';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { issueHere } from '../../src/security/certificate.ts';
+import { type Identity, identityOf, newDomain } from '../../src/security/identity.ts';
+import {
+  type Authority,
+  crossCertificate,
+  issueLeaf,
+  newAuthority,
+  newKeyPair,
+} from '../../src/security/issuing.ts';
+import { domainOf, fingerprintOf, Trust } from '../../src/security/trust.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+
+const nowMs = Date.parse('2026-01-01');
+const dayMs = 86_400_000;
+const pi1: Identity = { role: 'agent', name: 'pi-1' };
+
+type NamedAuthority = Authority & { readonly domain: string };
+
+const authorityOf = async (domain: string): Promise<NamedAuthority> => ({
+  domain,
+  ...(await newAuthority(domain, nowMs, issueHere)),
+});
+
+async function leafOf(authority: NamedAuthority): Promise<X509Certificate> {
+  const subject = { identity: pi1, publicKey: newKeyPair().publicKey, addresses: ['10.0.0.1', 'fd00::1'] };
+  return new X509Certificate(await issueLeaf(authority, subject, nowMs, issueHere));
+}
+
+test('the cluster knows its own certificates by their signature, and OpenSSL accepts them strictly', async () => {
+  const authority = await authorityOf(newDomain());
+  const leaf = await leafOf(authority);
+  const judgement = new Trust([authority.certificate]).judge({ leaf, authorities: [] });
+  expect(judgement).toMatchObject({
+    kind: 'trusted',
+    identity: pi1,
+    validFromMs: nowMs - dayMs,
+    validToMs: nowMs + 90 * dayMs,
+  });
+
+  const directory = await tempDirectory();
+  const ca = join(directory, 'ca.pem');
+  const certificate = join(directory, 'leaf.pem');
+  writeFileSync(ca, authority.certificate);
+  writeFileSync(certificate, leaf.toString());
+  const at = String(nowMs / 1_000);
+  const openssl = ['verify', '-x509_strict', '-attime', at, '-CAfile', ca, certificate];
+  expect(execFileSync('openssl', openssl, { encoding: 'utf8' })).toContain('OK');
+  const fingerprint = ['x509', '-in', certificate, '-noout', '-fingerprint', '-sha256'];
+  const printed = execFileSync('openssl', fingerprint, { encoding: 'utf8' });
+  expect(printed.replaceAll(':', '').toLowerCase()).toContain(fingerprintOf(leaf));
+});
+
+test('an authority of the same name is foreign, and so is one that merely comes along', async () => {
+  const domain = newDomain();
+  const [own, twin] = [await authorityOf(domain), await authorityOf(domain)];
+  const leaf = await leafOf(twin);
+  const trust = new Trust([own.certificate]);
+  const refused = { kind: 'refused', reason: expect.stringContaining('not signed by the authority') };
+  expect(trust.judge({ leaf, authorities: [] })).toEqual(refused);
+  expect(trust.judge({ leaf, authorities: [new X509Certificate(twin.certificate)] })).toEqual(refused);
+  // A certificate of a node signs nothing.
+  const node = await leafOf(own);
+  expect(trust.judge({ leaf, authorities: [node] })).toEqual(refused);
+});
+
+test('machines that trust the authority before follow to the next one', async () => {
+  const domain = newDomain();
+  const [before, next] = [await authorityOf(domain), await authorityOf(domain)];
+  const publicKey = new X509Certificate(next.certificate).publicKey
+    .export({ type: 'spki', format: 'pem' })
+    .toString();
+  const cross = new X509Certificate(await crossCertificate({ domain, publicKey }, before, nowMs, issueHere));
+  const leaf = await leafOf(next);
+  const trust = new Trust([before.certificate]);
+  expect(trust.judge({ leaf, authorities: [cross] })).toMatchObject({ kind: 'trusted', identity: pi1 });
+  expect(trust.judge({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
+});
+
+test('an authority vouches for its own cluster alone', async () => {
+  const own = await authorityOf(newDomain());
+  const other = newDomain();
+  const leaf = await leafOf({ ...own, domain: other });
+  expect(new Trust([own.certificate]).judge({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
+  expect(domainOf(new X509Certificate(own.certificate))).toBe(own.domain);
+});
+
+test('names of certificates are compared whole', () => {
+  const domain = 'abc.orion.internal';
+  expect(identityOf('pi-1.peer.abc.orion.internal', domain)).toEqual({ role: 'peer', name: 'pi-1' });
+  for (const name of [
+    'pi-1.peer.xabc.orion.internal',
+    'x.pi-1.peer.abc.orion.internal',
+    'pi-1.admin.abc.orion.internal',
+    '.peer.abc.orion.internal',
+    'peer.abc.orion.internal',
+    'pi-1.peer.abc.orion.internal.',
+  ]) {
+    expect(identityOf(name, domain)).toBeUndefined();
+  }
+});

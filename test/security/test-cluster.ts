@@ -1,0 +1,41 @@
+// A cluster's authority in this process, and credentials that it signs: quick, since nothing is asked of another process.
+
+import { mkdirSync } from 'node:fs';
+import { issueHere } from '../../src/security/certificate.ts';
+import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
+import { type Identity, newDomain } from '../../src/security/identity.ts';
+import { type Authority, issueLeaf, newAuthority, newKeyPair } from '../../src/security/issuing.ts';
+import { newBoxKeys } from '../../src/security/sealing.ts';
+
+export interface TestCluster {
+  readonly domain: string;
+  readonly authority: Authority;
+  credentialsOf(identity: Identity, nowMs?: number): Promise<Credentials>;
+  /** Writes them into the data directory of a process, which may run. */
+  equip(directory: string, identity: Identity): Promise<void>;
+}
+
+/** `domain`: default a new one. */
+export async function testCluster(domain = newDomain()): Promise<TestCluster> {
+  const authority = await newAuthority(domain, Date.now(), issueHere);
+  const credentialsOf: TestCluster['credentialsOf'] = async (identity, nowMs = Date.now()) => {
+    const { publicKey, privateKey } = newKeyPair();
+    const subject = { identity, publicKey, addresses: ['127.0.0.1'] };
+    const certificate = await issueLeaf({ ...authority, domain }, subject, nowMs, issueHere);
+    return {
+      certificates: [certificate],
+      privateKey,
+      authorities: [authority.certificate],
+      box: newBoxKeys(),
+    };
+  };
+  return {
+    domain,
+    authority,
+    credentialsOf,
+    equip: async (directory, identity) => {
+      mkdirSync(directory, { recursive: true });
+      new CredentialFile(directory).replace(await credentialsOf(identity));
+    },
+  };
+}

@@ -1,0 +1,138 @@
+// The machine of a simulated node: the programs that run on it, whether or not an agent does. Owns: their lives, and the guards that end
+// them with the lease of the node. Does not own: which ones shall run (SimSupervisor).
+//
+// B1. A program does what its version says: `good` serves soon, `deaf` never, `crashing` ends soon after each start.
+// B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/lease.ts).
+
+import { present } from '../../../src/lib/assert.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import type { Prng } from '../../../src/lib/prng.ts';
+import type { Assigned } from '../../../src/protocol/agent.ts';
+import type { Handle } from '../../../agent/runtime.ts';
+import { drawFrom } from '../faults.ts';
+import type { VirtualTime } from '../virtual-time.ts';
+import { versionOf } from './workload.ts';
+
+const serveMs = { from: 50, to: 900 };
+const crashMs = { from: 20, to: 1_500 };
+/** From a signal to the end. */
+const endMs = { from: 5, to: 600 };
+/** Between two looks of a guard. */
+const guardMs = 250;
+
+export interface Program {
+  readonly handle: Handle;
+  readonly assigned: Assigned;
+  /** Passes its check. */
+  isReady: boolean;
+  /** Has passed it once. */
+  wasReady: boolean;
+}
+
+/** Hears of what happens to programs. */
+export interface ProgramWatch {
+  onEnd(program: Program): void;
+  onHealth(program: Program): void;
+}
+
+export class SimBox {
+  readonly name: string;
+  /** By assignment. */
+  readonly programs = new Map<string, Program>();
+  /** The agent that runs; none hears while it does not. */
+  watch: ProgramWatch | undefined;
+  /** The leader has what the agent sent at this moment. */
+  heardMs = 0;
+  readonly #time: VirtualTime;
+  readonly #prng: Prng;
+  readonly #onStart: (box: SimBox, program: Program) => void;
+  /** How programs ended, as far as it was recorded. */
+  readonly #codes = new Map<string, number>();
+  #started = 0;
+  #boots = 1;
+
+  constructor(options: {
+    readonly name: string;
+    readonly time: VirtualTime;
+    readonly prng: Prng;
+    readonly onStart: (box: SimBox, program: Program) => void;
+  }) {
+    this.name = options.name;
+    this.#time = options.time;
+    this.#prng = options.prng;
+    this.#onStart = options.onStart;
+  }
+
+  start(assigned: Assigned): Program {
+    this.#started += 1;
+    const handle = { pid: this.#started, startTime: String(this.#time.now), bootId: String(this.#boots) };
+    const program: Program = { handle, assigned, isReady: false, wasReady: false };
+    this.programs.set(assigned.assignmentId, program);
+    this.#codes.delete(assigned.assignmentId);
+    const version = versionOf(assigned.workload);
+    if (version === 'crashing')
+      this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 1));
+    if (version === 'good') {
+      this.#after(program, drawFrom(this.#prng, serveMs), () => this.#setReady(program, true));
+    }
+    if (assigned.onIsolation === 'stop') this.#guard(program);
+    this.#onStart(this, program);
+    return program;
+  }
+
+  signal({ assignmentId }: Assigned, { pid }: Handle, signal: NodeJS.Signals): void {
+    const program = this.programs.get(assignmentId);
+    if (program?.handle.pid !== pid) return;
+    if (signal === 'SIGKILL') return this.#end(program, 137);
+    this.#after(program, drawFrom(this.#prng, endMs), () => this.#end(program, 0));
+  }
+
+  /** The last recorded end. */
+  codeOf(assignmentId: string): number | undefined {
+    return this.#codes.get(assignmentId);
+  }
+
+  /** One of its programs fails its check for so long; false if none serves. */
+  failCheck(ms: number): boolean {
+    const serving = [...this.programs.values()].filter(({ isReady }) => isReady);
+    if (serving.length === 0) return false;
+    const program = present(serving[this.#prng.int({ from: 0, to: serving.length })], 'one of them');
+    this.#setReady(program, false);
+    this.#after(program, ms, () => this.#setReady(program, true));
+    return true;
+  }
+
+  losePower(): void {
+    this.programs.clear();
+    this.#codes.clear();
+    this.#boots += 1;
+  }
+
+  /** B2. */
+  #guard(program: Program): void {
+    this.#after(program, guardMs, () => {
+      if (this.#time.now - this.heardMs > limits.leaseKillMs) this.#end(program, 137);
+      else this.#guard(program);
+    });
+  }
+
+  #setReady(program: Program, isReady: boolean): void {
+    program.isReady = isReady;
+    program.wasReady ||= isReady;
+    this.watch?.onHealth(program);
+  }
+
+  #end(program: Program, code: number): void {
+    const { assignmentId } = program.assigned;
+    this.programs.delete(assignmentId);
+    this.#codes.set(assignmentId, code);
+    this.watch?.onEnd(program);
+  }
+
+  /** Unless it has ended by then. */
+  #after(program: Program, ms: number, act: () => void): void {
+    this.#time.after(ms, () => {
+      if (this.programs.get(program.assigned.assignmentId) === program) act();
+    });
+  }
+}

@@ -1,0 +1,68 @@
+// What may run at the same time, as the boxes of a simulation show it, whatever the cluster believes.
+//
+// C1. Of a recreated service one revision runs, and each replica once.
+// C2. Of a service whose replicas are apart, a node runs one.
+// C3. What was left behind on a node that the cluster had given up may run on until the node is heard again; not so with
+//     `onIsolation: stop`, whose lease is over before.
+
+import type { Assigned } from '../../../src/protocol/agent.ts';
+import type { RowChange } from '../../../src/state/view.ts';
+import { Violation } from '../observation.ts';
+import type { Program, SimBox } from './box.ts';
+
+export class Copies {
+  readonly #boxes: readonly SimBox[];
+  /** By node: the entry that gave it up last. */
+  readonly #givenUp = new Map<string, number>();
+
+  /** By assignment, as the state has it: a revert takes over what runs the same. */
+  readonly #revisions = new Map<string, number>();
+
+  constructor(boxes: readonly SimBox[]) {
+    this.#boxes = boxes;
+  }
+
+  /** Entry `index` was applied somewhere. */
+  changed(index: number, changes: readonly RowChange[]): void {
+    for (const { before, after } of changes) {
+      if (after?.kind === 'Assignment') this.#revisions.set(after.metadata.name, after.spec.revision);
+      if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
+      if (before?.kind === 'Node' && before.status.state === 'down') continue;
+      const { name } = after.metadata;
+      this.#givenUp.set(name, Math.max(index, this.#givenUp.get(name) ?? 0));
+    }
+  }
+
+  /** `program` has just been started. Throws a {@link Violation}. */
+  started(box: SimBox, program: Program): void {
+    const { service } = program.assigned;
+    const others = this.#boxes.flatMap((other) =>
+      [...other.programs.values()]
+        .filter((one) => one !== program && one.assigned.service === service && !this.#isLeft(other, one))
+        .map((one) => ({ box: other, assigned: one.assigned })),
+    );
+    const { index, assignmentId } = program.assigned;
+    const revision = this.#revisionOf(program.assigned);
+    const what = `${assignmentId} (${index}@${revision}) starts on ${box.name}`;
+    if (service === 'shard') {
+      const beside = others.find((other) => other.box === box);
+      if (beside !== undefined) throw new Violation(`apart: ${what} beside ${beside.assigned.assignmentId}`);
+    }
+    if (service === 'db') {
+      const other = others.find(
+        ({ assigned }) => assigned.index === index || this.#revisionOf(assigned) !== revision,
+      );
+      if (other === undefined) return;
+      throw new Violation(`recreate: ${what} while ${other.assigned.assignmentId} runs on ${other.box.name}`);
+    }
+  }
+
+  #revisionOf({ assignmentId, revision }: Assigned): number {
+    return this.#revisions.get(assignmentId) ?? revision;
+  }
+
+  /** C3. */
+  #isLeft({ name }: SimBox, { assigned }: Program): boolean {
+    return assigned.onIsolation !== 'stop' && (assigned.fence ?? 0) <= (this.#givenUp.get(name) ?? -1);
+  }
+}

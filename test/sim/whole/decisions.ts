@@ -1,0 +1,56 @@
+// Judges what the controllers of one peer decide, in the moment in which they do, by the state that they see.
+//
+// D1. They never stop a ready replica that a service needs to keep `unavailable` of its rollout (test/control/limits.ts). Where a new
+//     replica has no place beside the old one, one replica at a time may go first.
+
+import type { CommandBody } from '../../../src/protocol/command.ts';
+import type { Service } from '../../../src/protocol/objects.ts';
+import { isRecreated } from '../../../src/protocol/recreate.ts';
+import { isLive } from '../../../src/protocol/replica.ts';
+import { rolloutRules } from '../../../src/protocol/rollout-policy.ts';
+import type { View } from '../../../src/state/view.ts';
+import { stopsBelowLimit } from '../../control/limits.ts';
+import { Violation } from '../observation.ts';
+import { stateOf } from './workload.ts';
+
+export class Decisions {
+  readonly #view: View;
+  /** Ids of assignments whose stop is on its way. */
+  readonly #stopping = new Set<string>();
+
+  constructor(view: View) {
+    this.#view = view;
+  }
+
+  /** D1; throws a {@link Violation}. The answer is to be called once `body` has settled. */
+  proposed(body: CommandBody): () => void {
+    if (body.kind !== 'assignment.stop') return () => {};
+    const { assignmentId, generation } = body;
+    this.#stopping.add(assignmentId);
+    const row = this.#view.assignments.get(assignmentId);
+    const service = row && this.#view.services.get(row.spec.service);
+    const isJudged = service?.metadata.generation === generation && !isRecreated(service);
+    if (isJudged && this.#view.level >= 2) {
+      const unavailable = this.#allowedToLack(service);
+      const [needed] = stopsBelowLimit(service, this.#stopping, { view: this.#view, unavailable });
+      if (needed !== undefined) {
+        throw new Violation(
+          `limits: ${needed} is stopped, though ${service.metadata.name} may lack ${unavailable}: ${stateOf(service, this.#view)}`,
+        );
+      }
+    }
+    return () => void this.#stopping.delete(assignmentId);
+  }
+
+  /** Replicas that are apart may have no place beside the old ones. Those that have no place at all hold up no other. */
+  #allowedToLack({ metadata, spec }: Service): number {
+    const { unavailable } = rolloutRules(spec, this.#view.level);
+    if (spec.placement.apart !== true) return unavailable;
+    const live = this.#view.assignmentsOfService(metadata.name).filter(isLive);
+    const placed = new Set(live.map((row) => row.spec.index));
+    const homeless = Array.from({ length: spec.replicas }, (_, index) => index).filter(
+      (index) => !placed.has(index),
+    );
+    return Math.max(1, unavailable) + homeless.length;
+  }
+}

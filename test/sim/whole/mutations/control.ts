@@ -1,0 +1,50 @@
+// Known bugs of the parts that decide about replicas and nodes: controllers, apply, and the gateway of the agents.
+
+import type { Mutation } from '../../mutations/mutation.ts';
+
+export const controlMutations: readonly Mutation[] = [
+  {
+    name: 'an old replica stops before its successor is healthy',
+    source: 'S2 of control/rollout-steps.ts',
+    file: 'src/control/rollout-steps.ts',
+    edits: [
+      {
+        find: 'if (!rollout.isHealthy(slot.current)) moving.add(slot.index);',
+        replace: "if (slot.current.status.state === 'pending') moving.add(slot.index);",
+      },
+    ],
+  },
+  {
+    name: 'a replica of a recreated service starts beside the old ones',
+    source: 'A8 of state/apply/assignment.ts',
+    file: 'src/protocol/recreate.ts',
+    edits: [
+      { find: 'if (!isRecreated(service)) return [];', replace: 'if (siblings.length > 0) return [];' },
+    ],
+  },
+  {
+    name: 'replicas that are apart share a node',
+    source: 'docs/manifest.md, `apart`',
+    file: 'src/protocol/fit.ts',
+    edits: [
+      {
+        find: 'check: (service, _node, room) => service.spec.placement.apart !== true || replicasOf(service, room) === 0,',
+        replace: 'check: () => true,',
+      },
+    ],
+  },
+  {
+    name: 'a node is given up before its lease is over',
+    source: 'I1 of agent/lease.ts',
+    file: 'src/control/liveness.ts',
+    edits: [
+      { find: 'if (silentMs > limits.nodeDownMs)', replace: 'if (silentMs > limits.nodeUnknownMs + 1_000)' },
+    ],
+  },
+  {
+    name: 'a rollout waits for a time in the future that an earlier leader wrote',
+    source: 'P5 of control/rollout-progress.ts; found in this project',
+    file: 'src/control/rollout-progress.ts',
+    edits: [{ find: 'if (timeMs <= wallMs) return timeMs;', replace: 'if (timeMs > 0) return timeMs;' }],
+  },
+];

@@ -1,0 +1,259 @@
+// One run of an agent, as far as replicas are concerned: the agent's own state machine of a replica (agent/replica.ts) and its own
+// reports, over the programs of a simulated box. It follows agent/supervisor.ts, whose rules (V) it cites.
+
+import type { Replica } from '../../../src/protocol/agent-directory.ts';
+import type { Assigned } from '../../../src/protocol/agent.ts';
+import { backoffMs } from '../../../src/lib/backoff.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import type { Prng } from '../../../src/lib/prng.ts';
+import {
+  newReplica,
+  processOf,
+  type ReplicaEffect,
+  type ReplicaInput,
+  step,
+} from '../../../agent/replica.ts';
+import { type Status, statusOf } from '../../../agent/status.ts';
+import { defaultTiming } from '../../../agent/timing.ts';
+import { drawFrom } from '../faults.ts';
+import type { VirtualTime } from '../virtual-time.ts';
+import type { Program, SimBox } from './box.ts';
+
+const launchMs = { from: 5, to: 60 };
+const firstPort = 10_000;
+
+interface Unit {
+  replica: Replica;
+  status: Status;
+  desired: Assigned['desired'];
+  /** Nobody asks for it any more. */
+  forgotten: boolean;
+  /** Rises with each change of phase: what was to come before is void. */
+  turn: number;
+}
+
+export interface SupervisorOptions {
+  readonly box: SimBox;
+  readonly time: VirtualTime;
+  readonly prng: Prng;
+  readonly nextSequence: () => number;
+  readonly onStatus: (status: Status) => void;
+  /** ISO 8601. */
+  readonly wallTime: () => string;
+}
+
+export class SimSupervisor {
+  readonly #options: SupervisorOptions;
+  readonly #units = new Map<string, Unit>();
+  /** V3. */
+  #held: Set<Unit> | undefined = new Set();
+  #isClosed = false;
+
+  /** `records`: what the agent before knew of its replicas. `desired`: the last set that it accepted. */
+  constructor(
+    options: SupervisorOptions,
+    records: readonly Replica[],
+    desired: readonly Assigned[] | undefined,
+  ) {
+    this.#options = options;
+    const { box, time } = options;
+    box.watch = {
+      onEnd: (program) => this.#onEnd(program),
+      onHealth: ({ assigned }) => {
+        const unit = this.#units.get(assigned.assignmentId);
+        if (unit?.replica.phase.kind === 'running') this.#report(unit);
+      },
+    };
+    const wanted = new Map(desired?.map((assigned) => [assigned.assignmentId, assigned]));
+    for (const record of records) {
+      const { assignmentId } = record.assigned;
+      this.#restore(record, desired === undefined ? record.assigned : wanted.get(assignmentId));
+      wanted.delete(assignmentId);
+    }
+    for (const assigned of wanted.values()) this.#restore(newReplica(assigned), assigned);
+    this.#lookAtLease();
+    time.after(defaultTiming.launchHoldMs, () => this.#releaseHeld());
+  }
+
+  /** What the next agent finds. */
+  get records(): readonly Replica[] {
+    return [...this.#units.values()].map(({ replica }) => replica);
+  }
+
+  get statuses(): readonly Status[] {
+    return [...this.#units.values()].map(({ status }) => status);
+  }
+
+  /** Nothing runs, or will. */
+  get isIdle(): boolean {
+    return this.records.every(({ phase }) => phase.kind === 'ended');
+  }
+
+  apply(set: readonly Assigned[]): void {
+    if (this.#isClosed) return;
+    const left = new Set(this.#units.keys());
+    for (const assigned of set) {
+      left.delete(assigned.assignmentId);
+      const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned));
+      unit.forgotten = false;
+      unit.desired = assigned.desired;
+      this.#want(unit, this.#isServing(unit));
+    }
+    for (const assignmentId of left) {
+      const unit = this.#units.get(assignmentId);
+      if (unit === undefined) continue;
+      unit.forgotten = true;
+      unit.desired = 'stopped';
+      this.#want(unit); // V4
+    }
+    this.#releaseHeld();
+  }
+
+  /** The machine shuts down. */
+  stopAll(): void {
+    this.#releaseHeld();
+    for (const unit of this.#units.values()) {
+      unit.desired = 'stopped';
+      this.#want(unit, this.#isServing(unit));
+    }
+  }
+
+  /** V5. */
+  close(): void {
+    this.#isClosed = true;
+    this.#options.box.watch = undefined;
+  }
+
+  #restore(record: Replica, assigned: Assigned | undefined): void {
+    const { box, wallTime } = this.#options;
+    const { assignmentId } = record.assigned;
+    const wanted = assigned?.desired ?? 'stopped';
+    const unit = this.#add({ ...record, assigned: assigned ?? record.assigned, wanted });
+    unit.forgotten = assigned === undefined;
+    const process = box.programs.get(assignmentId)?.handle;
+    const recorded = processOf(record.phase);
+    const code = process === undefined ? box.codeOf(assignmentId) : undefined;
+    const exit = code === undefined ? undefined : { code, signal: undefined, lastLines: '' };
+    const startedAt = recorded?.startedAt ?? wallTime();
+    this.#input(unit, { kind: 'restored', process, startedAt, exit });
+    this.#want(unit);
+    if (process === undefined) this.#input(unit, { kind: 'groupGone' }); // of one that was being stopped
+  }
+
+  #add(replica: Replica): Unit {
+    const status = statusOf(replica, {}, this.#options.nextSequence(), undefined);
+    const unit: Unit = { replica, status, desired: replica.wanted, forgotten: false, turn: 0 };
+    this.#units.set(replica.assigned.assignmentId, unit);
+    return unit;
+  }
+
+  #input(unit: Unit, input: ReplicaInput): void {
+    if (this.#isClosed) return;
+    const before = unit.replica;
+    const { replica, effects } = step(before, input, defaultTiming);
+    unit.replica = replica;
+    const hasTurned = replica.phase.kind !== before.phase.kind;
+    if (hasTurned) unit.turn += 1;
+    for (const effect of effects) this.#perform(unit, effect);
+    if (hasTurned || input.kind === 'restored') this.#report(unit);
+    if (unit.forgotten && replica.phase.kind === 'ended') this.#units.delete(replica.assigned.assignmentId);
+  }
+
+  #perform(unit: Unit, effect: ReplicaEffect): void {
+    const { box, prng } = this.#options;
+    switch (effect.kind) {
+      case 'launch':
+        if (this.#held === undefined) this.#launch(unit);
+        else this.#held.add(unit);
+        return;
+      case 'signal': {
+        const { process, signal, afterMs = 0 } = effect;
+        const send = (): void => box.signal(unit.replica.assigned, process, signal);
+        if (afterMs === 0) send();
+        else this.#after(unit, afterMs, send);
+        return;
+      }
+      case 'wakeAfter':
+        return this.#after(unit, effect.delayMs, () => this.#input(unit, { kind: 'wake' }));
+      case 'retry': {
+        const { attempt } = effect;
+        const { restartBackoff } = defaultTiming;
+        const delayMs = attempt === 0 ? 0 : backoffMs(attempt - 1, prng.fraction(), restartBackoff);
+        return this.#after(unit, delayMs, () => this.#input(unit, { kind: 'wake' }));
+      }
+    }
+  }
+
+  #launch(unit: Unit): void {
+    const { box, prng, time, wallTime } = this.#options;
+    time.after(drawFrom(prng, launchMs), () => {
+      if (this.#isClosed) return;
+      if (unit.replica.wanted !== 'running') {
+        const message = 'it is not wanted any more';
+        return this.#input(unit, { kind: 'launchFailed', reason: 'STOPPED', message });
+      }
+      const { handle: process } = box.start(unit.replica.assigned);
+      this.#input(unit, { kind: 'launched', process, startedAt: wallTime() });
+    });
+  }
+
+  #onEnd({ assigned, handle: process }: Program): void {
+    const unit = this.#units.get(assigned.assignmentId);
+    if (unit === undefined) return;
+    const code = this.#options.box.codeOf(assigned.assignmentId);
+    this.#input(unit, { kind: 'exited', process, exit: { code, signal: undefined, lastLines: '' } });
+    this.#input(unit, { kind: 'groupGone' });
+  }
+
+  /** Unless its phase changes before. */
+  #after(unit: Unit, ms: number, act: () => void): void {
+    const { turn } = unit;
+    this.#options.time.after(ms, () => {
+      if (!this.#isClosed && unit.turn === turn) act();
+    });
+  }
+
+  #isServing({ replica }: Unit): boolean {
+    const program = this.#options.box.programs.get(replica.assigned.assignmentId);
+    return replica.phase.kind === 'running' && program?.isReady === true;
+  }
+
+  /** V6. */
+  #want(unit: Unit, isServing = false): void {
+    const { box, time } = this.#options;
+    const isOver = time.now - box.heardMs >= limits.leaseMs;
+    const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && isOver;
+    const wanted = isHeldBack ? 'stopped' : unit.desired;
+    this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
+  }
+
+  #lookAtLease(): void {
+    this.#options.time.after(defaultTiming.adoptedPollMs, () => {
+      if (this.#isClosed) return;
+      for (const unit of this.#units.values()) {
+        if (unit.replica.assigned.onIsolation === 'stop') this.#want(unit);
+      }
+      this.#lookAtLease();
+    });
+  }
+
+  #releaseHeld(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const unit of held) this.#launch(unit);
+  }
+
+  #report(unit: Unit): void {
+    const { box, nextSequence, onStatus } = this.#options;
+    const { replica } = unit;
+    const program = box.programs.get(replica.assigned.assignmentId);
+    const health = program && {
+      ready: program.isReady,
+      failure: program.isReady ? undefined : 'its check fails',
+      isOverdue: program.wasReady,
+    };
+    const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
+    unit.status = statusOf(replica, ports, nextSequence(), health);
+    onStatus(unit.status);
+  }
+}

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/protocol/command.ts';
+import { Lab } from './lab.ts';
+import { answerTo, asked, service } from './written.ts';
+
+test('a changed published port makes no revision', () => {
+  const lab = new Lab();
+  const publish = (ports: string): CommandBody => asked('shop', `{ services: [${service('web', ports)}] }`);
+  lab.run(publish('[{ name: http }]'));
+  expect(answerTo(lab, publish('[{ name: http, publish: 3000 }]'))).toEqual([['Service', 'web', 'updated']]);
+  expect(lab.service('web')).toMatchObject({
+    spec: { ports: [{ name: 'http' }], publish: { http: { port: 3000 } } },
+    status: { revision: 1 },
+  });
+});
+
+test.each([
+  ['[{ name: http, publish: 3000 }]', 'publish: the service "web" publishes port 3000: publish another one'],
+  [
+    '[{ name: http, port: 3000 }]',
+    'port: the service "web" publishes port 3000: leave port out, and the agent chooses one',
+  ],
+  [
+    '[{ name: http, publish: 5000 }]',
+    'publish: the service "db" has the fixed port 5000: publish another one',
+  ],
+  [
+    '[{ name: http, port: 4000, publish: 4000 }]',
+    'port: this service publishes port 4000 on every node: leave port out, and the agent chooses one',
+  ],
+  ['[{ name: http, publish: 80 }]', 'publish: every node serves routes on port 80: publish another one'],
+])('ports %s collide with what nodes listen on', (ports, message) => {
+  const lab = new Lab();
+  const others = `${service('web', '[{ name: http, publish: 3000 }]')}, ${service('db', '[{ name: sql, port: 5000 }]')}`;
+  lab.run(asked('shop', `{ services: [${others}], routes: [{ service: web }] }`));
+  expect(answerTo(lab, asked('blog', `{ services: [${service('posts', ports)}] }`))).toEqual([
+    'INVALID',
+    `spec.services[0].ports[0].${message}`,
+  ]);
+});
+
+test('a port is free for another protocol, and once its service is pruned', () => {
+  const lab = new Lab();
+  const dns = service('dns', '[{ name: tcp, publish: 53 }, { name: udp, publish: 53, protocol: udp }]');
+  expect(answerTo(lab, asked('net', `{ services: [${dns}] }`))).toEqual([['Service', 'dns', 'created']]);
+  const next = service('names', '[{ name: udp, publish: 53, protocol: udp }]');
+  expect(answerTo(lab, asked('net', `{ services: [${next}] }`))).toMatchObject(['INVALID', {}]);
+  expect(answerTo(lab, asked('net', `{ services: [${next}] }`, true))).toEqual([
+    ['Service', 'names', 'created'],
+    ['Service', 'dns', 'deleted'],
+  ]);
+});
+
+const entryOf = (ports: string, entry: string): CommandBody =>
+  asked('shop', `{ services: [${service('web', ports).replace('a.js', entry)}] }`);
+
+test('a service publishes the same after an undo', () => {
+  const lab = new Lab();
+  lab.run(entryOf('[{ name: http }]', 'a.js'));
+  lab.run(entryOf('[{ name: http, publish: 3000 }]', 'b.js'));
+  lab.run({ kind: 'service.scale', name: 'web', replicas: 2 });
+  lab.run({ kind: 'service.undo', name: 'web' });
+  expect(lab.service('web').spec).toMatchObject({
+    entry: 'a.js',
+    replicas: 2,
+    publish: { http: { port: 3000 } },
+  });
+});
+
+test('an earlier version listens on its fixed port itself, unless another service publishes it', () => {
+  const lab = new Lab();
+  lab.run(entryOf('[{ name: http, port: 3000 }]', 'a.js'));
+  lab.run(entryOf('[{ name: http, publish: 3000 }]', 'b.js'));
+  lab.run({ kind: 'service.undo', name: 'web' });
+  expect(lab.service('web').spec).toMatchObject({ ports: [{ name: 'http', port: 3000 }] });
+  expect(lab.service('web').spec.publish).toBeUndefined();
+  lab.run(entryOf('[{ name: http }]', 'b.js'));
+  lab.run(asked('blog', `{ services: [${service('posts', '[{ name: http, publish: 3000 }]')}] }`));
+  expect(lab.run({ kind: 'service.undo', name: 'web' })).toMatchObject({
+    code: 'INVALID',
+    issues: [{ path: 'ports[0].port' }],
+  });
+});

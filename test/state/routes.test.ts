@@ -1,0 +1,103 @@
+import { expect, test } from 'vitest';
+import { Lab } from './lab.ts';
+import { lockedLab } from './locked-lab.ts';
+import { answerTo, asked, service, web } from './written.ts';
+
+test('a route is applied with its service, and pruned with its owner', () => {
+  const lab = new Lab();
+  const shop = asked('shop', `{ services: [${web}], routes: [{ host: shop.example.org, service: web }] }`);
+  expect(answerTo(lab, shop)).toEqual([
+    ['Service', 'web', 'created'],
+    ['Route', 'shop-example-org', 'created'],
+  ]);
+  expect(lab.state.table('route').get('shop-example-org')).toMatchObject({
+    metadata: { owner: 'shop', generation: 1 },
+    spec: { host: 'shop.example.org', path: '/', service: 'web', tls: 'off' },
+  });
+  expect(answerTo(lab, shop)).toEqual([
+    ['Service', 'web', 'unchanged'],
+    ['Route', 'shop-example-org', 'unchanged'],
+  ]);
+  expect(answerTo(lab, asked('blog', '{ services: [] }', true))).toEqual([]);
+  expect(answerTo(lab, asked('shop', `{ services: [${web}] }`, true))).toEqual([
+    ['Service', 'web', 'unchanged'],
+    ['Route', 'shop-example-org', 'deleted'],
+  ]);
+});
+
+test('a host and path has one route', () => {
+  const lab = new Lab();
+  lab.run(asked('shop', `{ services: [${web}], routes: [{ host: a.example, path: /x/, service: web }] }`));
+  const blog = (route: string): unknown =>
+    answerTo(lab, asked('blog', `{ services: [], routes: [${route}] }`));
+  expect(blog('{ host: A.example, path: /x, service: web }')).toEqual([
+    'CONFLICT',
+    'spec.routes[0]: the route "a-example-x" belongs to "shop", not to "blog"',
+  ]);
+  expect(blog('{ name: mine, host: a.example, path: /x, service: web }')).toEqual([
+    'CONFLICT',
+    'spec.routes[0]: a.example/x is served by the route "a-example-x" of "shop"',
+  ]);
+  expect(blog('{ host: a.example, path: /y, service: web }')).toEqual([['Route', 'a-example-y', 'created']]);
+});
+
+test.each([
+  ['{ service: api }', 'service: there is no service "api": apply it before, or with this route'],
+  ['{ service: web, port: admin }', 'port: the service "web" has no port of this name: it has http'],
+  ['{ service: worker }', 'service: the service "worker" has no port: add ports: [{ name: http }] to it'],
+  [
+    '{ host: a.example, service: web, tls: auto }',
+    'tls: Only a locked cluster keeps secrets: lock it first, with `orion cluster lock`.',
+  ],
+  [
+    '{ service: web, auth: users }',
+    'auth: Only a locked cluster keeps secrets: lock it first, with `orion cluster lock`.',
+  ],
+])('what the route %s lacks is told', (route, message) => {
+  const lab = new Lab();
+  const request = asked('shop', `{ services: [${web}, ${service('worker', '[]')}], routes: [${route}] }`);
+  expect(answerTo(lab, request)).toEqual(['INVALID', `spec.routes[0].${message}`]);
+});
+
+test('a service goes although a route uses it, and a route is deleted on its own', () => {
+  const lab = new Lab();
+  lab.run(asked('shop', `{ services: [${web}], routes: [{ service: web }] }`));
+  expect(lab.run({ kind: 'service.delete', name: 'web' })).toEqual({ kind: 'deleted' });
+  const again = (host: string): unknown =>
+    answerTo(lab, asked('shop', `{ services: [], routes: [{ name: any, ${host} service: web }] }`));
+  expect(again('')).toEqual([['Route', 'any', 'unchanged']]);
+  expect(again('host: a.example,')).toMatchObject(['INVALID', {}]);
+  expect(lab.run({ kind: 'route.delete', name: 'any' })).toEqual({ kind: 'deleted' });
+  expect(lab.run({ kind: 'route.delete', name: 'any' })).toMatchObject({ code: 'NOT_FOUND' });
+});
+
+test('a certificate and passwords are there, and stay while a route needs them', () => {
+  const lab = lockedLab();
+  const apply = (route: string): unknown =>
+    answerTo(lab, asked('shop', `{ services: [${web}], routes: [{ service: web, ${route} }] }`));
+  expect(apply('tls: shop, auth: users')).toEqual([
+    'INVALID',
+    'spec.routes[0].auth: there is no secret "users": set it first, with `orion secret set users -f FILE`',
+    'spec.routes[0].tls: there is no certificate "shop": write auto, off, or one that there is',
+  ]);
+  const sealed = { version: 'v1', data: 'data', key: 'key', generation: 1 };
+  lab.run({ kind: 'secret.put', sealed: { name: 'users', ...sealed }, bytes: 7 });
+  const dates = { notBefore: '2026-01-01T00:00:00.000Z', notAfter: '2026-04-01T00:00:00.000Z' };
+  lab.run({
+    kind: 'certificate.put',
+    name: 'shop',
+    hosts: ['*.example.org'],
+    chain: 'PEM',
+    sealed: { name: 'certificate/shop', ...sealed },
+    ...dates,
+  });
+  expect(apply('host: a.b.example.org, tls: shop')).toEqual([
+    'INVALID',
+    'spec.routes[0].tls: the certificate "shop" is for *.example.org alone',
+  ]);
+  expect(apply('host: a.example.org, tls: shop, auth: users')).toMatchObject([{}, ['Route', {}, 'created']]);
+  expect(lab.run({ kind: 'secret.delete', name: 'users' })).toMatchObject({
+    code: 'CONFLICT',
+    message: 'The secret "users" is used by the route "a-example-org": take it out of there first.',
+  });
+});
