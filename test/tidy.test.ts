@@ -7,7 +7,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = resolve(import.meta.dirname, '..');
-const sourceFolders = ['src', 'raft', 'agent', 'tui', 'bench', 'test'];
+const sourceFolders = ['src', 'raft', 'agent', 'tui', 'web', 'bench', 'test'];
 
 interface Rule {
   /** Files it speaks of: the first rule whose prefix fits decides. */
@@ -20,10 +20,11 @@ interface Rule {
 
 const pureLib = ['src/lib/assert.ts', 'src/lib/brand.ts', 'src/lib/prng.ts'];
 const raftTypes = ['raft/types.ts', 'raft/config.ts'];
-const everything = ['src/', 'raft/', 'agent/', 'tui/', 'bench/', 'test/'];
+const everything = ['src/', 'raft/', 'agent/', 'tui/', 'web/', 'bench/', 'test/'];
 
 const rules: readonly Rule[] = [
   { from: 'src/lib/build.ts', may: [], packages: ['node:fs', 'node:path'] },
+  { from: 'src/bundle.ts', may: [], packages: ['node:*', 'vite'] },
   { from: 'src/stamp.ts', may: ['src/lib/build.ts'], packages: ['node:*'] },
   { from: 'src/lib/bound-log.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/clock.ts', may: ['src/lib/'], packages: ['node:perf_hooks'] },
@@ -317,6 +318,30 @@ const rules: readonly Rule[] = [
     may: ['src/cli/', 'src/lib/', 'src/server.ts', 'src/offline/', 'agent/', 'tui/main.ts'],
     packages: ['node:*', 'clipanion'],
   },
+  {
+    from: 'web/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/client/',
+      'src/cli/text.ts',
+      'src/cli/gpu-text.ts',
+      'tui/model/',
+      'tui/feed.ts',
+      'tui/failure-text.ts',
+      'web/',
+    ],
+    packages: [
+      'preact',
+      'preact/hooks',
+      'uplot',
+      'uplot/dist/uPlot.min.css',
+      'yaml',
+      '@xterm/xterm',
+      '@xterm/xterm/css/xterm.css',
+      '@xterm/addon-fit',
+    ],
+  },
   { from: 'bench/', may: everything, packages: ['*'] },
   { from: 'test/', may: everything, packages: ['*'] },
 ];
@@ -324,7 +349,7 @@ const rules: readonly Rule[] = [
 function filesUnder(folder: string): string[] {
   const entries = readdirSync(join(root, folder), { recursive: true, withFileTypes: true });
   return entries
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
+    .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
     .toSorted();
 }
@@ -349,7 +374,7 @@ function judgeImport(file: string, specifier: string): string | undefined {
   const rule = rules.find((candidate) => file.startsWith(candidate.from));
   if (rule === undefined) return 'no rule speaks of this file: add one to the table';
   if (specifier.startsWith('.')) {
-    if (!specifier.endsWith('.ts')) return 'a relative import ends in .ts';
+    if (!/\.(tsx?|css|svg)$/.test(specifier)) return 'a relative import ends in .ts';
     const target = relative(root, resolve(root, dirname(file), specifier));
     if (rule.may.some((prefix) => target.startsWith(prefix))) return undefined;
     return `${rule.from} may import ${rule.may.join(', ')}: take the value as an argument, or move it down`;

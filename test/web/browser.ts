@@ -1,0 +1,64 @@
+// The system's Chromium, for tests and benchmarks of the dashboard.
+
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import axe from 'axe-core';
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { present } from '../../src/lib/assert.ts';
+
+const executable = (process.env.PATH ?? '')
+  .split(delimiter)
+  .map((folder) => join(folder, 'chromium'))
+  .find((file) => existsSync(file));
+
+export const hasChromium = executable !== undefined;
+
+export function launchBrowser(): Promise<Browser> {
+  return chromium.launch({
+    executablePath: present(executable, 'chromium is on the PATH'),
+    args: [
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      '--disable-quic',
+    ],
+  });
+}
+
+export interface Tab {
+  readonly page: Page;
+  /** Uncaught exceptions and violations of the Content-Security-Policy so far. */
+  readonly errors: readonly string[];
+}
+
+/** A blank page with cookies and storage of its own. */
+export async function openTab(browser: Browser, options: BrowserContextOptions = {}): Promise<Tab> {
+  const context = await browser.newContext({
+    viewport: { width: 1280, height: 800 },
+    locale: 'en-GB',
+    ignoreHTTPSErrors: true, // a locked cluster has its own authority
+    ...options,
+  });
+  context.setDefaultTimeout(Number(process.env.WEB_TIMEOUT_MS ?? 120_000)); // only ends a test that hangs
+  const page = await context.newPage();
+  const errors: string[] = [];
+  page.on('pageerror', (error) => errors.push(error.stack ?? error.message));
+  page.on('console', (message) => {
+    if (message.text().includes('Content Security Policy')) errors.push(message.text());
+  });
+  return { page, errors };
+}
+
+/** The violations of WCAG 2.2 AA that axe-core finds, of any impact. */
+export async function violations(page: Page): Promise<readonly string[]> {
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
+  const options = {
+    runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
+    resultTypes: ['violations'],
+    preload: false,
+  };
+  const found = await page.evaluate<axe.Result[]>(
+    `axe.run(${JSON.stringify(options)}).then((all) => all.violations)`,
+  );
+  return found.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+}
