@@ -819,3 +819,28 @@ assert(
     recordLimits.windowChangesMax <= limits.operationsMax,
   'what goes at once is little of what is kept',
 );
+
+/** Jobs and runs. Apply reads most of them, so a change needs a new level (protocol/level.ts, L3). */
+export const jobLimits = {
+  /** Leaves room for the number of a run within a name. */
+  nameCharsMax: 52,
+  expressionsMax: 16,
+  retriesMax: 100,
+  parallelMax: 100,
+  /** Of all tasks of a run together: its row lists them. */
+  attemptsMax: 400,
+  keepMax: 1_000,
+  /** Of time-outs and deadlines: 24 days, which one timer can wait. */
+  secondsMax: 24 * 86_400,
+  /** Pending and running runs of one job; a further one is refused. */
+  activeRunsMax: 200,
+  /** Input, variables and arguments of one run, as JSON. */
+  runBytesMax: 256 * 1_024,
+  /** Entries of `status.missed`; the oldest go first. */
+  missedMax: 100,
+  /** Entries of `status.settled`; the oldest two are joined. */
+  periodsMax: 8,
+  /** A longer series of skipped ticks may be the work of a wrong clock (control/ticks.ts). */
+  clockJumpMs: 60_000,
+  retryBackoff: { baseMs: 2_000, maxMs: 300_000 },
+} as const;

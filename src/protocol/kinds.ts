@@ -23,6 +23,8 @@ export const kinds = {
   Secret: { table: 'secret', plural: 'secrets', short: ['sec'] },
   Route: { table: 'route', plural: 'routes', short: ['rt'] },
   Certificate: { table: 'certificate', plural: 'certificates', short: ['cert'] },
+  Job: { table: 'job', plural: 'jobs', short: [] },
+  Run: { table: 'run', plural: 'runs', short: [] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;

@@ -6,6 +6,13 @@ import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
 import { containerSchema, mountSchema } from './container-schema.ts';
 import { hookRunSchema, hooksSchema } from './hooks.ts';
+import {
+  jobShape,
+  jobStatusSchema,
+  runSpecSchema,
+  runStatusSchema,
+  workloadRunSchema,
+} from './job-schema.ts';
 import { labelKeyPattern } from './label-selector.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './machine-facts.ts';
 import { nameSchema } from './name-schema.ts';
@@ -150,6 +157,7 @@ const secretFileShape = {
 /** What a replica runs: everything an agent needs to start it, the settings that it uses filled in. */
 export const workloadSchema = z.strictObject({
   ...workloadShape,
+  run: workloadRunSchema.optional().describe('Present in the attempts of a job.'),
   usedSecrets: z
     .strictObject({
       env: z
@@ -383,6 +391,7 @@ export const replicaReportShape = {
   sequence: z.int().min(1),
   pid: z.int().optional().describe('Of its process.'),
   startedAt: timestampSchema.optional().describe('When that process was started.'),
+  finishedAt: timestampSchema.optional().describe('When it ended; only for attempts of jobs.'),
   ready: z
     .boolean()
     .optional()
@@ -409,9 +418,13 @@ const assignmentSchema = z.strictObject({
   metadata: metadataSchema.describe("`name` is the assignment's id."),
   spec: z
     .strictObject({
-      service: z.string().describe('Name of the service of which it is a replica.'),
-      serviceUid: z.string().describe('Tells it from a service of that name that is gone.'),
-      revision: z.int().min(1).describe("The service's revision that it runs."),
+      service: z
+        .string()
+        .describe('Name of the service of which it is a replica; `job/NAME` for an attempt of a job.'),
+      serviceUid: z
+        .string()
+        .describe('Tells it from a service of that name that is gone. For an attempt: the uid of its run.'),
+      revision: z.int().min(1).describe("The service's revision that it runs, or the number of the attempt."),
       index: z.int().min(0).describe('Which replica it is, from 0.'),
       node: z.string().describe('Where it runs.'),
       desired: z.enum(['running', 'stopped']).describe('What its agent is asked for.'),
@@ -541,6 +554,43 @@ const certificateSchema = z.strictObject({
     .describe('What is observed.'),
 });
 
+/** Fields of a service that a job has, too, stored and in manifests. */
+export const sharedWithJobs = {
+  path: true,
+  source: true,
+  build: true,
+  runtime: true,
+  runtimeVersion: true,
+  image: true,
+  container: true,
+  mounts: true,
+  entry: true,
+  command: true,
+  args: true,
+  env: true,
+  files: true,
+  resources: true,
+  placement: true,
+  stop: true,
+} as const;
+
+const jobSchema = z.strictObject({
+  kind: z.literal('Job').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Its name, labels and versions.'),
+  spec: serviceSpecSchema
+    .pick({ ...sharedWithJobs, secrets: true })
+    .extend(jobShape)
+    .describe('The program, and when it runs.'),
+  status: jobStatusSchema.describe('Its runs and ticks so far.'),
+});
+
+const runSchema = z.strictObject({
+  kind: z.literal('Run').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('`name` is JOB-NUMBER; the labels are those of the job.'),
+  spec: runSpecSchema.describe('Its job, cause and input.'),
+  status: runStatusSchema.describe('Its progress and result.'),
+});
+
 export type Metadata = z.infer<typeof metadataSchema>;
 export type Condition = z.infer<typeof conditionSchema>;
 export type Runtime = z.infer<typeof runtimeSchema>;
@@ -559,6 +609,9 @@ export type Token = z.infer<typeof tokenSchema>;
 export type Secret = z.infer<typeof secretSchema>;
 export type Route = z.infer<typeof routeSchema>;
 export type Certificate = z.infer<typeof certificateSchema>;
+export type Job = z.infer<typeof jobSchema>;
+export type JobSpec = Job['spec'];
+export type Run = z.infer<typeof runSchema>;
 
 /** By kind (kinds.ts). */
 export const objectSchemas = {
@@ -571,6 +624,8 @@ export const objectSchemas = {
   Secret: secretSchema,
   Route: routeSchema,
   Certificate: certificateSchema,
+  Job: jobSchema,
+  Run: runSchema,
 };
 
 export type ObjectOf = {
