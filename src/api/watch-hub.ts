@@ -104,7 +104,9 @@ export class WatchHub {
 
   #start(): () => void {
     const ends = [
-      this.#controlPlane.onChanges(() => this.#wakeAll()),
+      this.#controlPlane.onChanges((_index, changes) => {
+        if (changes.length > 0) this.#wakeAll();
+      }),
       this.#controlPlane.onReset(() => this.#wakeAll()),
     ];
     this.#tickLater();

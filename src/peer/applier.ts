@@ -106,7 +106,7 @@ export class Applier {
     this.#bytesSinceFlush += bytes;
     this.#unflushedBytes += bytes;
     this.#appliedBytes += bytes;
-    if (changes.length > 0) this.#events.onChanges(entry.index, changes);
+    if (changes.length > 0 || this.state.hasChangedQueues) this.#events.onChanges(entry.index, changes);
     this.#events.onApplied(entry, result);
     this.#maybeFlush();
     return true;

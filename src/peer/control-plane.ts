@@ -44,9 +44,9 @@ export interface ControlPlane {
   /**
    * Has a user's command applied, by way of the leader, within `withinMs` (default `limits.requestMs`): once, however often `origin.operation`
    * comes. Throws `NO_LEADER`, `NO_QUORUM` or `BUSY` when it is certain that it was not and will not be applied;
-   * `OUTCOME_UNKNOWN` when it may have been.
+   * `OUTCOME_UNKNOWN` when it may have been. A command without an origin stays out of the audit, and must be safe to apply twice.
    */
-  propose(body: CommandBody, origin: Origin, withinMs?: number): Promise<Applied>;
+  propose(body: CommandBody, origin: Origin | undefined, withinMs?: number): Promise<Applied>;
 
   /**
    * What `propose` would answer and change, judged on this peer's state once that is linearizable; nothing is written.
@@ -118,7 +118,10 @@ export interface ControlPlane {
    * interrupted while `controlTerm` lacks its proof for a moment. The answer unsubscribes.
    */
   onControlTerm(listener: (term: number | undefined) => void): () => void;
-  /** Called after each entry that changed rows, in order, with the index applied. The answer unsubscribes. */
+  /**
+   * Called after each entry that changed objects or messages of queues, in order, with the index applied. `changes` has only the
+   * objects. The answer unsubscribes.
+   */
   onChanges(listener: (index: number, changes: readonly RowChange[]) => void): () => void;
   /**
    * Called when another state has taken the place of the one in `view`, as of `index`: whoever follows changes looks at

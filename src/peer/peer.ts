@@ -142,7 +142,7 @@ export class Peer implements ControlPlane {
     return this.#options.log.identity.epoch;
   }
 
-  async propose(body: CommandBody, origin: Origin, withinMs?: number): Promise<Applied> {
+  async propose(body: CommandBody, origin: Origin | undefined, withinMs?: number): Promise<Applied> {
     assertWritable(this.#life);
     const needed = levelOf(body);
     if (needed > this.#state.level) assertLevel(needed, this.cluster());

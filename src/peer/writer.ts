@@ -58,7 +58,7 @@ export class Writer {
     this.#busy = options.busy;
   }
 
-  /** `data`: a command with an origin, so that copies of it are applied once. */
+  /** `data`: a command with an origin, so that copies of it are applied once; or one that is safe to apply twice. */
   async write(data: Uint8Array, totalMs: number = limits.requestMs): Promise<Applied> {
     const deadline = this.#clock.monotonicMs() + totalMs;
     let doubt: OrionError | undefined; // X3

@@ -22,6 +22,7 @@ import type {
   Runtime,
   ServiceSpec,
 } from './objects.ts';
+import type { QueueStep, StepOutcome } from './queue-records.ts';
 import type {
   AuthorityRecord,
   IssuedCertificate,
@@ -165,6 +166,8 @@ export type CommandBody =
       readonly ttlSeconds?: number | undefined;
     }
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
+  /** Changes messages of queues, for many clients at once. */
+  | { readonly kind: 'queue.batch'; readonly steps: readonly QueueStep[] }
   /** Only a node that is down; its lost assignments go with it. */
   | ({ readonly kind: 'node.delete'; readonly name: string } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
@@ -467,6 +470,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'certificate.want': 2,
   'certificate.report': 2,
   'certificate.forget': 2,
+  'queue.batch': 2,
   'token.create': 2,
   'token.delete': 2,
   'node.delete': 1,
@@ -523,7 +527,8 @@ export type CommandResult =
       readonly version?: string | undefined;
     }
   | { readonly kind: 'deleted' }
-  | { readonly kind: 'done' }
+  /** `outcomes`: one for each step of a `queue.batch`. */
+  | { readonly kind: 'done'; readonly outcomes?: readonly StepOutcome[] }
   | {
       readonly kind: 'refused';
       readonly code: ErrorCode;

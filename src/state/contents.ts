@@ -9,6 +9,7 @@ import { firstLevel } from '../protocol/level.ts';
 import type { LevelRow, RevisionRow } from '../protocol/records.ts';
 import type { SecurityRecord } from '../protocol/security.ts';
 import { Operations } from './operations.ts';
+import { Queues } from './queues.ts';
 import { Revisions } from './revisions.ts';
 import { type BundleRow, type HeadRow, keyOf, type Row, type RowKey, specKey, type SpecRow } from './row.ts';
 import { joined, rowsOfObject } from './stored.ts';
@@ -22,6 +23,7 @@ export interface Contents {
   readonly window: ChangeWindow;
   readonly operations: Operations;
   readonly revisions: Revisions;
+  readonly queues: Queues;
   /** Absent at level 1. */
   level: LevelRow | undefined;
   /** Replaced as a whole. */
@@ -39,6 +41,7 @@ export function* rowsOf(contents: Contents): Generator<Row> {
   yield* revisions.values();
   if (level !== undefined) yield level;
   yield* security.values();
+  yield* contents.queues.values();
 }
 
 /** Rows of objects in one step. */
@@ -53,6 +56,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
   const revisions: RevisionRow[] = [];
   let level: LevelRow | undefined;
   const security: SecurityRecord[] = [];
+  const queues = new Queues();
   const heads: HeadRow[] = [];
   const specs = new Map<RowKey, SpecRow>();
   for (const row of rows) {
@@ -71,6 +75,9 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
         break;
       case 'Revision':
         revisions.push(row);
+        break;
+      case 'Message':
+        queues.add(row);
         break;
       case 'Level':
         level = row;
@@ -103,6 +110,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
     window,
     operations: kept,
     revisions: new Revisions(revisions),
+    queues,
     level,
     security: new SecurityRecords(security),
   };

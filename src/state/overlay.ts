@@ -15,6 +15,7 @@ import { ownerOf } from '../protocol/owner.ts';
 import { settingsOf } from '../protocol/references.ts';
 import { secretsOf } from '../protocol/secret-references.ts';
 import type { Contents } from './contents.ts';
+import { QueueOverlay } from './queue-overlay.ts';
 import { byCodeUnits, type ObjectRow } from './row.ts';
 import { same } from './same.ts';
 import { SecurityRecords } from './security-records.ts';
@@ -45,6 +46,7 @@ export interface Sealed {
   readonly revisions: readonly { readonly row: RevisionRow; readonly isGone: boolean }[];
   /** Takes the place of what there is; undefined: it stays. */
   readonly security: SecurityRecords | undefined;
+  readonly messages: ReturnType<QueueOverlay['writes']>;
 }
 
 /** By table and name; undefined for a row that is deleted. Most entries write to one table: there are maps only of those. */
@@ -63,7 +65,7 @@ export class Overlay {
   #raisedLevel: number | undefined;
   readonly #clusterId: string;
   readonly #tables: Tables;
-  readonly #base: Pick<Contents, 'revisions' | 'security'>;
+  readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues'>;
   readonly #writes: Writes = {};
   /** Of each service whose revisions this entry writes, all that it leaves; oldest first. */
   readonly #revisions = new Map<string, readonly RevisionRow[]>();
@@ -72,10 +74,11 @@ export class Overlay {
   readonly #touchedNodes = new Set<string>();
   /** A copy, made when it is asked for. */
   #security: SecurityRecords | undefined;
+  #queues: QueueOverlay | undefined;
   #created = 0;
 
   constructor(
-    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security'>,
+    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security' | 'queues'>,
     entry: RunningEntry,
     origin: Origin,
   ) {
@@ -189,6 +192,11 @@ export class Overlay {
     return this.#security;
   }
 
+  get queues(): QueueOverlay {
+    this.#queues ??= new QueueOverlay(this.#base.queues);
+    return this.#queues;
+  }
+
   raiseLevel(level: number): void {
     this.#raisedLevel = level;
   }
@@ -211,6 +219,7 @@ export class Overlay {
       level: this.#raisedLevel,
       revisions: this.#changedRevisions(),
       security: this.#security,
+      messages: this.#queues?.writes() ?? [],
     };
   }
 

@@ -5,6 +5,7 @@
 import type { Brand } from '../lib/brand.ts';
 import { type TableName, tableOf } from '../protocol/kinds.ts';
 import type { Assignment, OrionObject, Service } from '../protocol/objects.ts';
+import type { MessageKey, MessageRow } from '../protocol/queue-records.ts';
 import type { LevelRow, RevisionRow } from '../protocol/records.ts';
 import type { SecurityRecord } from '../protocol/security.ts';
 
@@ -40,7 +41,7 @@ export interface SpecRow {
 }
 
 /** Anything beside the objects. */
-type RecordRow = BundleRow | RevisionRow | LevelRow | SecurityRecord;
+type RecordRow = BundleRow | RevisionRow | LevelRow | SecurityRecord | MessageRow;
 
 export type Row = ObjectRow | HeadRow | SpecRow | RecordRow;
 
@@ -60,6 +61,7 @@ type RecordTable =
   | 'security'
   | 'credential'
   | 'invite'
+  | 'message'
   | 'sealed';
 
 export const rowKey = (table: TableName | RecordTable, name: string): RowKey => `${table}/${name}` as RowKey;
@@ -73,6 +75,8 @@ export const levelKey = rowKey('level', 'active');
 
 /** Of the one row that says how the cluster is protected; an open cluster has none. */
 export const securityKey = rowKey('security', 'cluster');
+
+export const messageKey = ({ queue, id }: MessageKey): RowKey => rowKey('message', `${queue}/${id}`);
 
 /** Under which a row is stored, and digested. */
 export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'first'>): RowKey {
@@ -95,6 +99,8 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return rowKey('credential', `${row.role}/${row.name}`);
     case 'Invite':
       return rowKey('invite', row.id);
+    case 'Message':
+      return messageKey(row);
     case 'SealedSecret':
       return rowKey('sealed', row.name);
     default:

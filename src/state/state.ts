@@ -32,7 +32,7 @@ import { emptyStateHash, IncrementalHash } from './state-hash.ts';
 import { writesOf, writesOfRaise } from './stored.ts';
 import { putRow, type Tables } from './table.ts';
 import { timestamp } from './timestamp.ts';
-import type { Change, RowChange, SecurityView, TableView, View } from './view.ts';
+import type { Change, QueuesView, RowChange, SecurityView, TableView, View } from './view.ts';
 
 /** A committed entry, decoded. */
 export interface Applicable {
@@ -119,6 +119,15 @@ export class State implements View {
 
   get security(): SecurityView {
     return this.#contents.security;
+  }
+
+  get queues(): QueuesView {
+    return this.#contents.queues;
+  }
+
+  /** Whether the last entry changed a message. */
+  get hasChangedQueues(): boolean {
+    return this.#contents.queues.changedAt === this.#appliedIndex;
   }
 
   table<Name extends TableName>(name: Name): TableView<RowOf[Name]> {
@@ -272,7 +281,7 @@ export class State implements View {
     return { ...result, object };
   }
 
-  #keep({ index, time }: Applicable, { changes, level, revisions, security }: Sealed): void {
+  #keep({ index, time }: Applicable, { changes, level, revisions, security, messages }: Sealed): void {
     if (level !== undefined) this.#raiseLevel(level);
     for (const change of changes) this.#write(change);
     for (const { row, isGone } of revisions) {
@@ -283,6 +292,8 @@ export class State implements View {
       for (const write of security.writesSince(this.#contents.security)) this.#note(write);
       this.#contents.security = security;
     }
+    this.#contents.queues.commit(index, messages);
+    for (const write of messages) this.#note(write);
     if (changes.length === 0) return;
     this.#contents.window.push({ index, time: timestamp(time), changes }, this.level);
   }
@@ -320,4 +331,4 @@ export class State implements View {
   }
 }
 
-const nothing: Sealed = { changes: [], level: undefined, revisions: [], security: undefined };
+const nothing: Sealed = { changes: [], level: undefined, revisions: [], security: undefined, messages: [] };

@@ -2,6 +2,7 @@
 // What it answers is as of `appliedIndex`; rows are never changed in place, so that a row once read stays as it was.
 
 import type { Assignment, Event, Node, Service, Setting } from '../protocol/objects.ts';
+import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../protocol/queue-records.ts';
 import type { OperationRow, RevisionRow } from '../protocol/records.ts';
 import type { RowOf, TableName } from '../protocol/kinds.ts';
 import type {
@@ -34,6 +35,20 @@ export interface SecurityView {
   secrets(): readonly SealedSecretRow[];
 }
 
+/** The messages of all queues. A queue that was never used is empty. */
+export interface QueuesView {
+  /** Of the queues that have messages, sorted. */
+  names(): readonly string[];
+  counts(queue: string): QueueCounts;
+  /** In the order of delivery. The list is valid until the next entry is applied. */
+  messages(queue: string, state: MessageState): readonly MessageRow[];
+  get(key: MessageKey): MessageRow | undefined;
+  /** The hidden message with this receipt. */
+  delivered(receipt: string): MessageRow | undefined;
+  /** The messages that have a timer, in no order. */
+  timed(): Iterable<MessageRow>;
+}
+
 export interface View {
   /** Log index up to which everything is applied. */
   readonly appliedIndex: number;
@@ -43,6 +58,7 @@ export interface View {
   readonly level: number;
   /** Another object after each change of it. */
   readonly security: SecurityView;
+  readonly queues: QueuesView;
   readonly services: TableView<Service>;
   readonly nodes: TableView<Node>;
   readonly assignments: TableView<Assignment>;

@@ -3,6 +3,7 @@
 import { type RowOf, type TableName, tableNames } from '../../src/protocol/kinds.ts';
 import type { Assignment, OrionObject } from '../../src/protocol/objects.ts';
 import type { OperationRow, RevisionRow } from '../../src/protocol/records.ts';
+import { Queues } from '../../src/state/queues.ts';
 import type { ObjectRow } from '../../src/state/row.ts';
 import { SecurityRecords } from '../../src/state/security-records.ts';
 import type { Change, TableView, View } from '../../src/state/view.ts';
@@ -28,6 +29,7 @@ export class FakeView implements View {
   level = 1;
   readonly clusterId = 'c1';
   security = new SecurityRecords([]);
+  readonly queues = new Queues();
   readonly #tables = Object.fromEntries(
     tableNames.map((name) => [name, new FakeTable()]),
   ) as unknown as Tables;

@@ -179,7 +179,7 @@ test('the first report of an agent that got its certificate while the cluster wa
   const propose = vi.spyOn(controlPlane, 'propose');
   await askForRenewal(agent.credentials, [url], []);
   expect(lab.state.security.credential('agent', 'pi-1')?.isWaiting).toBeUndefined();
-  expect(propose.mock.calls.map(([{ kind }, { actor }]) => [kind, actor])).toEqual([
+  expect(propose.mock.calls.map(([{ kind }, origin]) => [kind, origin?.actor])).toEqual([
     ['machine.renew', 'agent/pi-1'],
   ]);
 });

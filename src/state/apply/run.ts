@@ -23,6 +23,7 @@ import { stale } from './judge.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
 import { setProxy } from './proxy.ts';
+import { applyQueueBatch } from './queue.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState } from './node.ts';
 import { deleteRoute } from './route.ts';
@@ -103,6 +104,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return reportCertificate(overlay, command);
     case 'certificate.forget':
       return forgetCertificate(overlay, command);
+    case 'queue.batch':
+      return applyQueueBatch(overlay, command);
     case 'token.create':
       return createToken(overlay, command);
     case 'token.delete':
