@@ -6,14 +6,27 @@ import { createServer } from 'node:net';
 const portsFrom = 10_000;
 const portsTo = 20_000;
 
-/** `count` different TCP ports on loopback, free a moment ago. */
+/** `count` different TCP ports on loopback, free a moment ago. No other test gets them while this process lives. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
     const port = portsFrom + Math.floor(Math.random() * (portsTo - portsFrom));
-    if (await isFree(port)) ports.add(port);
+    if ((await reserve(port)) && (await isFree(port))) ports.add(port);
   }
   return [...ports];
+}
+
+/**
+ * A port looks free before its peer has started, and while that peer is down. An abstract socket named after the port tells other tests
+ * that it is taken; the kernel removes it with this process. Only Linux has such sockets.
+ */
+function reserve(port: number): Promise<boolean> {
+  if (process.platform !== 'linux') return Promise.resolve(true);
+  return new Promise((resolve) => {
+    const server = createServer().unref();
+    server.once('error', () => resolve(false));
+    server.listen(`\0orion-test-port-${port}`, () => resolve(true));
+  });
 }
 
 function isFree(port: number): Promise<boolean> {
