@@ -12,7 +12,7 @@ const shortEndToEnd = ['cli-writes', 'dev', 'failover', 'output'].map((name) => 
  */
 const long = [
   `test/e2e/!(${shortEndToEnd.map((file) => file.slice('test/e2e/'.length, -'.test.ts'.length)).join('|')}).test.ts`,
-  'test/{bitflip,contract,crash,fuzz,hosts,idempotency,linearizability,watching}/**/*.test.ts',
+  'test/{bitflip,contract,crash,fuzz,hosts,idempotency,linearizability,watching,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
   'test/sim/whole/{mutations,survival,whole}.test.ts',
@@ -50,6 +50,7 @@ export default defineConfig({
     ],
     // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
     env: { CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}` },
+    setupFiles: ['test/seed-properties.ts'],
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,
     hookTimeout: 600_000,

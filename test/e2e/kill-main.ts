@@ -3,13 +3,14 @@
 // Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
 
 import { parseArgs } from 'node:util';
+import { freshSeed } from '../seed.ts';
 import { runKills } from './kills.ts';
 
 const { values } = parseArgs({
   options: { kills: { type: 'string', default: '100' }, seed: { type: 'string' } },
 });
 const kills = Number(values.kills);
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
+const seed = Number(values.seed ?? freshSeed);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 write(`seed ${seed}`);

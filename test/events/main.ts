@@ -4,6 +4,7 @@
 
 import { parseArgs } from 'node:util';
 import { noContainers, TestEngine } from '../agent/containers/engine.ts';
+import { freshSeed } from '../seed.ts';
 import { runEvents } from './run.ts';
 
 /** How much larger an agent may be at the end, and how many more files it may have open. */
@@ -13,7 +14,7 @@ const { values } = parseArgs({
   options: { events: { type: 'string', default: '1000' }, seed: { type: 'string' } },
 });
 const events = Number(values.events);
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
+const seed = Number(values.seed ?? freshSeed);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 write(`seed ${seed}`);

@@ -1,11 +1,12 @@
 // Whatever is sent to a cluster, it answers as its document says, or not at all, and goes on serving.
 
 import { expect, test } from 'vitest';
+import { freshSeed } from '../seed.ts';
 import { fuzzFirstBytes } from './first-bytes.ts';
 import { runFuzz } from './run.ts';
 import { fuzzSecurity } from './security.ts';
 
-const seed = Date.now() % 1_000_000;
+const seed = freshSeed;
 
 test('requests of every operation, sound and spoiled, and broken bytes get no 500 and end no peer', async () => {
   const report = await runFuzz({ runs: 60, seed });

@@ -3,6 +3,7 @@
 // Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
 
 import { parseArgs } from 'node:util';
+import { freshSeed } from '../seed.ts';
 import { fuzzFirstBytes } from './first-bytes.ts';
 import { runFuzz } from './run.ts';
 import { fuzzSecurity } from './security.ts';
@@ -10,7 +11,7 @@ import { fuzzSecurity } from './security.ts';
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '2000' }, seed: { type: 'string' } },
 });
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
+const seed = Number(values.seed ?? freshSeed);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 write(`seed ${seed}`);

@@ -1,9 +1,10 @@
 // A write that is sent again under its key is done once, whoever leads.
 
 import { expect, test } from 'vitest';
+import { freshSeed } from '../seed.ts';
 import { runIdempotency } from './run.ts';
 
-const seed = Date.now() % 1_000_000;
+const seed = freshSeed;
 
 test('100 writes, each answered four times while leaders are killed, are applied once each', async () => {
   const report = await runIdempotency({ writes: 100, seed });

@@ -2,19 +2,22 @@
 //   npm run sim -- --seeds N [--from SEED]      runs N seeds, prints failures and counters; exit code 1 on a failure
 //                                               (without --from the seeds that failed once go first)
 //   npm run sim -- --fresh [--seeds N] [--seconds S]
-//                                               seeds that nobody has run before, drawn from the time and printed, after
+//                                               seeds that nobody has run before, from test/seed.ts and printed, after
 //                                               those that failed once; goes on until S seconds are over
 //   npm run sim -- --seed N --verbose           repeats one seed, line by line
 
 import { parseArgs } from 'node:util';
+import { freshSeed } from '../seed.ts';
 import { Counters } from './counters.ts';
 import { regressionSeeds } from './regressions.ts';
 import { runSeed } from './run.ts';
 
 const usage =
   'usage: npm run sim -- [--seeds N] [--from SEED | --fresh] [--seconds S] | --seed N [--verbose]\n';
-/** A run of so many seeds meets every rare situation, or does not look where it should. */
+/** A run of at least so many seeds must meet every rare situation. */
 const seedsForAll = 500;
+/** The rarest situations come a few times in 500 seeds, so chance can miss one. The run then continues, for at most so many seeds. */
+const extraSeedsMax = 5_000;
 
 interface Order {
   readonly from: number;
@@ -43,7 +46,7 @@ function parseOrder(argv: readonly string[]): Order | undefined {
   try {
     const { values } = parseArgs({ args: [...argv], options });
     if (values.fresh === true && values.from !== undefined) return undefined;
-    const start = values.fresh === true ? Date.now() : 1;
+    const start = values.fresh === true ? freshSeed : 1;
     const from = Number(values.seed ?? values.from ?? start);
     const seeds = Number(values.seed === undefined ? (values.seeds ?? 200) : 1);
     const seconds = Number(values.seconds ?? 0);
@@ -57,11 +60,15 @@ function parseOrder(argv: readonly string[]): Order | undefined {
 }
 
 /** The seeds of an order, one after another, for as long as it says. */
-function* seedsOf({ from, seeds, seconds, regressions }: Order): Iterable<number> {
+function* seedsOf({ from, seeds, seconds, regressions }: Order, counters: Counters): Iterable<number> {
   const startedMs = performance.now();
   const first = new Set(regressions ? regressionSeeds : []);
   yield* first;
-  for (let ran = 0; ran < seeds || performance.now() - startedMs < seconds * 1_000; ran += 1) {
+  const goesOn = (ran: number): boolean =>
+    ran < seeds ||
+    performance.now() - startedMs < seconds * 1_000 ||
+    (ran + first.size >= seedsForAll && ran < seeds + extraSeedsMax && counters.missing().length > 0);
+  for (let ran = 0; goesOn(ran); ran += 1) {
     if (!first.has(from + ran)) yield from + ran;
   }
 }
@@ -72,7 +79,7 @@ function runOrder(order: Order): number {
   const before = process.cpuUsage();
   let [steps, ran, failed] = [0, 0, 0];
   write(`from seed ${order.from}`);
-  for (const seed of seedsOf(order)) {
+  for (const seed of seedsOf(order, counters)) {
     const result = runSeed(seed, order.verbose ? { print: write } : {});
     ran += 1;
     steps += result.steps;

@@ -3,6 +3,7 @@
 // Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
 
 import { parseArgs } from 'node:util';
+import { freshSeed } from '../seed.ts';
 import { runTorture } from './run.ts';
 
 const { values } = parseArgs({
@@ -12,7 +13,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
   },
 });
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
+const seed = Number(values.seed ?? freshSeed);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 write(`seed ${seed}`);

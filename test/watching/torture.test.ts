@@ -1,9 +1,10 @@
 // Many watchers miss nothing, whoever dies, sleeps or takes over another's state.
 
 import { expect, test } from 'vitest';
+import { freshSeed } from '../seed.ts';
 import { runTorture } from './run.ts';
 
-const seed = Date.now() % 1_000_000;
+const seed = freshSeed;
 
 test('120 watchers hear every change once and in order, while leaders are killed and a state is taken over', async () => {
   const report = await runTorture({ watchers: 120, seconds: 0, seed });
