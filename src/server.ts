@@ -22,6 +22,7 @@ import { LevelRaise } from './control/level-raise.ts';
 import { EventRecorder } from './control/events.ts';
 import { planDryRun } from './control/dry-run.ts';
 import { planLoss } from './control/loss.ts';
+import { QueueTimers } from './control/queue-timers.ts';
 import { planRebalance } from './control/rebalance.ts';
 import { metricsOf } from './metrics.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
@@ -287,6 +288,13 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       onError: (error) => log({ error: messageOf(error) }, 'a service could not be scaled'),
     });
     closers.push(followLeadership(peer, [autoscaler]));
+    const queueOptions = {
+      view: peer.view,
+      propose: peer.proposeAsLeader.bind(peer),
+      nowMs: () => systemClock.monotonicMs(),
+      onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
+    };
+    closers.push(followLeadership(peer, [new QueueTimers(queueOptions)]));
     const archives = await PeerArchives.open({
       directory: join(options.dataDir, 'archives'),
       controlPlane: peer,

@@ -29,6 +29,7 @@ import { countRequests, metricRoutes } from './metrics.ts';
 import { nodeRoutes } from './nodes.ts';
 import { rebalanceRoutes } from './rebalance.ts';
 import { operationRoutes } from './operations.ts';
+import { queueRoutes } from './queues/queues.ts';
 import { readRoutes } from './reading.ts';
 import { acceptBodies } from './request.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
@@ -100,6 +101,7 @@ export function buildApi(options: ApiOptions): Api {
   const hub = new WatchHub({ controlPlane: options.controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);
+  queueRoutes(app, context, clock);
   routeUpgrades(app.server, {
     routes: {
       ...options.upgrades,

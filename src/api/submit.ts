@@ -33,7 +33,8 @@ export function operationOf(request: FastifyRequest): string | undefined {
   return submitted.get(request);
 }
 
-function originOf(request: FastifyRequest): Origin {
+/** Throws MALFORMED for an invalid Idempotency-Key. */
+export function originOf(request: FastifyRequest): Origin {
   const { method, headers, url } = request;
   const path = url.split('?', 1)[0] ?? url;
   const key = idempotencyKeyOf(request);

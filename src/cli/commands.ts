@@ -14,6 +14,7 @@ export type Word =
   | 'setting'
   | 'token'
   | 'secret'
+  | 'queue'
   | 'certificate'
   | 'peer'
   | 'context'
@@ -214,6 +215,45 @@ export const commands: readonly CommandEntry[] = [
     path: 'secret rm',
     load: async () => (await import('./secret.ts')).SecretRemoveCommand,
     words: ['secret'],
+  },
+  {
+    path: 'queue push',
+    load: async () => (await import('./queue-push.ts')).QueuePushCommand,
+    words: ['queue', 'other'],
+  },
+  {
+    path: 'queue ls',
+    load: async () => (await import('./queue.ts')).QueueListCommand,
+  },
+  {
+    path: 'queue peek',
+    load: async () => (await import('./queue.ts')).QueuePeekCommand,
+    words: ['queue'],
+  },
+  {
+    path: 'queue dead',
+    load: async () => (await import('./queue.ts')).QueueDeadCommand,
+    words: ['queue'],
+  },
+  {
+    path: 'queue next',
+    load: async () => (await import('./queue.ts')).QueueNextCommand,
+    words: ['queue'],
+  },
+  {
+    path: 'queue ack',
+    load: async () => (await import('./queue.ts')).QueueAckCommand,
+    words: ['queue', 'other'],
+  },
+  {
+    path: 'queue requeue',
+    load: async () => (await import('./queue.ts')).QueueRequeueCommand,
+    words: ['queue', 'other'],
+  },
+  {
+    path: 'queue purge',
+    load: async () => (await import('./queue.ts')).QueuePurgeCommand,
+    words: ['queue'],
   },
   {
     path: 'version',

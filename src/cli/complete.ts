@@ -87,6 +87,8 @@ export class CompleteCommand extends OrionCommand {
         return asCandidates(await this.#names('Certificate', line));
       case 'secret':
         return asCandidates(await this.#names('Secret', line));
+      case 'queue':
+        return asCandidates(await this.#names('Queue', line));
       case 'peer':
         return asCandidates(await this.#names('Peer', line));
       case 'context':
@@ -108,13 +110,14 @@ export class CompleteCommand extends OrionCommand {
     return [];
   }
 
-  async #names(kind: KindName, line: Line): Promise<readonly string[]> {
+  async #names(kind: KindName | 'Queue', line: Line): Promise<readonly string[]> {
     const { peers, credentials } = findPeers({
       peers: line.peers,
       context: line.context,
       env: this.context.env,
     });
     const client = openClient(peers, { ...credentials, timeoutMs: patienceMs, deadlineMs: patienceMs });
+    if (kind === 'Queue') return (await client.queues()).map(({ name }) => name);
     if (kind === 'Peer') return (await client.cluster()).peers.map(({ id }) => id);
     const list = await client.list(collectionOf(kind), { limit: namesMax, consistency: 'stale' });
     return list.items.map(({ metadata }) => metadata.name);

@@ -5,7 +5,16 @@ import { commandsOf, commands, type CommandEntry } from './commands.ts';
 import { OrionCli, readable } from './orion-cli.ts';
 
 /** Groups in their order; a command names its own in `usage.category`. */
-const categories = ['Services', 'Looking', 'Settings', 'Cluster', 'Access', 'This machine', 'Shell'] as const;
+const categories = [
+  'Services',
+  'Queues',
+  'Looking',
+  'Settings',
+  'Cluster',
+  'Access',
+  'This machine',
+  'Shell',
+] as const;
 
 /** Columns for the usage of a command, unless it takes more. */
 const usageWidthMax = 34;

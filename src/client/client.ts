@@ -21,6 +21,7 @@ import type { RolloutAction } from '../protocol/command.ts';
 import type { LogLine } from '../protocol/logs.ts';
 import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/machines.ts';
 import type { AuditAnswer, OperationView } from '../protocol/operations.ts';
+import type { Queue } from '../protocol/queues.ts';
 import type { CertificateBody } from '../protocol/certificate-body.ts';
 import type { Certificate, Node, OrionObject, Secret, Service, Setting } from '../protocol/objects.ts';
 import type { SealSecret } from '../protocol/secrets.ts';
@@ -44,6 +45,7 @@ import type {
   UndoOptions,
   WriteOptions,
 } from './options.ts';
+import { QueueClient } from './queue.ts';
 import { conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
 import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from './watch.ts';
 
@@ -194,6 +196,16 @@ export class OrionClient {
   async putCertificate(name: string, files: CertificateBody, options: PutOptions = {}): Promise<Certificate> {
     const path = objectPath('certificates', name);
     return this.#json({ method: 'PUT', path, ...jsonBody(files, options), ...keyOf(options) });
+  }
+
+  /** The queues that have messages. */
+  async queues(): Promise<readonly Queue[]> {
+    return (await this.#json<{ items: Queue[] }>({ method: 'GET', path: '/api/queues' })).items;
+  }
+
+  /** A queue needs no declaration: it exists while it has messages. */
+  queue(name: string): QueueClient {
+    return new QueueClient(this.#connection, name);
   }
 
   async scale(name: string, replicas: number, options: WriteOptions = {}): Promise<Service> {

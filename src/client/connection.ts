@@ -47,6 +47,10 @@ export interface Request {
   readonly body?: string;
   /** For its answer, where that takes longer than others, in milliseconds. */
   readonly answerMs?: number;
+  /** How long a peer may hold a long poll, in milliseconds: the deadline is later by as much. */
+  readonly waitMs?: number;
+  /** Ends the request. */
+  readonly stop?: AbortSignal | undefined;
   /** Each peer that is asked, for this or whether it is there. */
   readonly onTry?: ((peer: string) => void) | undefined;
   /** Of a write: `new` draws an Idempotency-Key for it, `none` sends it at most once. Anything else is the key. */
@@ -85,7 +89,8 @@ const roundPauseMs = 100;
 interface Attempts {
   /** Whether what is sent may be sent again, though nobody knows what became of it. */
   readonly canRepeat: boolean;
-  readonly stop?: AbortSignal;
+  readonly stop?: AbortSignal | undefined;
+  readonly waitMs?: number | undefined;
   readonly onTry?: ((peer: string) => void) | undefined;
 }
 
@@ -143,11 +148,11 @@ export class Connection {
   /** The body of a successful answer; empty for a read whose If-None-Match names what there is. Throws the error that a peer gave, OUTCOME_UNKNOWN or UNREACHABLE. */
   async text(request: Request): Promise<string> {
     const isRead = request.method === 'GET';
-    const { key = 'none' } = request;
+    const { key = 'none', onTry, stop, waitMs } = request;
     const canRepeat = isRead || key !== 'none';
     let headers = request.headers ?? {};
     if (key !== 'new' && key !== 'none') headers = { ...headers, 'idempotency-key': key };
-    return this.#somewhere({ canRepeat, onTry: request.onTry }, async (contact) => {
+    return this.#somewhere({ canRepeat, onTry, stop, waitMs }, async (contact) => {
       if (key === 'new' && headers['idempotency-key'] === undefined) {
         headers = { ...headers, 'idempotency-key': keyOf(contact) };
       }
@@ -212,7 +217,7 @@ export class Connection {
    * one round; who only says nothing in time may be busy, as this machine may be.
    */
   async #somewhere<T>(options: Attempts, attempt: (contact: Contact) => Promise<T>): Promise<T> {
-    const { canRepeat, stop, onTry } = options;
+    const { canRepeat, stop, onTry, waitMs = 0 } = options;
     const startMs = performance.now();
     const failures = new Map<string, unknown>();
     let round = new Set(this.#peers.urls); // those that still can be asked in this round
@@ -238,7 +243,7 @@ export class Connection {
       stop?.throwIfAborted();
       const mayDo = [...failures.values()].some((error) => isPassing(error, canRepeat));
       if (round.size === 0 && !mayDo) throw lastWord(failures);
-      if (performance.now() - startMs >= this.#deadlineMs) throw lastWord(failures);
+      if (performance.now() - startMs >= this.#deadlineMs + waitMs) throw lastWord(failures);
       if (round.size > 0) continue;
       const isBusy = [...failures.values()].some((error) => isOrionError(error, 'BUSY', 'RATE_LIMITED'));
       busyRounds = isBusy ? Math.min(busyRounds + 1, 3) : 0;
@@ -295,14 +300,17 @@ export class Connection {
 
   async #ask(peer: string, request: Request): Promise<string> {
     const { method, path, headers, body, answerMs = this.#timeoutMs } = request;
-    const answer = await withinMs(answerMs, (signal) =>
-      this.#http.text(this.#endpoint(peer), {
-        method,
-        path,
-        signal,
-        ...(headers === undefined ? {} : { headers }),
-        ...(body === undefined ? {} : { body }),
-      }),
+    const answer = await withinMs(
+      answerMs,
+      (signal) =>
+        this.#http.text(this.#endpoint(peer), {
+          method,
+          path,
+          signal,
+          ...(headers === undefined ? {} : { headers }),
+          ...(body === undefined ? {} : { body }),
+        }),
+      request.stop,
     );
     if (isSuccess(answer.status) || answer.status === notModified) return answer.body;
     throw problemError(answer.status, answer.body);

@@ -39,6 +39,7 @@ import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
 import { addSchema } from './members.ts';
 import { auditAnswerSchema, operationSchema } from './operations.ts';
+import { queueAnswers, queueBodies } from './queues.ts';
 import { objectSchemas } from './objects.ts';
 import { nodeHistorySchema, serviceUsageSchema, usageSchema } from './usage.ts';
 import { secretBodySchema } from './secrets.ts';
@@ -56,6 +57,7 @@ function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
 const given = {
   ...objectSchemas,
   ...listSchemas(),
+  ...queueAnswers,
   ApplyAnswer: applyAnswerSchema,
   LossAnswer: lossAnswerSchema,
   RebalanceAnswer: rebalanceAnswerSchema,
@@ -111,6 +113,7 @@ const taken = {
       ),
   }),
   PromoteBody: z.strictObject({}),
+  ...queueBodies,
   SecretBody: secretBodySchema,
   CertificateBody: certificateBodySchema,
   TokenBody: tokenBodySchema,

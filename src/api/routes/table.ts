@@ -3,6 +3,7 @@
 import { routesOfArchives } from './archives.ts';
 import { routesOfCluster } from './cluster.ts';
 import { routesOfObjects } from './objects.ts';
+import { routesOfQueues } from './queues.ts';
 import type { Access } from '../../protocol/roles.ts';
 import type { Route } from './route.ts';
 import { routesOfSecrets } from './secrets.ts';
@@ -13,6 +14,7 @@ import { routesOfWatches } from './watch.ts';
 
 export const routes: readonly Route[] = [
   ...routesOfObjects,
+  ...routesOfQueues,
   ...routesOfUsage,
   ...routesOfSecrets,
   ...routesOfTokens,

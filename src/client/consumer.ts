@@ -1,0 +1,76 @@
+// The loop of a worker: takes messages, keeps each hidden while its handler runs, and then deletes it. If the handler throws, the
+// message returns after a delay that doubles with each attempt.
+
+import { backoffMs } from '../lib/backoff.ts';
+import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
+import type { Delivery } from '../protocol/queues.ts';
+import { passingCodes } from './failures.ts';
+import { pause } from './pause.ts';
+import type { QueueClient } from './queue.ts';
+
+export type Handler = (message: Delivery) => void | Promise<void>;
+
+export interface ConsumeOptions {
+  /** Messages in progress at a time. Default 1. */
+  readonly concurrency?: number;
+  /** How long a message stays hidden after this process has died. Default 30. */
+  readonly hideSeconds?: number;
+  /** Stops taking messages; the handlers that are running finish first. */
+  readonly signal?: AbortSignal;
+  /** Gets the errors of the handler, and the failures of the cluster that the loop outlasts. */
+  readonly onError?: (error: unknown) => void;
+}
+
+const waitSeconds = 20;
+/** After a request that no peer served. */
+const outagePauseMs = 1_000;
+const retryDelay = { baseMs: 1_000, maxMs: 60_000 };
+
+/** Throws the errors that waiting does not cure, such as a revoked token. */
+export async function consume(queue: QueueClient, handler: Handler, options: ConsumeOptions): Promise<void> {
+  const { concurrency = 1, hideSeconds, onError = () => {} } = options;
+  if (!Number.isInteger(concurrency) || concurrency < 1) {
+    throw new OrionError('USAGE', `concurrency is a whole number of 1 or more, not ${concurrency}.`);
+  }
+  const fatal = new AbortController();
+  const work = async (): Promise<void> => {
+    const signal = AbortSignal.any([fatal.signal, options.signal ?? fatal.signal]);
+    while (!signal.aborted) {
+      try {
+        const message = await queue.next({ waitSeconds, hideSeconds, signal });
+        if (message !== undefined) await handle(queue, message, { handler, onError });
+      } catch (error) {
+        if (error === signal.reason) return;
+        if (!isOrionError(error, 'UNREACHABLE', 'OUTCOME_UNKNOWN', ...passingCodes))
+          return fatal.abort(error);
+        onError(error);
+        await pause(outagePauseMs);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: concurrency }, work));
+  fatal.signal.throwIfAborted();
+}
+
+async function handle(
+  queue: QueueClient,
+  message: Delivery,
+  { handler, onError }: { readonly handler: Handler; readonly onError: (error: unknown) => void },
+): Promise<void> {
+  const { id, hideSeconds, attempts } = message;
+  const renewal = setInterval(
+    () => void queue.extend(message, hideSeconds).catch(onError),
+    (hideSeconds * 1_000) / 2,
+  );
+  try {
+    await handler(message);
+  } catch (error) {
+    onError(error);
+    const delaySeconds = Math.ceil(backoffMs(attempts - 1, 1, retryDelay) / 1_000);
+    await queue.release(message, { delaySeconds, reason: messageOf(error) });
+    return;
+  } finally {
+    clearInterval(renewal);
+  }
+  await queue.ack(id);
+}
