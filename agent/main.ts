@@ -191,6 +191,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
     nextSequence,
     onStatus,
     urlOf: (service) => network.urlOf(service),
+    isWaking: (service) => network.isWaking(service),
     log,
   });
   const network = new Network({

@@ -7,6 +7,7 @@
 // V5. When the agent ends, its processes are left as they are.
 // V6. A replica with `onIsolation: stop` runs only within the lease of the node (lease.ts).
 // V7. Health checks run from the start of a process until it ends or is asked to.
+// V8. A replica of a waking service runs as soon as it is ready, even before `aliveMs`: requests wait for it.
 
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs } from '../src/lib/backoff.ts';
@@ -84,6 +85,8 @@ export interface SupervisorOptions extends LauncherOptions {
   readonly onStatus: (status: Status) => void;
   /** Where a service is reached now; undefined if that is not known. */
   readonly urlOf: (service: string) => string | undefined;
+  /** V8. */
+  readonly isWaking: (service: string) => boolean;
   readonly log: AgentLog;
 }
 
@@ -104,6 +107,7 @@ export class Supervisor {
       files: options.healthFiles,
       clock: systemClock,
       fraction: () => options.prng.fraction(),
+      isWaking: options.isWaking,
       onReport: (assignmentId) => this.#onHealth(assignmentId),
       onUnhealthy: (assignmentId, process, message) => this.#onUnhealthy(assignmentId, process, message),
     });
@@ -426,6 +430,10 @@ export class Supervisor {
 
   #onHealth(assignmentId: string): void {
     const unit = this.#units.get(assignmentId);
+    if (unit?.replica.phase.kind === 'starting' && this.#options.isWaking(unit.replica.assigned.service)) {
+      if (this.#checks.reportOf(assignmentId)?.ready === true) this.#input(unit, { kind: 'wake' }); // V8
+      return;
+    }
     if (unit?.replica.phase.kind !== 'running') return; // It is told with the next change of phase.
     const before = unit.status;
     this.#report(unit);

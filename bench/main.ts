@@ -18,6 +18,7 @@ import { benchSteady } from './steady.ts';
 import { benchStorage } from './storage.ts';
 import { benchTui } from './tui.ts';
 import { benchTuiHeap } from './tui-heap.ts';
+import { benchWake } from './wake.ts';
 import { benchWear } from './wear.ts';
 
 const count = (byDefault: number, at = 3): number => Number(process.argv[at] ?? byDefault);
@@ -49,6 +50,7 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   storage: { usage: 'storage [ENTRIES]', run: () => benchStorage(count(1_000_000)) },
   tui: { usage: 'tui [SECONDS]', run: () => benchTui(count(20)) },
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
+  wake: { usage: 'wake [PAIRS] [START DELAY MS]', run: () => benchWake(count(10), count(0, 4)) },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
 };
 

@@ -16,7 +16,6 @@ import { createBodies } from './api/bodies.ts';
 import { buildWaitingApi } from './api/waiting.ts';
 import { listenAt } from './api-listener.ts';
 import { loadCluster } from './config/cluster.ts';
-import { Autoscaler } from './control/autoscaler.ts';
 import { Control } from './control/control.ts';
 import { LevelRaise } from './control/level-raise.ts';
 import { EventRecorder } from './control/events.ts';
@@ -49,6 +48,7 @@ import { createPeerSecurity } from './peer-security.ts';
 import { supportedLevel } from './protocol/level.ts';
 import { version as release } from './protocol/version.ts';
 import { createCertificateKeeper } from './route-certificates.ts';
+import { createScalers } from './scaling.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import { CredentialFile } from './security/credentials.ts';
 import { Entrance, type PortSecurity, securityToPeers } from './security/entrance.ts';
@@ -277,17 +277,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       log,
     });
     closers.push(() => gateway.close());
-    const autoscaler = new Autoscaler({
-      view: peer.view,
-      loadOf: (service) => ({
-        cpu: gateway.usage.cpuOf(service),
-        requestsPerSecond: gateway.traffic.requestsPerSecond(service),
-      }),
-      propose: (term, body) => peer.proposeAsLeader(term, body),
-      nowMs: () => systemClock.monotonicMs(),
-      onError: (error) => log({ error: messageOf(error) }, 'a service could not be scaled'),
-    });
-    closers.push(followLeadership(peer, [autoscaler]));
+    closers.push(followLeadership(peer, createScalers(peer, gateway, log)));
     const queueOptions = {
       view: peer.view,
       propose: peer.proposeAsLeader.bind(peer),

@@ -312,6 +312,7 @@ const rules: readonly Rule[] = [
   },
   { from: 'src/server.ts', may: ['src/', 'raft/'], packages: ['node:*'] },
   { from: 'src/peer-security.ts', may: ['src/'], packages: [] },
+  { from: 'src/scaling.ts', may: ['src/'], packages: [] },
   { from: 'src/route-certificates.ts', may: ['src/'], packages: ['node:timers/promises'] },
   {
     from: 'src/main.ts',

@@ -15,6 +15,8 @@ export interface HealthChecksOptions {
   readonly clock: Clock;
   /** See `CheckTime`. */
   readonly fraction: () => number;
+  /** Whether requests wait for the first replica of a service. */
+  readonly isWaking: (service: string) => boolean;
   /** The report on an assignment has changed. */
   readonly onReport: (assignmentId: string) => void;
   /** Its process must be started again: what failed, in words. */
@@ -39,7 +41,7 @@ export class HealthChecks {
   }
 
   begin(checked: CheckedProcess): void {
-    const { files, clock, fraction, onReport, onUnhealthy } = this.#options;
+    const { files, clock, fraction, isWaking, onReport, onUnhealthy } = this.#options;
     const { assigned, process, startedAt, isAdopted } = checked;
     const { assignmentId, health } = assigned;
     this.end(assignmentId);
@@ -48,6 +50,7 @@ export class HealthChecks {
     const replica = new ReplicaHealth(health, {
       clock,
       fraction,
+      isAwaited: () => isWaking(assigned.service),
       probeOf: (check) => probeOf(check, checked),
       portProbe: portProbeOf(checked),
       ageMs: isAdopted ? Math.max(0, clock.wallMs() - Date.parse(startedAt)) : 0,

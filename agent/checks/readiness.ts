@@ -57,7 +57,7 @@ export class Readiness {
 
   // R1
   #repeat({ of: check, probe }: NonNullable<ReadinessOptions['check']>): void {
-    const { clock, fraction } = this.#options;
+    const { clock, fraction, isAwaited } = this.#options;
     const { timeoutMs, failures, successes, ...pace } = paceOf(check);
     const isMessage = check.message !== undefined;
     const everyMs = isMessage ? messageEveryMs : pace.everyMs;
@@ -69,6 +69,7 @@ export class Readiness {
       firstMs: this.#ready === undefined || this.#ready ? fraction() * everyMs : 0,
       everyMs,
       timeoutMs,
+      isAwaited,
       isEager: () => this.#ready === false && results.passes === 0,
       onAnswer: (answer) => {
         results.add(answer);
@@ -85,7 +86,7 @@ export class Readiness {
 
   // R2
   #awaitPort(): void {
-    const { clock, portProbe, ageMs } = this.#options;
+    const { clock, portProbe, ageMs, isAwaited } = this.#options;
     if (portProbe === undefined || ageMs >= limits.closedPortMs) this.#ready = true;
     if (this.#ready === true || portProbe === undefined) return;
     const onReady = (): void => {
@@ -98,6 +99,7 @@ export class Readiness {
       firstMs: 0,
       everyMs: portTimeoutMs,
       timeoutMs: portTimeoutMs,
+      isAwaited,
       isEager: () => true,
       onAnswer: ({ passed }) => passed && onReady(),
     });

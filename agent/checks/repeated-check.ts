@@ -10,11 +10,15 @@ import type { Answer, Probe } from './probe.ts';
 
 /** Between the first questions to a replica that starts, in milliseconds; the pauses grow with the time that it takes. */
 const eagerMs = 100;
+/** The same while requests wait for the replica, and for how long that pace is kept, in milliseconds. */
+const awaited = { pauseMs: 10, forMs: 60_000 };
 
 export interface CheckTime {
   readonly clock: Clock;
   /** A random number in `[0, 1)`: the checks of many replicas are spread by it. */
   readonly fraction: () => number;
+  /** Whether requests wait for the replica. Default: none do. */
+  readonly isAwaited?: (() => boolean) | undefined;
 }
 
 /** The numbers of a check, with its defaults. */
@@ -32,7 +36,7 @@ export const paceOf = (
   successes: check.successes ?? checkDefaults.successes,
 });
 
-export interface RepeatedCheckOptions {
+export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited'> {
   readonly probe: Probe;
   readonly clock: Clock;
   readonly firstMs: number;
@@ -88,8 +92,13 @@ export class RepeatedCheck {
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     const pauseMs = isEager()
-      ? Math.min(everyMs, Math.max(eagerMs, (nowMs - this.#beganMs) / 2))
+      ? Math.min(everyMs, this.#eagerPauseMs(nowMs - this.#beganMs))
       : Math.max(0, askedMs + everyMs - nowMs);
     this.#cancel = clock.after(pauseMs, () => this.#ask());
+  }
+
+  #eagerPauseMs(ageMs: number): number {
+    const isAwaited = ageMs < awaited.forMs && this.#options.isAwaited?.() === true;
+    return isAwaited ? awaited.pauseMs : Math.max(eagerMs, ageMs / 2);
   }
 }

@@ -110,12 +110,13 @@ export class ReplicaHealth {
   }
 
   #checkReady(isReady: boolean | undefined): Readiness {
-    const { clock, fraction, probeOf, portProbe } = this.#options;
+    const { clock, fraction, isAwaited, probeOf, portProbe } = this.#options;
     const of = this.#health.ready;
     const probe = of && probeOf(of);
     return new Readiness({
       clock,
       fraction,
+      isAwaited,
       check: of && probe && { of, probe },
       portProbe,
       ageMs: clock.monotonicMs() - this.#startedMs,

@@ -13,6 +13,7 @@ import type { AgentDown, AgentUp } from '../../src/protocol/agent.ts';
 import type { NodeProxy } from '../../src/protocol/network.ts';
 import type { FromProxy, ToProxy } from '../../src/protocol/proxy-link.ts';
 import { urlOfService } from '../../src/protocol/service-address.ts';
+import type { Demand } from '../../src/protocol/traffic.ts';
 import { version } from '../../src/protocol/version.ts';
 import type { CredentialFile } from '../../src/security/credentials.ts';
 import type { AgentLog } from '../log.ts';
@@ -37,7 +38,7 @@ export interface NetworkOptions {
   /** Of this node, with ports. */
   readonly replicas: () => readonly LocalReplica[];
   /** To a leader that takes it. */
-  readonly send: (message: Extract<AgentUp, { type: 'proxy' | 'traffic' }>) => void;
+  readonly send: (message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' }>) => void;
   readonly fraction: () => number;
   readonly log: AgentLog;
   /** Default: that of this build. */
@@ -59,6 +60,8 @@ export class Network {
   /** To whose proxy the link leads. N3 */
   #clusterId: string | undefined;
   #proxy: NodeProxy = {};
+  /** The last report of the proxy, which each new leader needs. */
+  #demand: Demand | undefined;
   #told = '';
   #isTelling = false;
   #idle: NodeJS.Timeout | undefined;
@@ -97,8 +100,15 @@ export class Network {
     return port && urlOfService(service, port);
   }
 
+  /** Whether proxies hold requests until a replica of `service` is ready. Its assignment may arrive before the row that says `waking`. */
+  isWaking(service: string): boolean {
+    const { onDemand } = this.#rows.service(service) ?? {};
+    return onDemand === 'asleep' || onDemand === 'waking';
+  }
+
   onWelcome(): void {
     this.#options.send({ type: 'proxy', proxy: this.#proxy });
+    if (this.#demand !== undefined) this.#options.send({ type: 'demand', demand: this.#demand });
   }
 
   onMessage(message: NetworkMessage): void {
@@ -197,7 +207,8 @@ export class Network {
   }
 
   #onProxy(message: FromProxy): void {
-    if (message.type === 'traffic') return this.#options.send(message);
+    if (message.type === 'demand') this.#demand = message.demand;
+    if (message.type !== 'listening') return this.#options.send(message);
     const { port, dns, problems } = message;
     this.#report({
       ...(port !== undefined && { port }),

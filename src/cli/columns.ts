@@ -16,6 +16,7 @@ import type {
 } from '../protocol/objects.ts';
 import { shownState } from '../protocol/replica.ts';
 import type { ServiceOf } from '../protocol/route-state.ts';
+import { sleepingReason } from '../protocol/sleep.ts';
 import type { Tone } from './colour.ts';
 import { gpuModels } from './gpu-text.ts';
 import { objectName, type KindName } from './kinds.ts';
@@ -77,7 +78,7 @@ const serviceColumns = (nowMs: () => number): readonly Column<Service>[] => [
     title: 'READY',
     cell: (one) => String(one.status.ready),
     tone: ({ status }) =>
-      status.ready >= status.desired || completion(status.conditions) ? 'good' : 'warning',
+      status.ready >= status.desired || restText(status.conditions) ? 'good' : 'warning',
   },
   { title: 'REVISION', cell: (one) => String(one.status.revision), leaves: 3 },
   { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 2 },
@@ -86,16 +87,16 @@ const serviceColumns = (nowMs: () => number): readonly Column<Service>[] => [
   {
     title: 'REASON',
     cell: ({ spec, status: { conditions } }) =>
-      spec.stopped === true ? 'stopped' : whatIsWrong(conditions) || (completion(conditions) ?? ''),
+      spec.stopped === true ? 'stopped' : whatIsWrong(conditions) || (restText(conditions) ?? ''),
     tone: ({ spec, status }) =>
       spec.stopped === true || whatIsWrong(status.conditions) === '' ? undefined : 'bad',
     isCut: true,
   },
 ];
 
-/** What a service says whose replicas have done their work, and are not started again. */
-const completion = (conditions: readonly Condition[]): string | undefined =>
-  conditions.find(({ reason }) => reason === 'ReplicasCompleted')?.message;
+/** Why a sound service runs no replica: they have done their work, or it sleeps. */
+const restText = (conditions: readonly Condition[]): string | undefined =>
+  conditions.find(({ reason }) => reason === 'ReplicasCompleted' || reason === sleepingReason)?.message;
 
 /** The most telling condition that does not hold, in one line: why there is no place, then what failed. */
 function whatIsWrong(conditions: readonly Condition[]): string {

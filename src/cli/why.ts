@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
 import { isRevert, stoppedReason } from '../protocol/progress.ts';
+import { sleepingReason } from '../protocol/sleep.ts';
 import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../protocol/why.ts';
 import { type WhyUrl, whyUrl } from '../protocol/why-url.ts';
 import { objectsNow } from './observe.ts';
@@ -112,6 +113,8 @@ function headline({ kind, name, missing, replicas, nodes, conditions }: Why): st
   if (kind === 'Service' && stopped !== undefined && replicas.length === 0) {
     return `${what} is stopped: orion start ${name}`;
   }
+  const sleeping = conditions.find(({ reason }) => reason === sleepingReason);
+  if (kind === 'Service' && sleeping !== undefined) return `${what}: ${sleeping.message}`;
   if (missing.length > 0) {
     const held = new Set(replicas.filter(({ desired }) => desired === 'running').map(({ index }) => index));
     const old = missing.filter((index) => held.has(index));

@@ -1,52 +1,37 @@
 // Autoscaling: the number of replicas of a service with `scale` follows its load. On the leader alone.
-// Owns: what each service needed lately. It decides how many replicas there are; where they run is the scheduler's to decide.
+// Owns: what each service needed lately. Does not own: the arithmetic (replica-need.ts), the steps from and to zero (sleeper.ts).
 //
-// A1. A service gets more replicas at once, at most twice as many in one step.
-// A2. It gets fewer when fewer were enough for all of `downSeconds`. A new leader has seen nothing of that, and so waits for as long.
-// A3. Within a tenth of what is asked for nothing changes, so that the number does not swing.
-// A4. While new replicas are on their way, or nothing is known of the load, the number stays.
+// A1. A service gets the replicas that it needed for all of `upSeconds`, at most twice as many in one step.
+// A2. It keeps the replicas that it needed at any time within `downSeconds`.
+// A3. A window counts only if this leader knew the load throughout.
+// A4. While new replicas are on their way, no more are added.
 
 import { limits } from '../lib/limits.ts';
 import { LeaderSteps } from '../lib/leader-steps.ts';
 import { isOrionError, passingCodes } from '../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
 import type { Service } from '../protocol/objects.ts';
-import { downSecondsDefault, type Scale, withinScale } from '../protocol/scaling.ts';
+import { downSecondsDefault, type Scale } from '../protocol/scaling.ts';
 import type { View } from '../state/view.ts';
-
-/** What a service does now; undefined: nobody tells. */
-export interface Load {
-  /** Cores that one replica uses, on average. */
-  readonly cpu: number | undefined;
-  /** Of all replicas together. */
-  readonly requestsPerSecond: number | undefined;
-}
+import { type Load, type Need, needOf } from './replica-need.ts';
 
 export interface AutoscalerOptions {
   readonly view: Pick<View, 'services' | 'level'>;
-  readonly loadOf: (service: string) => Load;
+  readonly loadOf: (service: string, scale: Scale) => Load;
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
   readonly nowMs: () => number;
   readonly onError: (error: unknown) => void;
 }
 
-interface Need {
+interface Sample extends Need {
   readonly atMs: number;
-  readonly replicas: number;
-}
-
-interface Decision {
-  readonly service: Service;
-  readonly replicas: number;
-  readonly message: string;
 }
 
 export class Autoscaler extends LeaderSteps {
   readonly #options: AutoscalerOptions;
-  /** By service, oldest first: as far back as its `downSeconds`. */
-  readonly #needs = new Map<string, Need[]>();
+  /** By service, oldest first: as far back as its longer window. */
+  readonly #samples = new Map<string, readonly Sample[]>();
   #lookedMs = Number.NEGATIVE_INFINITY;
-  #sinceMs = 0;
 
   constructor(options: AutoscalerOptions) {
     super();
@@ -54,8 +39,7 @@ export class Autoscaler extends LeaderSteps {
   }
 
   override start(term: number): void {
-    this.#needs.clear(); // A2
-    this.#sinceMs = this.#options.nowMs();
+    this.#samples.clear(); // A3
     super.start(term);
   }
 
@@ -68,88 +52,53 @@ export class Autoscaler extends LeaderSteps {
       ({ spec }) => spec.scale !== undefined && spec.stopped !== true,
     );
     const names = new Set(scaled.map(({ metadata }) => metadata.name));
-    for (const name of this.#needs.keys()) if (!names.has(name)) this.#needs.delete(name);
-    const decisions = scaled.flatMap((service) => this.#judge(service, atMs) ?? []);
-    if (decisions.length === 0) return undefined;
+    for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);
+    const commands = scaled.flatMap((service) => {
+      const need = this.#judge(service, atMs);
+      return need === undefined ? [] : [scaling(service, need, term)];
+    });
+    if (commands.length === 0) return undefined;
     return async () => {
-      for (const decision of decisions) await this.#propose(term, decision);
+      for (const command of commands) await this.#propose(term, command);
     };
   }
 
-  #judge(service: Service, atMs: number): Decision | undefined {
+  /** Undefined: the number stays. */
+  #judge(service: Service, atMs: number): Need | undefined {
     const { scale, replicas: current } = service.spec;
-    const { ready } = service.status;
     const { name } = service.metadata;
-    const need = scale && needOf(service, scale, this.#options.loadOf(name));
-    if (scale === undefined || need === undefined) {
-      this.#needs.delete(name); // A2: what was needed meanwhile is not known
-      return undefined; // A4
+    const need = scale && needOf(service, scale, this.#options.loadOf(name, scale));
+    if (scale === undefined || need === undefined || current === 0) {
+      this.#samples.delete(name); // A3
+      return undefined;
     }
-    const downMs = (scale.downSeconds ?? downSecondsDefault) * 1_000;
-    const needs = [...(this.#needs.get(name) ?? []), { atMs, replicas: need.replicas }];
-    this.#needs.set(
-      name,
-      needs.filter((one) => atMs - one.atMs <= downMs),
-    );
-    if (need.replicas > current) {
-      if (ready < current) return undefined; // A4
-      return { service, replicas: Math.min(need.replicas, current * 2), message: need.message }; // A1
+    const { upSeconds = 0, downSeconds = downSecondsDefault } = scale;
+    const samples = [...(this.#samples.get(name) ?? []), { ...need, atMs }];
+    const windowOf = (seconds: number): readonly Sample[] | undefined => {
+      const first = samples.findLastIndex((one) => atMs - one.atMs >= seconds * 1_000);
+      return first === -1 ? undefined : samples.slice(first); // A3
+    };
+    this.#samples.set(name, windowOf(Math.max(upSeconds, downSeconds)) ?? samples);
+    const lowest = windowOf(upSeconds)?.reduce((a, b) => (a.replicas < b.replicas ? a : b));
+    if (lowest !== undefined && lowest.replicas > current) {
+      if (service.status.ready < current) return undefined; // A4
+      return { ...lowest, replicas: Math.min(lowest.replicas, current * 2) }; // A1
     }
-    if (atMs - Math.max(this.#sinceMs, needs[0]?.atMs ?? atMs) < downMs) return undefined; // A2
-    const enough = Math.max(...needs.map((one) => one.replicas));
-    return enough < current ? { service, replicas: enough, message: need.message } : undefined;
+    const highest = windowOf(downSeconds)?.reduce((a, b) => (a.replicas > b.replicas ? a : b));
+    return highest !== undefined && highest.replicas < current ? highest : undefined; // A2
   }
 
-  async #propose(term: number, { service, replicas, message }: Decision): Promise<void> {
-    const { name, uid, generation } = service.metadata;
+  async #propose(term: number, command: CommandBody): Promise<void> {
     try {
-      await this.#options.propose(term, {
-        kind: 'service.autoscale',
-        fence: { term },
-        service: name,
-        serviceUid: uid,
-        generation,
-        replicas,
-        message,
-      });
+      await this.#options.propose(term, command);
     } catch (error) {
       if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
     }
   }
 }
 
-/** How many replicas the load needs, and why. */
-function needOf(
-  { spec, status }: Service,
-  scale: Scale,
-  load: Load,
-): { readonly replicas: number; readonly message: string } | undefined {
-  const { ready } = status;
-  if (ready === 0) return undefined;
-  const reserved = spec.resources.cpu === 0 ? 1 : spec.resources.cpu;
-  const measures = [
-    measure(load.cpu, ((scale.cpu ?? 0) / 100) * reserved, (used) => {
-      const percent = Math.round((used / reserved) * 100);
-      return `its replicas use ${percent} % of their cpu on average, and should use ${scale.cpu} %`;
-    }),
-    measure(
-      load.requestsPerSecond === undefined ? undefined : load.requestsPerSecond / ready,
-      scale.requestsPerSecond ?? 0,
-      (each) =>
-        `its replicas answer ${each.toFixed(1)} requests/s on average, and should answer ${scale.requestsPerSecond}`,
-    ),
-  ].filter((one) => one !== undefined);
-  const [first] = measures.toSorted((a, b) => b.ratio - a.ratio);
-  if (first === undefined) return undefined;
-  const needed = Math.abs(first.ratio - 1) <= 0.1 ? ready : Math.ceil(ready * first.ratio); // A3
-  return { replicas: withinScale(scale, needed), message: first.message };
-}
-
-function measure(
-  value: number | undefined,
-  target: number,
-  words: (value: number) => string,
-): { readonly ratio: number; readonly message: string } | undefined {
-  if (value === undefined || target === 0) return undefined;
-  return { ratio: value / target, message: words(value) };
+/** The command that gives a service the replicas that it needs, and records the reason as an event. */
+export function scaling({ metadata }: Service, { replicas, message }: Need, term: number): CommandBody {
+  const { name: service, uid: serviceUid, generation } = metadata;
+  return { kind: 'service.autoscale', fence: { term }, service, serviceUid, generation, replicas, message };
 }

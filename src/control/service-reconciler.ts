@@ -18,6 +18,7 @@ import { isAskedFor } from '../protocol/every-node.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { isEnded, isFaultOfNode, isLive } from '../protocol/replica.ts';
 import { hasFailed } from '../protocol/rollout.ts';
+import { isAsleep } from '../protocol/sleep.ts';
 import type { View } from '../state/view.ts';
 import { awaited } from './dependencies.ts';
 import { roomToCome } from './exchange.ts';
@@ -63,7 +64,7 @@ export function reconcileService(
   }
   const dependency = awaited(service, view); // V8
   if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
-  const excess = excessOf(service, assignments);
+  const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of sleeper.ts
   const slots = slotsOf(service, assignments);
   const retried = retriesElsewhere(service, slots, pass);
   const current = slots.flatMap((slot) => slot.current ?? []);

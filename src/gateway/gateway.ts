@@ -33,6 +33,7 @@ import type { NodeStats } from '../protocol/watch.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../security/entrance.ts';
 import type { RowChange } from '../state/view.ts';
 import { changesByNode } from './assigned.ts';
+import { FleetDemand } from './demand.ts';
 import { type AgentLocking, Equipping } from './equipping.ts';
 import { newHooks } from './hooks.ts';
 import { ServiceLogs } from './service-logs.ts';
@@ -84,6 +85,8 @@ export class Gateway implements LogSource, SessionHost {
   readonly usage: FleetUsage;
   /** Through the proxies of nodes. */
   readonly traffic: FleetTraffic;
+  /** Of those proxies, for services that scale to zero. */
+  readonly demand: FleetDemand;
   /** To the replicas of nodes. */
   readonly tunnels: Tunnels;
   readonly #options: GatewayOptions;
@@ -156,6 +159,7 @@ export class Gateway implements LogSource, SessionHost {
       view: this.controlPlane.view,
       nowMs: () => options.clock.monotonicMs(),
     });
+    this.demand = new FleetDemand(this.controlPlane.view);
     this.tunnels = new Tunnels({
       view: options.controlPlane.view,
       sessionOf: (node) => this.#liveSession(node),
@@ -312,6 +316,7 @@ export class Gateway implements LogSource, SessionHost {
     this.#used.delete(agent.nodeId);
     this.usage.forget(agent.nodeId);
     this.traffic.forget(agent.nodeId);
+    this.demand.forget(agent.nodeId);
     this.tunnels.endNode(agent.nodeId);
     this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
     this.log({ node: agent.nodeId }, 'an agent has no session any more');

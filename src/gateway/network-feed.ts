@@ -1,7 +1,7 @@
 // Tells agents what their proxies need to know (network.ts): first all rows, then changes.
 // Owns: the rows as they were told last, and which sessions have them.
 //
-// F1. Changes are collected for a moment, and put into words once for all sessions.
+// F1. Changes are collected for a moment, and put into words once for all sessions. A change that requests wait for ends that moment.
 // F2. A session that does not take what it is sent is told no further changes. Once it has room again, it gets all rows.
 // F3. An agent that has these rows already, from the leader before, gets none of them.
 // F4. The longer it takes to tell all agents, the longer the next changes are collected: the leader has other work. Proxies still hear of a
@@ -15,7 +15,7 @@ import type { AgentDown, SetVersion } from '../protocol/agent.ts';
 import type { NetworkKey } from '../protocol/network.ts';
 import { digestOfRows } from '../protocol/network-digest.ts';
 import type { RowChange } from '../state/view.ts';
-import { keysOfChange, networkKeys, networkRow } from './network.ts';
+import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';
 
 type Told = Pick<Session, 'network' | 'hasRoom' | 'sendText'>;
@@ -65,7 +65,11 @@ export class NetworkFeed {
   onChanges(changes: readonly RowChange[]): void {
     if (this.#rows === undefined) return;
     for (const change of changes) for (const key of keysOfChange(change)) this.#touched.add(key);
-    if (this.#touched.size > 0) this.#pumpLater();
+    if (changes.some(isAwaited)) {
+      this.#cancel?.();
+      this.#cancel = undefined;
+      this.#pumpLater(0); // F1
+    } else if (this.#touched.size > 0) this.#pumpLater();
   }
 
   /** Another peer leads, or this one does so anew. */

@@ -5,13 +5,18 @@ import { dnsSetting, localZones } from '../protocol/dns-zones.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../protocol/network.ts';
 import { parseNetworkKey } from '../protocol/network.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
+import { resultOf } from '../protocol/progress.ts';
 import { servicePorts } from '../protocol/published-ports.ts';
 import { isReady } from '../protocol/replica.ts';
 import { portOnAddress, urlOfService } from '../protocol/service-address.ts';
+import { isAsleep, isOnDemand } from '../protocol/sleep.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 type Row = NetworkRowOf[NetworkKind];
-type NetworkView = Pick<View, 'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService'>;
+type NetworkView = Pick<
+  View,
+  'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
+>;
 
 /** Of everything that may have a row. */
 export function networkKeys(view: NetworkView): readonly NetworkKey[] {
@@ -96,8 +101,10 @@ function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | 
   const service = view.services.get(name);
   if (service === undefined || service.spec.ports.length === 0) return undefined;
   const { uid } = service.metadata;
+  const onDemand = onDemandOf(service, view);
   return {
     ports: portsOf(service),
+    ...(onDemand !== undefined && { onDemand }),
     replicas: view
       .assignmentsOfService(name)
       .filter((one) => one.spec.serviceUid === uid && isOffered(one))
@@ -110,6 +117,22 @@ function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | 
         ports,
       })),
   };
+}
+
+function onDemandOf(
+  { metadata, spec, status }: Service,
+  view: NetworkView,
+): NetworkRowOf['service']['onDemand'] {
+  if (isAsleep(spec)) return 'asleep';
+  if (!isOnDemand(spec) || resultOf(status.conditions) === 'failed') return undefined;
+  const current = view.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
+  return status.ready === 0 && current?.result === 'complete' ? 'waking' : 'awake';
+}
+
+/** An on-demand service wakes, or gets its first ready replica: proxies hold requests until they hear of it. */
+export function isAwaited({ before, after }: RowChange): boolean {
+  if (before?.kind !== 'Service' || after?.kind !== 'Service' || !isOnDemand(after.spec)) return false;
+  return isAsleep(before.spec) ? !isAsleep(after.spec) : before.status.ready === 0 && after.status.ready > 0;
 }
 
 /** N2 of protocol/network.ts. On a node that is down, every replica is lost. */

@@ -30,6 +30,7 @@ import { isTold, takenBy } from '../protocol/field-capabilities.ts';
 import type { Event, Resources } from '../protocol/objects.ts';
 import { isFirstRuntime } from '../protocol/runtime-names.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
+import type { FleetDemand } from './demand.ts';
 import { HistoryRequests } from './history-requests.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
 import { LogStreams } from './log-streams.ts';
@@ -52,6 +53,7 @@ export interface SessionHost {
   claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
   readonly withSecrets: WithSecrets;
   readonly traffic: Pick<FleetTraffic, 'onTold'>;
+  readonly demand: Pick<FleetDemand, 'onTold'>;
   onLive(session: Session, node: string): void;
   onHeartbeat(node: string, used: Resources): void;
   onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
@@ -327,6 +329,9 @@ export class Session {
         return;
       case 'traffic':
         if (state.kind === 'live') this.#host.traffic.onTold(state.agent.nodeId, message.traffic);
+        return;
+      case 'demand':
+        if (state.kind === 'live') this.#host.demand.onTold(state.agent.nodeId, message.demand);
         return;
       case 'credentials.offer':
         if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);

@@ -4,6 +4,7 @@
 import { limits } from '../lib/limits.ts';
 import type { AgentUp } from '../protocol/agent.ts';
 import type { Assignment, Resources } from '../protocol/objects.ts';
+import { isReady } from '../protocol/replica.ts';
 import type {
   MeasuredReplica,
   NodeHistory,
@@ -59,13 +60,15 @@ export class FleetUsage implements UsageSource {
     };
   }
 
-  /** Cores that a replica of `service` uses on average; undefined: no agent tells. */
-  cpuOf(service: string): number | undefined {
-    const measured = this.#options.view.assignmentsOfService(service).flatMap(({ metadata, spec }) => {
-      const cpu = this.#told.get(spec.node)?.replicas.get(metadata.name)?.cpu;
-      return cpu === undefined ? [] : [cpu];
-    });
-    return measured.length === 0 ? undefined : measured.reduce((sum, cpu) => sum + cpu, 0) / measured.length;
+  /** Over the ready replicas of `service`; undefined: no agent reports this figure. */
+  averageOf(service: string, figure: 'cpu' | 'memory' | 'eventLoopLagMs'): number | undefined {
+    const values = this.#options.view
+      .assignmentsOfService(service)
+      .filter(isReady)
+      .flatMap(
+        ({ metadata, spec }) => this.#told.get(spec.node)?.replicas.get(metadata.name)?.[figure] ?? [],
+      );
+    return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
   }
 
   async ofService(service: string): Promise<ServiceUsage> {

@@ -556,6 +556,8 @@ export const proxyLimits = {
   conversionMs: 60_000,
   /** Between two reports of traffic, in milliseconds. */
   trafficMs: 5_000,
+  /** Between two looks for services that are not used any more, in milliseconds. */
+  demandSweepMs: 500,
   /** Between two looks at the directories of agents, in milliseconds. */
   directoryLookMs: 5_000,
   /** Requests that a proxy sends through itself before it takes over from another one. */

@@ -20,7 +20,7 @@ import {
   runtimeSchema,
   workloadSchema,
 } from './objects.ts';
-import { trafficSchema } from './traffic.ts';
+import { demandSchema, trafficSchema } from './traffic.ts';
 import { tunnelRequestSchema } from './tunnel.ts';
 import { diskSchema, measuredReplicaSchema, nodeHistorySchema, replicaHistorySchema } from './usage.ts';
 
@@ -114,6 +114,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('proxy'), proxy: nodeProxySchema }),
   /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one tells it. */
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
+  /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
+  z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
   /** Answers `credentials.ask`: its public keys, and the proof that it has them. */
   z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */

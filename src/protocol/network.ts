@@ -24,6 +24,11 @@ export const networkRowSchemas = {
         publish: z.int().optional(),
       }),
     ),
+    /**
+     * The service scales to zero, so proxies report its use, and hold requests until a replica is ready. `waking`: they wait for a replica
+     * of a revision that has served before. Absent while the service fails: its clients get their errors soon.
+     */
+    onDemand: z.enum(['asleep', 'waking', 'awake']).optional(),
     /** Those that are ready, by index. */
     replicas: z.array(
       z.strictObject({

@@ -11,7 +11,7 @@
 import { z } from 'zod';
 import { deliveredSecretSchema, setVersionSchema } from './agent.ts';
 import { networkRowsSchema } from './network.ts';
-import { trafficSchema } from './traffic.ts';
+import { demandSchema, trafficSchema } from './traffic.ts';
 
 export const toProxySchema = z.discriminatedUnion('type', [
   /** The first message. */
@@ -69,6 +69,8 @@ export const fromProxySchema = z.discriminatedUnion('type', [
   }),
   /** What went through it since it said so last. */
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
+  /** The on-demand services that it uses, after `attach` and after each change. */
+  z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
 ]);
 
 /**

@@ -10,6 +10,7 @@ import { indexesOf, isAskedFor } from './every-node.ts';
 import type { Assignment, Service } from './objects.ts';
 import { isRevert } from './progress.ts';
 import { holdsSlot, isEnded, isUnknown, messageOfReplica } from './replica.ts';
+import { isAsleep, sleepText } from './sleep.ts';
 
 /** A replica of the current revision that does not run, and will not without somebody's help. */
 export interface FailedReplica {
@@ -68,7 +69,7 @@ function stoppedState(own: readonly Assignment[]): Pick<Rollout, 'state' | 'mess
 }
 
 function stateOf(service: Service): Pick<Rollout, 'state' | 'message' | 'reverted'> {
-  const { metadata, status } = service;
+  const { metadata, spec, status } = service;
   if (status.observedGeneration < metadata.generation) {
     return { state: 'waiting', message: 'no controller has looked at it yet' }; // R1
   }
@@ -79,7 +80,9 @@ function stateOf(service: Service): Pick<Rollout, 'state' | 'message' | 'reverte
   if (progressing?.status === 'False') {
     return { state: 'failed', message, ...(isRevert(progressing) && { reverted: progressing.message }) }; // R3
   }
-  if (progressing?.reason === 'Complete') return { state: 'complete', message };
+  if (progressing?.reason === 'Complete') {
+    return { state: 'complete', message: isAsleep(spec) ? sleepText(spec) : message };
+  }
   const placed = said('Placed');
   return { state: 'progressing', message: placed?.status === 'False' ? placed.message : message };
 }

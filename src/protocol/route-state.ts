@@ -2,6 +2,7 @@
 
 import type { Route, Service } from './objects.ts';
 import { servicePorts } from './published-ports.ts';
+import { isAsleep } from './sleep.ts';
 
 /** Finds a service by its name. */
 export type ServiceOf = (name: string) => Pick<Service, 'spec' | 'status'> | undefined;
@@ -17,12 +18,12 @@ export function readyBehind({ service }: Route['spec'], serviceOf: ServiceOf): n
   return service === undefined ? undefined : (serviceOf(service)?.status.ready ?? 0);
 }
 
-/** Undefined while a replica is ready. */
+/** Undefined while a replica is ready, or a request would start one. */
 export function unreadyText(
   name: string,
   { spec, status }: Pick<Service, 'spec' | 'status'>,
 ): string | undefined {
-  if (status.ready > 0) return undefined;
+  if (status.ready > 0 || isAsleep(spec)) return undefined;
   return spec.stopped === true ? `the service "${name}" is stopped` : `no replica of "${name}" is ready`;
 }
 

@@ -24,5 +24,20 @@ export const trafficSchema = z.strictObject({
   services: z.record(z.string(), serviceTrafficSchema),
 });
 
+/** What one proxy needs of the services that scale to zero. It holds until the next report. */
+export const demandSchema = z.strictObject({
+  /** By service in use: the requests and connections that it had at the time of the report. */
+  used: z.record(z.string(), z.int().min(1)),
+  /** Sleeping services to whose replicas the proxy has nothing open, and sends nothing more. */
+  drained: z.array(z.string()),
+});
+
+export type Demand = z.infer<typeof demandSchema>;
+
+/** What all proxies together need of one such service. `unknown`: one of them has not reported. */
+export type ServiceDemand =
+  | { readonly kind: 'used'; readonly node: string; readonly requests: number }
+  | { readonly kind: 'unknown' | 'idle' | 'drained' };
+
 export type ServiceTraffic = z.infer<typeof serviceTrafficSchema>;
 export type Traffic = z.infer<typeof trafficSchema>;

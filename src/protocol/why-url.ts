@@ -7,6 +7,7 @@ import { servicePorts } from './published-ports.ts';
 import { routeFor } from './route-choice.ts';
 import { coversHost } from './route-names.ts';
 import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
+import { isAsleep, sleepText } from './sleep.ts';
 
 export interface WhyUrl {
   /** What answers, in one sentence. */
@@ -32,7 +33,7 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
     const { name } = published.metadata;
     const unready = unreadyText(name, published);
     return {
-      answer: `service ${name}, which publishes port ${port}`,
+      answer: `service ${name}, which publishes port ${port}${sleepNote(published)}`,
       service: name,
       problems: [
         ...(unready === undefined ? [] : [unready]),
@@ -52,7 +53,7 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
     objects.services.find((one) => one.metadata.name === name);
   const problem = routeProblem(spec, serviceOf);
   return {
-    answer: `route ${metadata.name}, which leads to ${targetOfRoute(spec).replace(/^-> /, '')}`,
+    answer: `route ${metadata.name}, which leads to ${targetOfRoute(spec).replace(/^-> /, '')}${sleepNote(serviceOf(spec.service ?? ''))}`,
     service: spec.service,
     problems: [
       ...(problem === undefined ? [] : [problem]),
@@ -61,6 +62,9 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
     ],
   };
 }
+
+const sleepNote = (service: Service | undefined): string =>
+  service !== undefined && isAsleep(service.spec) ? `; ${sleepText(service.spec)}` : '';
 
 const publishedAt = (port: number, services: readonly Service[]): Service | undefined =>
   services.find(({ spec }) =>

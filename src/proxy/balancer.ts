@@ -6,6 +6,7 @@
 // B3. A replica that refuses a connection, or fails `failuresMax` times in a row, is left out for a while that doubles. Then it gets single
 //     requests until it has served one.
 // B4. If all are left out, the one whose time ends first is tried anyway.
+// B5. The replicas of a sleeping service get no requests: they are about to stop (D2 of demand.ts).
 
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../lib/clock.ts';
@@ -13,6 +14,7 @@ import { proxyLimits } from '../lib/limits.ts';
 import type { Prng } from '../lib/prng.ts';
 import type { Backend, Backends, Wanted } from './backends.ts';
 import type { Datagrams, DatagramReader } from './datagrams.ts';
+import type { DemandTracker } from './demand.ts';
 import type { Dialler } from './dialler.ts';
 import type { LocalNodes } from './local-nodes.ts';
 import type { NetworkTable } from './table.ts';
@@ -26,6 +28,7 @@ export interface BalancerOptions {
   readonly table: NetworkTable;
   readonly local: LocalNodes;
   readonly dialler: Pick<Dialler, 'open' | 'openDatagrams'>;
+  readonly demand?: Pick<DemandTracker, 'begin' | 'end'>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly random: Pick<Prng, 'chance'>;
 }
@@ -106,13 +109,15 @@ export class Balancer implements Backends {
     }
   }
 
-  begin({ id }: Backend): (outcome: 'served' | 'failed') => void {
+  begin({ id, service }: Backend): (outcome: 'served' | 'failed') => void {
     const standing = this.#standingOf(id);
     standing.open += 1;
+    this.#options.demand?.begin(service);
     const { leftOut } = standing;
     if (leftOut !== undefined) leftOut.nextTrialMs = this.#options.clock.monotonicMs() + proxyLimits.trialMs;
     return (outcome) => {
       standing.open -= 1;
+      this.#options.demand?.end(service);
       // A request that began before the replica was left out says nothing of now.
       if (standing.leftOut === leftOut) {
         standing.failures = outcome === 'served' ? 0 : standing.failures + 1;
@@ -163,7 +168,9 @@ export class Balancer implements Backends {
   /** B1. While rows have none, those that agents of this machine call ready are better than nothing. */
   #lookUp(service: string): readonly Replica[] {
     const { table, local } = this.#options;
-    const offered = (table.get('service', service)?.replicas ?? []).flatMap((row): Replica[] => {
+    const { replicas = [], onDemand } = table.get('service', service) ?? {};
+    if (onDemand === 'asleep') return []; // B5
+    const offered = replicas.flatMap((row): Replica[] => {
       const replica = { ...row, service };
       if (!local.isKnown(row.node)) return [replica];
       const told = local.replica(row.id);

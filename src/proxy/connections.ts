@@ -3,20 +3,21 @@
 // C1. Requests over HTTP find their replicas one by one (http/front.ts), if the name of the port says that it speaks HTTP. In other
 //     protocols the server may speak first: a client that is silent for a moment gets a replica, and keeps it unless it then begins with HTTP.
 // C2. Every other connection stays with one replica. While none has accepted it, others are tried, for a moment also when there is none:
-//     a restart is over soon (http/waiting-room.ts).
+//     a restart is over soon, and a sleeping service wakes (http/waiting-room.ts).
 
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { proxyLimits } from '../lib/limits.ts';
 import type { Backends } from './backends.ts';
 import { firstToSpeak, speechOf } from './first-bytes.ts';
-import { WaitingRoom } from './http/waiting-room.ts';
+import type { WaitingRoom } from './http/waiting-room.ts';
 import type { Target } from './published-ports.ts';
 import { reset, splice } from './splice.ts';
 import type { TrafficCounter } from './traffic-counter.ts';
 
 interface ConnectionsOptions {
   readonly backends: Backends;
+  readonly waiting: WaitingRoom;
   readonly traffic: Pick<TrafficCounter, 'passed'>;
   readonly http: { take(socket: Socket, target: Target): void };
 }
@@ -28,7 +29,6 @@ interface Connected {
 
 export class Connections {
   readonly #options: ConnectionsOptions;
-  readonly #waiting = new WaitingRoom();
   #open = 0;
 
   constructor(options: ConnectionsOptions) {
@@ -67,30 +67,26 @@ export class Connections {
 
   async #connect(socket: Socket, target: Target): Promise<Connected | undefined> {
     const { service } = target;
+    const { backends, waiting } = this.#options;
+    const sinceMs = performance.now();
     for (;;) {
-      const connected = await this.#tryReplicas(target);
+      const refused = new Set<string>();
+      const connected = await this.#tryReplicas(target, refused);
       if (connected !== undefined) {
-        this.#waiting.found(service);
+        waiting.found(service);
         return connected;
       }
-      const againMs = performance.now() + proxyLimits.tryAgainMs;
+      const againMs = performance.now() + (refused.size > 0 ? proxyLimits.tryAgainMs : 0);
       const mayServe = (): boolean =>
-        socket.destroyed ||
-        (performance.now() >= againMs && this.#options.backends.choose(target) !== undefined);
-      const isWorthIt = await new Promise<boolean>((resolve) =>
-        this.#waiting.wait(
-          service,
-          () => mayServe() && (resolve(true), true),
-          () => resolve(false),
-        ),
-      );
+        socket.destroyed || (performance.now() >= againMs && backends.choose(target) !== undefined);
+      const isWorthIt = await waiting.until(service, mayServe, sinceMs);
       if (!isWorthIt || socket.destroyed) return undefined;
     }
   }
 
-  async #tryReplicas({ service, port }: Target): Promise<Connected | undefined> {
+  /** Adds the replicas that refuse the connection to `except`. */
+  async #tryReplicas({ service, port }: Target, except: Set<string>): Promise<Connected | undefined> {
     const { backends } = this.#options;
-    const except = new Set<string>();
     while (except.size < proxyLimits.triesMax) {
       const backend = backends.choose({ service, port, except });
       if (backend === undefined) return undefined;

@@ -14,10 +14,12 @@ import type { FromProxy, ToProxy } from '../protocol/proxy-link.ts';
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
 import { Connections } from './connections.ts';
+import { DemandTracker } from './demand.ts';
 import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
 import { NameServer } from './dns/name-server.ts';
 import { HttpFront } from './http/front.ts';
+import { WaitingRoom } from './http/waiting-room.ts';
 import { LinkServer } from './link-server.ts';
 import { type Attachment, LocalNodes } from './local-nodes.ts';
 import { OpenedSecrets } from './opened-secrets.ts';
@@ -51,6 +53,7 @@ export class Proxy implements Heir {
   readonly #secrets: OpenedSecrets;
   readonly #security = new RelaySecurity();
   readonly #traffic = new TrafficCounter(() => systemClock.monotonicMs());
+  readonly #demand = new DemandTracker(this.#table, (demand) => this.#tellAll({ type: 'demand', demand }));
   readonly #tcp = tcpPorts(() => this.#tellListening());
   readonly #udp = udpPorts(() => this.#tellListening());
   readonly #published: PublishedPorts;
@@ -80,11 +83,19 @@ export class Proxy implements Heir {
     this.#secrets = new OpenedSecrets(log);
     const dialler = new Dialler({ table, local, security });
     const random = new Prng(randomInt(2 ** 32));
-    const backends = new Balancer({ table, local, dialler, clock: systemClock, random });
+    const backends = new Balancer({
+      table,
+      local,
+      dialler,
+      demand: this.#demand,
+      clock: systemClock,
+      random,
+    });
     const accessLog = new AccessLog({ directory: () => this.#local.attachments[0]?.directory, log });
     this.#http = new HttpFront({
       table,
       backends,
+      waiting: this.#waitingRoom(),
       secrets: this.#secrets,
       observer: {
         opened: (service) => this.#traffic.opened(service),
@@ -96,8 +107,13 @@ export class Proxy implements Heir {
       ports: this.#tcp,
       log,
     });
-    const connections = new Connections({ backends, traffic: this.#traffic, http: this.#http });
-    const datagrams = new UdpClients({ backends, traffic: this.#traffic });
+    const connections = new Connections({
+      backends,
+      waiting: this.#waitingRoom(),
+      traffic: this.#traffic,
+      http: this.#http,
+    });
+    const datagrams = new UdpClients({ backends, waiting: this.#waitingRoom(), traffic: this.#traffic });
     this.#published = new PublishedPorts({
       table,
       claim: {
@@ -130,9 +146,18 @@ export class Proxy implements Heir {
         this.#hear(link.attachment, message);
         if (message.type !== 'attach') return;
         link.tell(this.#listening());
+        link.tell({ type: 'demand', demand: this.#demand.current });
         void this.#maybeReplace(message);
       },
     });
+  }
+
+  /** Its requests go on as soon as the leader or a local agent reports a ready replica. */
+  #waitingRoom(): WaitingRoom {
+    const room = new WaitingRoom(this.#demand);
+    this.#table.onChange(() => room.look());
+    this.#local.onChange(() => room.look());
+    return room;
   }
 
   start(): Promise<void> {
@@ -178,6 +203,7 @@ export class Proxy implements Heir {
       setTimeout(() => this.#endWithoutNodes(), proxyLimits.firstAgentMs),
       setInterval(() => this.#look(), proxyLimits.directoryLookMs),
       setInterval(() => this.#tellTraffic(), proxyLimits.trafficMs),
+      setInterval(() => this.#demand.sweep(), proxyLimits.demandSweepMs),
     ];
   }
 
@@ -350,8 +376,12 @@ export class Proxy implements Heir {
       const text = JSON.stringify(listening);
       if (text === this.#toldListening) return;
       this.#toldListening = text;
-      for (const link of this.#links.links) link.tell(listening);
+      this.#tellAll(listening);
     });
+  }
+
+  #tellAll(message: FromProxy): void {
+    for (const link of this.#links.links) link.tell(message);
   }
 
   /** To one agent: the leader adds up what all of them report. */

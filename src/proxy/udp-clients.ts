@@ -5,12 +5,14 @@
 import { proxyLimits } from '../lib/limits.ts';
 import type { Balancer } from './balancer.ts';
 import type { Datagrams } from './datagrams.ts';
+import type { WaitingRoom } from './http/waiting-room.ts';
 import type { Target } from './published-ports.ts';
 import type { TrafficCounter } from './traffic-counter.ts';
 import type { DatagramClient } from './udp-ports.ts';
 
 interface UdpClientsOptions {
   readonly backends: Pick<Balancer, 'choose' | 'begin' | 'openDatagrams'>;
+  readonly waiting: WaitingRoom;
   readonly traffic: Pick<TrafficCounter, 'opened' | 'add'>;
 }
 
@@ -51,9 +53,12 @@ export class UdpClients {
   }
 
   async #connect(key: string, session: Session, client: DatagramClient, target: Target): Promise<void> {
-    const { backends, traffic } = this.#options;
+    const { backends, waiting, traffic } = this.#options;
+    const isSettled = (): boolean => session.isOver || backends.choose(target) !== undefined;
+    if (!isSettled()) await waiting.until(target.service, isSettled);
     const backend = backends.choose(target);
-    if (backend === undefined) return this.#end(key, session);
+    if (backend === undefined || session.isOver) return this.#end(key, session);
+    waiting.found(target.service);
     const end = backends.begin(backend);
     const endTraffic = traffic.opened(target.service);
     const onClose = (isFailure: boolean): void => {

@@ -10,6 +10,7 @@ import { Balancer } from './balancer.ts';
 import { Connections } from './connections.ts';
 import { openOnLoopback } from './dialler.ts';
 import { HttpFront } from './http/front.ts';
+import { WaitingRoom } from './http/waiting-room.ts';
 import { LocalNodes } from './local-nodes.ts';
 import { NetworkTable } from './table.ts';
 import { TrafficCounter } from './traffic-counter.ts';
@@ -49,7 +50,7 @@ export async function warmUp(): Promise<void> {
     ports: { claim: () => () => undefined },
     log: () => undefined,
   });
-  const connections = new Connections({ backends, traffic, http });
+  const connections = new Connections({ backends, waiting: new WaitingRoom(), traffic, http });
   const front = await listen((socket) => connections.take(socket, { service, port }));
   const untilMs = systemClock.monotonicMs() + proxyLimits.warmUpMs;
   let left = proxyLimits.warmUpRequests;

@@ -6,6 +6,7 @@ import { allocated } from '../protocol/fit.ts';
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isCompleted, isLive, isReady } from '../protocol/replica.ts';
 import { stoppedReason } from '../protocol/progress.ts';
+import { isAsleep, sleepingReason, sleepText } from '../protocol/sleep.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
 
 /**
@@ -57,9 +58,8 @@ export function withServiceStatus(
       conditions: withConditions(
         status.conditions,
         [
-          spec.stopped === true
-            ? stoppedNow
-            : available({ running: served.size, completed: done, unready: waiting, desired: asked.size }),
+          resting(spec) ??
+            available({ running: served.size, completed: done, unready: waiting, desired: asked.size }),
         ],
         options.time,
       ),
@@ -67,12 +67,15 @@ export function withServiceStatus(
   };
 }
 
-const stoppedNow: ConditionUpdate = {
-  type: 'Available',
-  status: 'False',
-  reason: stoppedReason,
-  message: 'it is stopped',
-};
+/** Of a service that is meant to have no replicas now. */
+function resting(spec: Service['spec']): ConditionUpdate | undefined {
+  const type = 'Available';
+  if (spec.stopped === true)
+    return { type, status: 'False', reason: stoppedReason, message: 'it is stopped' };
+  return isAsleep(spec)
+    ? { type, status: 'True', reason: sleepingReason, message: sleepText(spec) }
+    : undefined;
+}
 
 /** A replica counts whatever its revision: a rollout that goes well is available throughout. */
 function available({

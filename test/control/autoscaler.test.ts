@@ -1,9 +1,10 @@
 // How many replicas a service with `scale` gets.
 
 import { expect, test } from 'vitest';
-import { Autoscaler, type Load } from '../../src/control/autoscaler.ts';
+import { Autoscaler } from '../../src/control/autoscaler.ts';
+import type { Load } from '../../src/control/replica-need.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Scale } from '../../src/protocol/scaling.ts';
+import { type Scale, scaleIssues } from '../../src/protocol/scaling.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -13,14 +14,14 @@ async function scaled(scale: Scale, cpu = 1) {
   world.control.start(1);
   for (const node of ['n1', 'n2', 'n3', 'n4']) world.connect(node, { cpu: 100 });
   const apply = (replicas: number) =>
-    world.run(applying('web', { web: { replicas, resources: { cpu, memory: 0 }, scale } }));
+    world.run(applying('web', { web: { replicas, resources: { cpu, memory: 100 }, scale } }));
   apply(1);
   await world.settle();
   let nowMs = 0; // settling takes no time
-  const load: { cpu?: number; requestsPerSecond?: number } = {};
+  const load: { -readonly [Figure in keyof Load]: Load[Figure] } = {};
   const scaler = new Autoscaler({
     view: world.lab.state,
-    loadOf: (): Load => ({ cpu: load.cpu, requestsPerSecond: load.requestsPerSecond }),
+    loadOf: () => load,
     propose: async (term, body) => {
       expect(term).toBe(1);
       const result = world.run(body);
@@ -84,4 +85,66 @@ test('an apply keeps the number, and people cannot change it by hand', async () 
   expect(world.lab.service('web').spec.replicas).toBe(4);
   expect(world.lab.service('web').status.revision).toBe(1);
   expect(world.run({ kind: 'service.scale', name: 'web', replicas: 2 })).toMatchObject({ code: 'CONFLICT' });
+});
+
+test.each([
+  [{ memory: 40 }, { memory: 80 }, 'its replicas use 80 % of their memory on average, and should use 40 %'],
+  [
+    { eventLoopLagMs: 50 },
+    { eventLoopLagMs: 90 },
+    'the event loops of its replicas lag 90 ms on average, and may lag 50 ms',
+  ],
+  [
+    { queue: 'mail', queueLength: 4 },
+    { queueLength: 7 },
+    'the queue mail has 7 message(s), and should have 4 per replica',
+  ],
+])('the highest need decides, and the event names its figure: %o', async (target, figure, message) => {
+  const { load, pass, world } = await scaled({ min: 1, max: 9, cpu: 50, ...target });
+  Object.assign(load, { cpu: 0.1 }, figure);
+  expect(await pass(10)).toBe(2);
+  expect([...world.lab.state.events.values()].map(({ spec }) => spec.message)).toContain(
+    `scaled from 1 to 2 replicas: ${message}`,
+  );
+});
+
+test('a peak that is shorter than upSeconds starts no replica', async () => {
+  const { load, pass } = await scaled({ min: 1, max: 9, requestsPerSecond: 10, upSeconds: 30 });
+  load.requestsPerSecond = 20;
+  expect(await pass(30)).toBe(1);
+  load.requestsPerSecond = 5;
+  expect(await pass(10)).toBe(1);
+  load.requestsPerSecond = 20;
+  expect(await pass(30)).toBe(1);
+  expect(await pass(10)).toBe(2);
+});
+
+test('warm replicas come on top of the need, within max', async () => {
+  const { load, pass } = await scaled({ min: 0, max: 6, warm: 2, requestsPerSecond: 10, downSeconds: 0 });
+  for (const [requestsPerSecond, replicas] of [
+    [0, 2],
+    [30, 5],
+    [90, 6],
+    [0, 2],
+  ]) {
+    load.requestsPerSecond = requestsPerSecond;
+    expect(await pass(30)).toBe(replicas);
+  }
+});
+
+test('the memory of warm replicas does not ask for more replicas', async () => {
+  const { load, pass } = await scaled({ min: 1, max: 9, warm: 2, memory: 80 });
+  load.memory = 70;
+  expect(await pass(60)).toBe(3);
+});
+
+test.each([
+  [{ min: 0 }, 'scale.min'],
+  [{ cpu: 50, warm: 3 }, 'scale.warm'],
+  [{ memory: 50 }, 'scale.memory'],
+  [{ eventLoopLagMs: 50 }, 'scale.eventLoopLagMs'],
+  [{ cpu: 50, queueLength: 5 }, 'scale.queueLength'],
+])('%o is refused where it cannot work', (fields, place) => {
+  const issues = scaleIssues({ runtime: 'container', scale: { min: 1, max: 3, ...fields } });
+  expect(issues.map(({ path }) => path.join('.'))).toEqual([place]);
 });

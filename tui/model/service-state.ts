@@ -3,6 +3,7 @@
 import { progressingType } from '../../src/protocol/progress.ts';
 import type { Assignment, Condition, Service } from '../../src/protocol/objects.ts';
 import { isLive, isReady, messageOfReplica } from '../../src/protocol/replica.ts';
+import { isAsleep, sleepText } from '../../src/protocol/sleep.ts';
 import type { Tone } from './cells.ts';
 import { replicaName, type World } from './world.ts';
 
@@ -33,6 +34,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
   if (held !== undefined && (wrong === undefined || wrong.type === 'Available')) {
     return { word: held, tone: 'warn', why: progressing?.message ?? '', isVague: true };
   }
+  if (wrong === undefined && isAsleep(spec)) return { word: 'sleeping', tone: 'dim', why: sleepText(spec) };
   const completed = conditions.find(({ reason }) => reason === 'ReplicasCompleted');
   if (wrong === undefined && completed !== undefined) {
     return { word: 'completed', tone: 'good', why: completed.message };

@@ -34,6 +34,8 @@ import { WaitingRoom } from './waiting-room.ts';
 export interface HttpFrontOptions {
   readonly table: NetworkTable;
   readonly backends: Backends;
+  /** Default: one that wakes no service. */
+  readonly waiting?: WaitingRoom;
   readonly secrets: ProxySecrets;
   readonly observer: Observer;
   /** They tell problems themselves. */
@@ -59,7 +61,7 @@ export class HttpFront {
 
   constructor(options: HttpFrontOptions) {
     this.#options = options;
-    const { table, secrets, backends, observer } = options;
+    const { table, secrets, backends, observer, waiting = new WaitingRoom() } = options;
     const router = new Router(table);
     const certificates = new Certificates(options);
     const passwords = new Passwords(secrets);
@@ -79,7 +81,6 @@ export class HttpFront {
     this.#secure.update();
     this.#pool = new ReplicaPool(backends);
     this.#sessions = new GrpcSessions(backends);
-    const waiting = new WaitingRoom();
     this.#traffic = { backends, waiting, underWay: new UnderWay(), nowMs: performance.now() };
     this.#timer = setInterval(() => this.#look(), httpLimits.lookMs).unref();
     table.onChange((changed) => {
@@ -89,7 +90,6 @@ export class HttpFront {
         this.#secure.update();
       }
       gate.update();
-      waiting.look();
     });
     secrets.onChange(() => {
       passwords.update();

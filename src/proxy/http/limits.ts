@@ -43,6 +43,8 @@ export const httpLimits = {
   attemptsMax: 3,
   /** For a replica to become ready, since a request found none, in milliseconds: restarts and rollouts. */
   replicaWaitMs: 5_000,
+  /** The same for a service that scales to zero, in milliseconds. */
+  wakeWaitMs: 60_000,
   /** Between two looks for one, in milliseconds. */
   replicaLookMs: 50,
   /** Requests that wait for a replica; the next is answered at once. */

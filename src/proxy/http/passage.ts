@@ -1,7 +1,7 @@
 // The search for a replica that takes a request, whatever it speaks.
 //
 // S1. A request that was not sent yet is tried with one replica after the other, whatever its method.
-// S2. When none is left, the request waits for a short moment (waiting-room.ts).
+// S2. When none is left, the request waits for one (waiting-room.ts).
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Backend, Backends } from '../backends.ts';
@@ -42,6 +42,7 @@ export abstract class Passage<Connection> {
   /** Tells the balancer how the attempt has ended. */
   #end: ((outcome: 'served' | 'failed') => void) | undefined;
   #reason: string | undefined;
+  #waitsSinceMs: number | undefined;
 
   constructor(traffic: Traffic, exchange: Exchange, to: Destination) {
     this.traffic = traffic;
@@ -128,10 +129,12 @@ export abstract class Passage<Connection> {
       this.#except = undefined; // a replica that refused connections may have started again
       return this.isOver || this.next();
     };
-    this.traffic.waiting.wait(service, look, () => {
+    const giveUp = (): void => {
       const help = `\`orion why ${service}\` says why.`;
       if (this.#reason === undefined) this.refuse(503, `No replica of ${service} is ready. ${help}`);
       else this.refuse(502, `No replica of ${service} accepts connections: ${this.#reason}. ${help}`);
-    });
+    };
+    this.#waitsSinceMs ??= performance.now();
+    this.traffic.waiting.wait({ service, sinceMs: this.#waitsSinceMs, look, giveUp });
   }
 }

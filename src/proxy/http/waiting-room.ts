@@ -1,33 +1,53 @@
-// Requests that found no replica: for a short moment during a restart or a rollout.
+// Requests that found no replica: for a short moment during a restart or a rollout, and while their service wakes.
 //
 // W1. The moment begins when a service is found without a replica. When it is over, requests are refused at once until one is there again, or
 //     until nobody has asked for a while.
+// W2. A request for an on-demand service wakes it (demand.ts), and waits for `wakeWaitMs`, whatever became of other requests.
 
+import type { DemandTracker } from '../demand.ts';
 import { httpLimits } from './limits.ts';
 
 interface Waiter {
   readonly service: string;
+  /** When the request first found no replica, by `performance.now`. */
+  readonly sinceMs: number;
   /** True: it does not wait any more. */
   readonly look: () => boolean;
   readonly giveUp: () => void;
 }
 
 export class WaitingRoom {
+  readonly #demand: DemandTracker | undefined;
   readonly #waiters = new Set<Waiter>();
   /** When services were first and last found without a replica. */
   readonly #missing = new Map<string, { readonly sinceMs: number; lastMs: number }>();
   #timer: NodeJS.Timeout | undefined;
 
+  /** Without `demand`, no service is woken. */
+  constructor(demand?: DemandTracker) {
+    this.#demand = demand;
+  }
+
   /** `look` is called from time to time until it answers true, or `giveUp` in the end. */
-  wait(service: string, look: () => boolean, giveUp: () => void): void {
+  wait(waiter: Waiter): void {
+    const { service } = waiter;
     const nowMs = performance.now();
     const missing = this.#missing.get(service);
     if (missing === undefined || nowMs - missing.lastMs > httpLimits.replicaWaitMs * 2)
       this.#missing.set(service, { sinceMs: nowMs, lastMs: nowMs }); // W1
     else missing.lastMs = nowMs;
-    if (this.#waiters.size >= httpLimits.waitingMax || this.#isOver(service, nowMs)) return giveUp();
-    this.#waiters.add({ service, look, giveUp });
+    if (this.#waiters.size >= httpLimits.waitingMax || this.#isOver(waiter, nowMs)) return waiter.giveUp();
+    this.#waiters.add(waiter);
+    this.#demand?.begin(service);
     this.#timer ??= setInterval(() => this.look(), httpLimits.replicaLookMs);
+  }
+
+  /** As {@link wait}; false: the time is up. */
+  until(service: string, isReady: () => boolean, sinceMs: number = performance.now()): Promise<boolean> {
+    return new Promise((resolve) => {
+      const look = (): boolean => isReady() && (resolve(true), true);
+      this.wait({ service, sinceMs, look, giveUp: () => resolve(false) });
+    });
   }
 
   /** A request to `service` has found a replica. */
@@ -38,9 +58,9 @@ export class WaitingRoom {
   look(): void {
     const nowMs = performance.now();
     for (const waiter of this.#waiters) {
-      if (waiter.look()) this.#waiters.delete(waiter);
-      else if (this.#isOver(waiter.service, nowMs)) {
-        this.#waiters.delete(waiter);
+      if (waiter.look()) this.#remove(waiter);
+      else if (this.#isOver(waiter, nowMs)) {
+        this.#remove(waiter);
         waiter.giveUp();
       }
     }
@@ -49,8 +69,14 @@ export class WaitingRoom {
     this.#timer = undefined;
   }
 
-  #isOver(service: string, nowMs: number): boolean {
-    const sinceMs = this.#missing.get(service)?.sinceMs;
-    return sinceMs !== undefined && nowMs - sinceMs >= httpLimits.replicaWaitMs;
+  #remove(waiter: Waiter): void {
+    this.#waiters.delete(waiter);
+    this.#demand?.end(waiter.service);
+  }
+
+  #isOver({ service, sinceMs }: Waiter, nowMs: number): boolean {
+    if (this.#demand?.isOnDemand(service) === true) return nowMs - sinceMs >= httpLimits.wakeWaitMs; // W2
+    const missing = this.#missing.get(service);
+    return missing !== undefined && nowMs - missing.sinceMs >= httpLimits.replicaWaitMs;
   }
 }

@@ -6,7 +6,7 @@
 import { digest128 } from '../../lib/hash.ts';
 import { eventLimits } from '../../lib/limits.ts';
 import type { CommandResult, SeenEvent } from '../../protocol/command.ts';
-import type { Event } from '../../protocol/objects.ts';
+import type { Event, Service } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
 import type { CommandOf } from './judge.ts';
@@ -21,6 +21,18 @@ export function recordEvents(overlay: Overlay, command: CommandOf<'event.record'
 export function recordEvent(overlay: Overlay, event: Event['spec']): void {
   record(overlay, { ...event, count: 1, firstSeen: overlay.time, lastSeen: overlay.time });
   forgetOldest(overlay);
+}
+
+/** `service` gets `replicas` replicas, for the reason `why`. */
+export function recordScaling(overlay: Overlay, service: Service, replicas: number, why: string): void {
+  const { name, uid } = service.metadata;
+  recordEvent(overlay, {
+    regarding: { kind: 'Service', name, uid },
+    type: 'Normal',
+    reason: 'Scaled',
+    message: `scaled from ${service.spec.replicas} to ${replicas} replicas: ${why}`,
+    source: 'scheduler',
+  });
 }
 
 // E1

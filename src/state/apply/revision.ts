@@ -8,13 +8,16 @@
 // R4. The row of the current revision says how the service was last asked to be in it: labels, placement, replicas, too.
 // R5. From level 2 on, the last complete revision is kept, too, however many failed since: a failed rollout goes back to it.
 // R6. A revision that a failed rollout brought back says so until a user asks for what it is, or changes it.
+// R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
 
 import { limits } from '../../lib/limits.ts';
 import type { Service, ServiceSpec } from '../../protocol/objects.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
 import { progressingType, resultOf, rollingOut } from '../../protocol/progress.ts';
+import { isAsleep } from '../../protocol/sleep.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
 
 /**
@@ -30,10 +33,13 @@ export function beginRevision(
     reverts,
   }: { readonly revision: number; readonly repeats?: number; readonly reverts?: number },
 ): void {
-  const { metadata, spec } = service;
+  const { metadata } = service;
+  const wakes = revision > 1 && isAsleep(service.spec); // R7
+  const spec = wakes ? { ...service.spec, replicas: 1 } : service.spec;
+  if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
   const { rollout: _rollout, ...status } = service.status;
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
-  overlay.put('service', { ...service, status: { ...status, revision, conditions } }); // R1
+  overlay.put('service', { ...service, spec, status: { ...status, revision, conditions } }); // R1
   forgetOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
     if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3

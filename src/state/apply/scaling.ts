@@ -4,7 +4,7 @@ import type { CommandResult } from '../../protocol/command.ts';
 import type { Service, ServiceSpec } from '../../protocol/objects.ts';
 import { withinScale } from '../../protocol/scaling.ts';
 import type { Overlay } from '../overlay.ts';
-import { recordEvent } from './event.ts';
+import { recordScaling } from './event.ts';
 import { type CommandOf, stale } from './judge.ts';
 import { currentOf } from './revision.ts';
 
@@ -24,20 +24,12 @@ export function autoscaleService(overlay: Overlay, command: CommandOf<'service.a
   ) {
     return stale(`service "${command.service}" has changed`);
   }
-  const { replicas: before } = service.spec;
   const replicas = withinScale(scale, command.replicas);
-  if (replicas === before) return { kind: 'done' };
+  if (replicas === service.spec.replicas) return { kind: 'done' };
   const scaled: Service = { ...service, spec: { ...service.spec, replicas } };
   overlay.put('service', scaled);
   const row = currentOf(overlay, scaled);
   if (row !== undefined) overlay.putRevision({ ...row, spec: scaled.spec });
-  const { name, uid } = service.metadata;
-  recordEvent(overlay, {
-    regarding: { kind: 'Service', name, uid },
-    type: 'Normal',
-    reason: 'Scaled',
-    message: `scaled from ${before} to ${replicas} replicas: ${command.message}`,
-    source: 'scheduler',
-  });
+  recordScaling(overlay, service, replicas, command.message);
   return { kind: 'done' };
 }

@@ -59,7 +59,12 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
     );
   }
   const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
-  const { replicas, everyNode } = service.spec;
+  const { everyNode, scale } = service.spec;
+  // Nothing would wake a sleeping service that goes back to a revision without `scale`.
+  const replicas = Math.max(
+    service.spec.replicas,
+    scale !== undefined && earlier.scale === undefined ? 1 : 0,
+  );
   const kept = keepScale({ ...earlier, replicas, ...(everyNode !== undefined && { everyNode }) });
   const spec = keepStopped(kept, service.spec);
   const issues = useIssues(overlay)(spec);
