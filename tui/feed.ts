@@ -6,7 +6,7 @@
 // F2. A peer that has itself lost the leader is left for another one, from the last version on: what is on the screen stays.
 // F3. Nothing here throws: what fails becomes an input, and is seen.
 
-import type { OrionClient } from '../src/client/index.ts';
+import type { OrionClient } from '../src/client/client.ts';
 import { unreachable } from '../src/lib/assert.ts';
 import { isOrionError } from '../src/lib/errors.ts';
 import type { ObjectKind } from '../src/protocol/kinds.ts';
@@ -34,6 +34,8 @@ export interface FeedOptions {
   /** The client that asks these peers of the cluster. */
   readonly openClient: (peers: readonly string[]) => OrionClient;
   readonly onInput: (input: Input) => void;
+  /** The kinds to watch. Default: those that the terminal UI shows. */
+  readonly kinds?: readonly ObjectKind[];
 }
 
 export class Feed {
@@ -55,12 +57,13 @@ export class Feed {
   #freshMs = performance.now();
   #isLooking = false;
   /** Undefined: those that every peer knows. */
-  #kinds: readonly ObjectKind[] | undefined = shownKinds;
+  #kinds: readonly ObjectKind[] | undefined;
 
   constructor(options: FeedOptions) {
     this.#onInput = options.onInput;
     this.#openClient = options.openClient;
     this.#peers = options.peers;
+    this.#kinds = options.kinds ?? shownKinds;
     this.#client = this.#openClient(this.#peers);
     this.usage = new UsageFeed(() => this.#client, this.#onInput);
   }
@@ -107,6 +110,7 @@ export class Feed {
       },
     });
     for await (const update of updates) {
+      if (signal.aborted) return; // a list that was under way
       switch (update.type) {
         case 'RESET':
           this.#version = update.resourceVersion;

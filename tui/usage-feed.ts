@@ -3,7 +3,7 @@
 // U1. The next question waits for the answer to the last one, and for new figures.
 // U2. Nothing here throws: a failure is an answer, too.
 
-import type { OrionClient } from '../src/client/index.ts';
+import type { OrionClient } from '../src/client/client.ts';
 import { failureText } from './failure-text.ts';
 import type { Input } from './model/messages.ts';
 import type { UsageWish } from './model/usage.ts';

@@ -5,9 +5,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 import { type Issue, OrionError } from '../lib/errors.ts';
 import { decodeText } from '../lib/text-encoding.ts';
+import { inOrder } from '../protocol/brief-service.ts';
 import type { Manifest } from '../protocol/command.ts';
 import { partsOf } from '../protocol/document.ts';
-import { manifestServiceSchema } from '../protocol/manifest-schema.ts';
 import { askedIn, documentOf, readManifests } from '../protocol/manifest.ts';
 import type { Service } from '../protocol/objects.ts';
 import { unreadable } from './input-text.ts';
@@ -114,11 +114,4 @@ function lineOf(text: string, path: string): number | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Keys as people write them, in the order of the schema: what a peer answers is in that of letters. */
-export function inOrder(service: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  const known = Object.keys(manifestServiceSchema.shape).filter((key) => Object.hasOwn(service, key));
-  const keys = new Set([...known, ...Object.keys(service)]);
-  return Object.fromEntries([...keys].map((key) => [key, service[key]]));
 }

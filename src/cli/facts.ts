@@ -16,11 +16,10 @@ import type {
 import { shownNodeState } from '../protocol/node.ts';
 import { placementText } from '../protocol/placement.ts';
 import { servicePorts } from '../protocol/published-ports.ts';
-import { limitsText } from '../protocol/resource-limits.ts';
 import { messageOfReplica, shownState } from '../protocol/replica.ts';
 import type { ServiceOf } from '../protocol/route-state.ts';
 import { runtimesText, runtimeText } from '../protocol/runtime-versions.ts';
-import { everyNodeText, requestsOf } from '../protocol/service-text.ts';
+import { everyNodeText, limitsText, requestsOf } from '../protocol/service-text.ts';
 import type { Tone } from './colour.ts';
 import { renderLabels, renderPorts, toneOf } from './columns.ts';
 import { gpuModels } from './gpu-text.ts';

@@ -1,7 +1,7 @@
 // What a replica may use at most: `resources.limits` of a service. The reservation (`resources`) is no limit: replicas may use more.
 
 import { z } from 'zod';
-import { bytesOf, mebibytes } from './quantity.ts';
+import { bytesOf } from './quantity.ts';
 import { isRaw, type Raw } from './raw.ts';
 import type { RuleIssue } from './service-rules.ts';
 
@@ -15,12 +15,6 @@ export const resourceLimitsSchema = z.strictObject({
     .describe('Bytes that a replica may use. One that needs more is killed and started again.'),
 });
 export type ResourceLimits = z.infer<typeof resourceLimitsSchema>;
-
-/** `cpu 0.5, memory 128Mi`. */
-export const limitsText = ({ cpu, memory }: ResourceLimits = {}): string =>
-  [cpu === undefined ? [] : `cpu ${cpu}`, memory === undefined ? [] : `memory ${mebibytes(memory)}`]
-    .flat()
-    .join(', ');
 
 export function limitIssues({ resources }: Raw): readonly RuleIssue[] {
   if (!isRaw(resources)) return [];

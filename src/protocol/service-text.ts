@@ -1,6 +1,8 @@
 // What a service asks for around its replicas, in words. Apart from the schemas, so that commands need not load those.
 
 import type { Service, ServiceSpec } from './objects.ts';
+import { mebibytes } from './quantity.ts';
+import type { ResourceLimits } from './resource-limits.ts';
 
 interface TitledText {
   readonly title: string;
@@ -41,3 +43,9 @@ export function everyNodeText({ spec, status }: Pick<Service, 'spec' | 'status'>
   const few = down.length <= 3 ? down.join(', ') : `${down.length} nodes`;
   return `one on every node: ${nodes.length - down.length}${down.length === 0 ? '' : `, not on ${few}, down now`}`;
 }
+
+/** `cpu 0.5, memory 128Mi`. */
+export const limitsText = ({ cpu, memory }: ResourceLimits = {}): string =>
+  [cpu === undefined ? [] : `cpu ${cpu}`, memory === undefined ? [] : `memory ${mebibytes(memory)}`]
+    .flat()
+    .join(', ');

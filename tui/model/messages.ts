@@ -2,6 +2,7 @@
 
 import type { ClusterView, LossAnswer, RevisionView } from '../../src/protocol/api.ts';
 import type { RolloutAction } from '../../src/protocol/command.ts';
+import type { Collection } from '../../src/protocol/kinds.ts';
 import type { LogLine } from '../../src/protocol/logs.ts';
 import type { OrionObject } from '../../src/protocol/objects.ts';
 import type { PlannedMove } from '../../src/protocol/rebalance.ts';
@@ -59,7 +60,7 @@ export type Write =
   | { readonly kind: 'rollout'; readonly service: string; readonly action: RolloutAction }
   | {
       readonly kind: 'delete';
-      readonly collection: 'services' | 'routes' | 'settings' | 'nodes';
+      readonly collection: Collection;
       readonly name: string;
     }
   | { readonly kind: 'cordon' | 'uncordon'; readonly node: string }

@@ -12,11 +12,10 @@ import type {
   Setting,
 } from '../../../src/protocol/objects.ts';
 import { placementText } from '../../../src/protocol/placement.ts';
-import { limitsText } from '../../../src/protocol/resource-limits.ts';
 import { messageOfReplica, shownState } from '../../../src/protocol/replica.ts';
 import { rolloutOf } from '../../../src/protocol/rollout.ts';
 import { runtimesText } from '../../../src/protocol/runtime-versions.ts';
-import { everyNodeText, requestsOf } from '../../../src/protocol/service-text.ts';
+import { everyNodeText, limitsText, requestsOf } from '../../../src/protocol/service-text.ts';
 import { gpuLoads } from '../../../src/cli/gpu-text.ts';
 import { bytesOf } from '../../../src/cli/text.ts';
 import type { PeerView } from '../../../src/protocol/api.ts';
@@ -31,7 +30,7 @@ import { replicaName } from '../world.ts';
 import { yamlLines } from '../yaml-text.ts';
 import { eventsOf, latestFirst } from './events.ts';
 import { rolloutBar } from './services.ts';
-import { usersOf } from './settings.ts';
+import { settingBytes, usersOf } from './settings.ts';
 import { assignmentUsageLines, nodeUsageLines, serviceUsageLines } from './usage-lines.ts';
 
 const eventsShown = 8;
@@ -301,7 +300,7 @@ function settingLines(setting: Setting, context: Context): readonly Line[] {
   const users = usersOf(context.world, setting.metadata.name);
   return [
     field('Setting', span(setting.metadata.name, 'strong')),
-    field('Size', bytesOf(Buffer.byteLength(setting.spec.data))),
+    field('Size', bytesOf(settingBytes(setting))),
     field('Used by', users.join(', ') || 'no service'),
     ...metadataLines(setting, context),
     ...heading('Text'),

@@ -2,12 +2,13 @@
 
 import { type ShownNodeState, shownNodeState } from '../../../src/protocol/node.ts';
 import { type Line, lineWidth, type Span, span, window } from '../cells.ts';
-import { drainText } from '../drain-text.ts';
 import { bar, type Glyphs, loadTone } from '../glyphs.ts';
+import { problemsOf } from '../problems.ts';
+import { refText } from '../refs.ts';
 import type { Ring } from '../ring.ts';
-import { serviceState, whyOfService } from '../service-state.ts';
+import { serviceState } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
-import { age, duration, grouped, nodeSpan, percent, plural } from '../wording.ts';
+import { age, grouped, percent, plural } from '../wording.ts';
 import type { World } from '../world.ts';
 import { latestFirst, regardingText } from './events.ts';
 
@@ -86,7 +87,8 @@ const maintained = ['cordoned', 'draining', 'drained', 'leaving'] as const;
 const count = (value: number, word: string, tone: 'warn' | 'bad'): Span =>
   value === 0 ? span('') : span(`, ${value} ${word}`, tone);
 
-function quorumSpans({ cluster }: World): readonly Span[] {
+/** The voters and the failures that they tolerate, then the leader. */
+export function quorumSpans({ cluster }: World): readonly Span[] {
   if (cluster === undefined) return [span('not told yet', 'dim')];
   const { quorum, leader, term, commitIndex } = cluster;
   if (quorum.have === null)
@@ -132,44 +134,12 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
 }
 
 function wrongLines({ world, now, glyphs }: ViewContext): readonly Line[] {
-  const nodes = [...world.nodes.values()].flatMap((one): Line[] => {
-    const isReady = one.status.state === 'ready';
-    const [obstacle] = drainText(one, now.wallMs)?.obstacles ?? [];
-    if (isReady && obstacle === undefined) return [];
-    const why = isReady ? `${obstacle}` : `changed ${age(one.metadata.updatedAt, now.wallMs)} ago`;
-    return [
-      [
-        span(`  ${glyphs.dot} `, isReady ? 'warn' : 'bad'),
-        span(`node/${one.metadata.name} `),
-        nodeSpan(one),
-        span(`  ${why}`, 'dim'),
-      ],
-    ];
-  });
-  const services = [...world.services.values()].flatMap((one): Line[] => {
-    const { word, tone } = serviceState(one);
-    if (tone !== 'bad' && tone !== 'warn') return [];
-    const why = whyOfService(one, world);
-    const { ready, desired } = one.status;
-    return [
-      [
-        span(`  ${glyphs.dot} `, tone),
-        span(`service/${one.metadata.name} ${ready}/${desired} `),
-        span(word, tone),
-        span(why === '' ? '' : `  ${why}`, 'dim'),
-      ],
-    ];
-  });
-  const slow = (world.cluster?.peers ?? []).flatMap((peer): Line[] => {
-    if (!peer.voter || peer.lastContactMs === null || peer.lastContactMs < 2_000) return [];
-    return [
-      [
-        span(`  ${glyphs.dot} `, 'bad'),
-        span(`peer/${peer.id} was heard ${duration(peer.lastContactMs)} ago`),
-      ],
-    ];
-  });
-  const all = [...slow, ...nodes, ...services];
+  const all = problemsOf(world, now.wallMs).map(({ ref, tone, state, why }): Line =>
+    [span(`  ${glyphs.dot} `, tone), span(`${refText(ref)} `)].concat(
+      state,
+      span(why === '' ? '' : `  ${why}`, 'dim'),
+    ),
+  );
   if (all.length === 0) return [[span(' Nothing is wrong', 'good')]];
   const more = all.length - wrongMax;
   return [

@@ -6,7 +6,7 @@ import { type Column, rowsOf } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
 import { age } from '../wording.ts';
 
-const resultTones: Readonly<Record<RevisionView['result'], Tone>> = {
+export const resultTones: Readonly<Record<RevisionView['result'], Tone>> = {
   progressing: 'warn',
   complete: 'good',
   failed: 'bad',

@@ -29,12 +29,12 @@ export const settingsView: View = {
   },
 };
 
-const bytes = (one: Setting): number => Buffer.byteLength(one.spec.data);
+export const settingBytes = (one: Setting): number => new TextEncoder().encode(one.spec.data).length;
 
 function columnsFor({ world, now }: ViewContext): readonly Column<Setting>[] {
   return [
     { title: 'NAME', cell: (one) => one.metadata.name, max: 40 },
-    { title: 'SIZE', cell: (one) => bytesOf(bytes(one)), sort: bytes, align: 'right' },
+    { title: 'SIZE', cell: (one) => bytesOf(settingBytes(one)), sort: settingBytes, align: 'right' },
     {
       title: 'AGE',
       cell: (one) => age(one.metadata.createdAt, now.wallMs),
