@@ -18,6 +18,8 @@ import { problemOf } from './errors.ts';
 export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawServerDefault> {
   return {
     logger: false,
+    // Routes validate with zod. Fastify would otherwise load its own schema compilers at every start.
+    schemaController: { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } },
     bodyLimit: limits.bodyBytesMax,
     forceCloseConnections: true,
     // Not by the server's own means: what it answers then is no problem of ours.
@@ -177,4 +179,8 @@ function rawProblem(error: OrionError): string {
     '',
     body,
   ].join('\r\n');
+}
+
+function noCompiler(): never {
+  throw new Error('no route has a Fastify schema');
 }
