@@ -1,4 +1,4 @@
-// Events over services of all runtimes, at the desk and in CI:
+// Events over services of all runtimes:
 //   npm run test:events -- [--events N] [--seed SEED]
 // Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
 
@@ -27,14 +27,19 @@ const report = await runEvents({
   seed,
   engine,
   onRound: (done) => void (done % 100 === 0 && write(`${done} events`)),
-});
-await engine?.remove();
+}).finally(() => engine?.remove());
 const failures = [...report.failures];
-for (const [at, { before, after }] of report.agents.entries()) {
-  const words = `agent ${at + 1}: ${before.megabytes} MB and ${before.files} open files, at the end ${after.megabytes} MB and ${after.files}`;
-  write(words);
-  const isLarger = after.megabytes > before.megabytes * growthMax.factor;
-  if (isLarger || after.files > before.files + growthMax.files) failures.push(`it grows: ${words}`);
+const tenth = Math.ceil(report.footprints.length / 10);
+for (const figure of ['megabytes', 'files'] as const) {
+  // The lowest of each tenth of the run: a leak raises it, garbage and the number of replicas hardly do.
+  const lows: number[] = [];
+  for (let at = 0; at < report.footprints.length; at += tenth) {
+    lows.push(Math.min(...report.footprints.slice(at, at + tenth).map((one) => one[figure])));
+  }
+  write(`${figure} of the agent that was never killed: ${lows.join(' ')}`);
+  const [first = 0] = lows;
+  const allowed = figure === 'files' ? first + growthMax.files : first * growthMax.factor;
+  if ((lows.at(-1) ?? 0) > allowed) failures.push(`the agent's ${figure} grew beyond ${allowed}`);
 }
 for (const failure of failures) write(`failed: ${failure}`);
 write(JSON.stringify(report.events));

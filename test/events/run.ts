@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { sourceLimits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Node, Service } from '../../src/protocol/objects.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
@@ -29,8 +30,8 @@ export interface EventsReport {
   readonly events: Readonly<Record<string, number>>;
   readonly runtimes: readonly string[];
   readonly looks: number;
-  /** Of each agent, after the first round and at the end: resident megabytes and open files. */
-  readonly agents: readonly { readonly before: Footprint; readonly after: Footprint }[];
+  /** Of the agent that lives through all events, after each round. */
+  readonly footprints: readonly Footprint[];
   /** Empty when all is well. */
   readonly failures: readonly string[];
 }
@@ -77,7 +78,7 @@ class World {
   #agentIds: ReadonlySet<string> = new Set();
   #looks = 0;
 
-  /** Each answers what it is called, or undefined when it does not fit now. Drawn by weight. */
+  /** Drawn by weight. */
   readonly #events: readonly (readonly [weight: number, name: string, event: () => Promise<void>])[] = [
     [30, 'replica killed', () => this.#killReplica()],
     [15, 'service stopped', () => this.#post('stop')],
@@ -99,6 +100,15 @@ class World {
     return present(this.#fleet, 'the services are written');
   }
 
+  /** No event kills this agent: a leak would not show in a process that is replaced every few seconds. */
+  get #survivor(): Program {
+    return present(this.#cluster.agents[0], 'there are two agents');
+  }
+
+  get #victim(): Program {
+    return present(this.#cluster.agents[1], 'there are two agents');
+  }
+
   async run(): Promise<EventsReport> {
     const cluster = this.#cluster;
     const nodes = await cluster.until('each node tells all its runtimes', async () => {
@@ -113,26 +123,22 @@ class World {
     await this.#orion('apply', '-f', this.fleet.manifestFile, '--wait', '--timeout', '5m');
     const timer = setInterval(() => this.#look(), lookMs);
     try {
-      const before: Footprint[] = [];
+      const footprints: Footprint[] = [];
       for (let done = 0; done < this.#options.events;) {
         const count = Math.min(roundEvents, this.#options.events - done);
         await this.#round(count);
         done += count;
-        if (before.length === 0) before.push(...cluster.agents.map(footprintOf));
+        footprints.push(footprintOf(this.#survivor));
         this.#options.onRound(done);
       }
-      await this.#rebootAlone();
+      await this.#rebootAlone(cluster.agents);
       await this.#settle();
-      const after = cluster.agents.map(footprintOf);
       await this.#removeAll();
       return {
         events: this.#counts,
         runtimes: [...runtimes],
         looks: this.#looks,
-        agents: before.map((footprint, at) => ({
-          before: footprint,
-          after: present(after[at], 'each agent runs'),
-        })),
+        footprints,
         failures: this.#failures,
       };
     } finally {
@@ -145,9 +151,15 @@ class World {
     const isDiskFull = canMountTmpfs && this.#prng.chance(0.05);
     const release = isDiskFull ? this.#cluster.agents.map(({ dataDir }) => fillUp(dataDir, 0)) : [];
     if (isDiskFull) this.#counts['disk full'] = (this.#counts['disk full'] ?? 0) + 1;
+    const killsBefore = this.#counts['agent killed'];
     await Promise.all(Array.from({ length: count }, () => this.#draw()));
     for (const free of release) free();
-    if (this.#prng.chance(0.04)) await this.#rebootAlone();
+    // An agent refuses to start on a full disk, and systemd starts it again.
+    if (isDiskFull && this.#counts['agent killed'] !== killsBefore) {
+      await this.#victim.kill();
+      this.#victim.start();
+    }
+    if (this.#prng.chance(0.04)) await this.#rebootAlone([this.#victim]);
     await this.#settle();
   }
 
@@ -202,8 +214,8 @@ class World {
   }
 
   async #killAgent(): Promise<void> {
-    const agent = this.#cluster.agents[this.#prng.int({ from: 0, to: this.#cluster.agents.length })];
-    if (agent?.running !== true) return;
+    const agent = this.#victim;
+    if (!agent.running) return;
     await agent.kill();
     if (!agent.running) agent.start();
   }
@@ -229,14 +241,14 @@ class World {
   }
 
   /** The power is back, and no peer answers: each node runs what it ran, and nothing twice. */
-  async #rebootAlone(): Promise<void> {
+  async #rebootAlone(agents: readonly Program[]): Promise<void> {
     await this.#settle();
     this.#counts['reboot without peers'] = (this.#counts['reboot without peers'] ?? 0) + 1;
     const before = idsOf(copiesOf(this.#agentIds));
     await Promise.all(this.#cluster.peers.map((peer) => peer.kill()));
-    await Promise.all(this.#cluster.agents.map((agent) => agent.kill()));
-    for (const { pid } of copiesOf(this.#agentIds)) signal(pid);
-    for (const agent of this.#cluster.agents) agent.start();
+    await Promise.all(agents.map((agent) => agent.kill()));
+    for (const { pid } of copiesOf(new Set(agents.map(agentIdOf)))) signal(pid);
+    for (const agent of agents) agent.start();
     await this.#cluster.until('all replicas run again without a peer', () => {
       const now = idsOf(copiesOf(this.#agentIds));
       if (now.join() === before.join()) return true;
@@ -296,6 +308,16 @@ class World {
       if (all.length === 0) return true;
       throw new Error(all.join(' '));
     });
+    // Agents prune versions every few minutes, and when they start.
+    for (const agent of this.#cluster.agents) {
+      await agent.kill();
+      agent.start();
+    }
+    await this.#cluster.until('no surplus folder is left', () => {
+      const folders = this.#cluster.agents.flatMap(surplusSourcesOf);
+      if (folders.length === 0) return true;
+      throw new Error(folders.join(' '));
+    });
   }
 
   async #orion(...args: readonly string[]): Promise<void> {
@@ -320,6 +342,14 @@ function agentIdOf({ dataDir }: Program): string {
     readonly agentId: string;
   };
   return agentId;
+}
+
+/** An agent keeps a limited number of complete versions for `undo`, and no other folders. */
+function surplusSourcesOf({ dataDir }: Program): readonly string[] {
+  const entries = readdirSync(join(dataDir, 'sources'), { withFileTypes: true });
+  const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  if (folders.length > sourceLimits.keptMax) return folders;
+  return folders.filter((folder) => !entries.some(({ name }) => name === `${folder}.json`));
 }
 
 function footprintOf({ pid }: Program): Footprint {
