@@ -15,6 +15,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../src/lib/assert.ts';
+import { unfinishedSuffix } from '../src/lib/durable-file.ts';
 import { OrionError } from '../src/lib/errors.ts';
 import { randomHex } from '../src/lib/hash.ts';
 import {
@@ -51,10 +52,18 @@ export function openDirectory(path: string): AgentDirectory {
 function openMade(path: string): AgentDirectory {
   const release = takeLock(path);
   try {
+    removeUnfinished(join(path, 'replicas'));
     return { path, identity: beginStart(join(path, 'identity.json')), release };
   } catch (error) {
     release();
     throw error;
+  }
+}
+
+/** An agent that was killed while it wrote a file has left its beginning. */
+function removeUnfinished(directory: string): void {
+  for (const name of fs.readdirSync(directory)) {
+    if (name.endsWith(unfinishedSuffix)) fs.rmSync(join(directory, name), { force: true });
   }
 }
 
@@ -74,15 +83,15 @@ function takeLock(directory: string): () => void {
   const path = join(directory, 'LOCK');
   const own = join(directory, `LOCK.${randomHex(8)}`);
   const self = present(identify(process.pid), 'a process that runs has an identity');
-  fs.writeFileSync(own, JSON.stringify(self));
   try {
+    fs.writeFileSync(own, JSON.stringify(self));
     while (!tryLink(own, path)) {
       const holder = readLock(path);
       if (holder !== undefined && isAlive(holder)) throw locked(directory, holder);
       moveStaleAside(directory, path);
     }
   } finally {
-    fs.unlinkSync(own);
+    fs.rmSync(own, { force: true });
   }
   let isHeld = true;
   return () => {

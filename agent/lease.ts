@@ -10,6 +10,7 @@
 import * as fs from 'node:fs';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
+import { replaceFile } from '../src/lib/durable-file.ts';
 import { messageOf } from '../src/lib/errors.ts';
 import type { AgentLog } from './log.ts';
 import type { AgentTiming } from './timing.ts';
@@ -53,8 +54,7 @@ export class Lease {
     this.#isPublished = true;
     const killTime = Math.round(this.#heardSeconds * 100 + this.#timing.killMs / 10);
     try {
-      fs.writeFileSync(`${this.file}.new`, `${killTime}\n`, { mode: 0o600 });
-      fs.renameSync(`${this.file}.new`, this.file);
+      replaceFile(this.file, `${killTime}\n`);
       this.#hasFailed = false;
     } catch (error) {
       this.#heardSeconds = -this.#timing.killMs / 1_000; // I4

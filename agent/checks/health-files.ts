@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../src/lib/durable-file.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { healthRecordSchema, type HealthRecord } from '../../src/protocol/agent-directory.ts';
 import { readWhole } from '../files.ts';
@@ -32,8 +33,7 @@ export class HealthFiles {
   save(assignmentId: string, known: HealthRecord): void {
     const path = this.#path(assignmentId);
     try {
-      fs.writeFileSync(`${path}.new`, `${JSON.stringify(known)}\n`, { mode: 0o600 });
-      fs.renameSync(`${path}.new`, path);
+      replaceFile(path, `${JSON.stringify(known)}\n`);
     } catch (error) {
       this.#log({ assignment: assignmentId, error: messageOf(error) }, 'health of a replica cannot be saved');
     }

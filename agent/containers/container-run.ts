@@ -1,6 +1,7 @@
 // The run file of a container: what this agent and the next ones know of the last start of a replica.
 
 import * as fs from 'node:fs';
+import { replaceFile } from '../../src/lib/durable-file.ts';
 import type { Handle } from '../runtime.ts';
 
 export interface ContainerRun {
@@ -31,6 +32,5 @@ export function readRun(path: string): ContainerRun | undefined {
 }
 
 export function writeRun(path: string, run: ContainerRun): void {
-  fs.writeFileSync(`${path}.new`, `${JSON.stringify(run)}\n`, { mode: 0o600 });
-  fs.renameSync(`${path}.new`, path);
+  replaceFile(path, `${JSON.stringify(run)}\n`);
 }

@@ -9,6 +9,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { replaceFile } from '../../src/lib/durable-file.ts';
 import { makePrivate } from '../private-directory.ts';
 
 const memory = '/dev/shm';
@@ -63,8 +64,7 @@ const remove = (directory: string): void => fs.rmSync(directory, { recursive: tr
 export function putSecretFile(directory: string, place: string, data: Uint8Array): void {
   makePrivate(dirname(directory), directory);
   const file = join(directory, nameOf(place));
-  fs.writeFileSync(`${file}.new`, data, { mode: 0o600 });
-  fs.renameSync(`${file}.new`, file);
+  replaceFile(file, data);
   link(file, place);
 }
 

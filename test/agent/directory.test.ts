@@ -4,6 +4,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openDirectory, type AgentDirectory } from '../../agent/directory.ts';
+import { writeWhole } from '../../agent/files.ts';
 import { canMountTmpfs, fillUp, mountTmpfs } from '../e2e/mounts.ts';
 import { temporaryDirectory } from './rig.ts';
 
@@ -37,18 +38,32 @@ test('a directory that cannot be made is told at once, with the reason', () => {
   );
 });
 
-test.skipIf(!canMountTmpfs)('a directory without room is told as that', () => {
-  const path = join(temporaryDirectory(), 'full');
-  const unmount = mountTmpfs(path, 1);
-  try {
-    open(path).release();
-    fillUp(path, 0);
-    expect(() => openDirectory(path)).toThrow(
-      expect.objectContaining({ code: 'DISK_FULL', message: expect.stringContaining(path) }),
-    );
-  } finally {
-    unmount();
-  }
+test.skipIf(!canMountTmpfs)(
+  'a directory without room is reported, and failed writes leave no files in it',
+  () => {
+    const path = join(temporaryDirectory(), 'full');
+    const unmount = mountTmpfs(path, 1);
+    try {
+      open(path).release();
+      fillUp(path, 0);
+      const before = readdirSync(path);
+      expect(() => openDirectory(path)).toThrow(
+        expect.objectContaining({ code: 'DISK_FULL', message: expect.stringContaining(path) }),
+      );
+      expect(() => writeWhole(join(path, 'peers.json'), [])).toThrow('ENOSPC');
+      expect(readdirSync(path)).toEqual(before);
+    } finally {
+      unmount();
+    }
+  },
+);
+
+test('an agent removes the files that a killed agent had begun', () => {
+  const path = temporaryDirectory();
+  open(path).release();
+  for (const name of ['a.json', 'b.json.new']) writeFileSync(join(path, 'replicas', name), '{');
+  open(path);
+  expect(readdirSync(join(path, 'replicas'))).toEqual(['a.json']);
 });
 
 test('an agent whose directory was wiped does not use sequences again that were used before', () => {
