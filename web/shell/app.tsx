@@ -1,17 +1,103 @@
-// The frame around every view.
+// The frame around every view. It runs the watch, and renders the page again for each frame of the store.
 
 import type { VNode } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { settle } from '../actions/settle.tsx';
+import { store } from '../live/store.ts';
+import { parsePath } from '../paths.ts';
 import { useUrl } from '../router.ts';
-import { Editor, Logs, Terminal } from './on-demand.ts';
+import { may } from '../session/session.ts';
+import { useSignal } from '../signal.ts';
+import { Icon } from '../ui/icon.tsx';
+import { Modal } from '../ui/modal.tsx';
+import { Empty } from '../ui/parts.tsx';
+import { Toast } from '../ui/toast.tsx';
+import { Heading } from '../views/heading.tsx';
+import { ObjectPage } from '../views/object-page.tsx';
+import { openPalette } from './palette.tsx';
+import { commandsOf, mayOpen, sections } from './sections.ts';
+import { startShortcuts } from './shortcuts.ts';
+import { Sidebar } from './sidebar.tsx';
+import { Banners, Liveness } from './status.tsx';
 
 export function App(): VNode {
-  const [, section, name = '', tab] = useUrl().pathname.split('/');
+  useSignal(store.frame);
+  useLayoutEffect(() => store.outcome.subscribe(settle), []);
+  useLayoutEffect(() => store.start(), []);
+  useLayoutEffect(startShortcuts, []);
+  const url = useUrl();
+  const place = parsePath(url.pathname);
+  const page = `${place.section}/${place.subject?.name}`;
+  const [menuUrl, setMenuUrl] = useState<URL | undefined>(undefined); // any navigation closes the menu
+  const isMenuOpen = menuUrl === url;
+  const main = useRef<HTMLElement>(null);
+  const focusMain = (): void => main.current?.focus({ preventScroll: true });
+  useLayoutEffect(focusMain, [page]); // screen readers and the Tab key continue on the new page
   return (
-    <main class="stack">
-      <h1>{section === 'apply' ? 'Apply a manifest' : name || 'Overview'}</h1>
-      {section === 'apply' && <Editor />}
-      {tab === 'logs' && <Logs service={name} />}
-      {tab === 'exec' && <Terminal service={name} replicas={[0]} />}
-    </main>
+    <div class="shell">
+      <button class="skip" onClick={focusMain}>
+        Skip to content
+      </button>
+      <header class="topbar">
+        <button
+          class="menu"
+          aria-label="Menu"
+          aria-expanded={isMenuOpen}
+          onClick={() => setMenuUrl(isMenuOpen ? undefined : url)}
+        >
+          <Icon name="menu" />
+        </button>
+        <button class="search" aria-label="Search or run a command" onClick={openPalette}>
+          <Icon name="search" />
+          <span>Search or run a command</span>
+          <kbd aria-hidden="true">Ctrl K</kbd>
+        </button>
+        <Liveness />
+        {may('developer') && (
+          <a class="button primary" href="/apply">
+            Apply
+          </a>
+        )}
+      </header>
+      <Sidebar current={place.section} isOpen={isMenuOpen} />
+      <main ref={main} class="stack" tabIndex={-1}>
+        <Banners />
+        <Page key={page} {...place} />
+      </main>
+      <Toast />
+      <Modal />
+    </div>
+  );
+}
+
+function Page({ section: id, subject, tab }: ReturnType<typeof parsePath>): VNode {
+  const section = sections.find((one) => one.id === id);
+  if (section === undefined)
+    return (
+      <>
+        <Heading title="Not found" />
+        <Empty text="The dashboard has no such page." />
+      </>
+    );
+  const { title, role, View } = section;
+  if (!mayOpen(section))
+    return (
+      <>
+        <Heading title={title} />
+        <Empty text={`This page needs the role ${role}.`} />
+      </>
+    );
+  if (!store.world.listed)
+    return (
+      <p class="empty dim" aria-busy="true">
+        Loading…
+      </p>
+    );
+  if (subject !== undefined) return <ObjectPage subject={subject} tab={tab} />;
+  return (
+    <>
+      <Heading title={title} commands={commandsOf(section)} />
+      <View />
+    </>
   );
 }

@@ -1,0 +1,100 @@
+// The writes that the user's role allows on an object: one list for buttons, shortcuts and the palette. Keys, questions and effects are
+// those of the terminal UI.
+
+import { collectionOf, type ObjectKind } from '../../src/protocol/kinds.ts';
+import { actions } from '../../tui/model/actions.ts';
+import { span } from '../../tui/model/cells.ts';
+import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
+import { store } from '../live/store.ts';
+import { may } from '../session/session.ts';
+import { capitalized } from '../ui/text.tsx';
+import { editSecret, editSetting } from './forms.tsx';
+import { settle } from './settle.tsx';
+
+export interface Command {
+  readonly label: string;
+  readonly key?: string;
+  readonly run: () => void;
+}
+
+export const deleteKey = 'ctrl-d';
+
+export function commandsFor(ref: Ref): readonly Command[] {
+  const needed = ['Node', 'Peer', 'Token'].includes(ref.kind) ? 'admin' : 'developer';
+  return may(needed) ? candidatesFor(ref).filter((one) => one !== false) : [];
+}
+
+function candidatesFor(ref: Ref): readonly (Command | false)[] {
+  const { world } = store;
+  /** Without a label, the action is offered only while the object waits for it. */
+  const shared = (key: string, usual?: string): Command | false => {
+    const action = actions.find((one) => one.key === key);
+    const label = action?.urge?.(ref, world) ?? usual;
+    return (
+      label !== undefined && {
+        key,
+        label: capitalized(label),
+        run: () => settle(action?.run([ref], store.world)),
+      }
+    );
+  };
+  if (ref.kind === 'Peer') {
+    const peer = world.cluster?.peers.find(({ id }) => id === ref.name);
+    if (peer === undefined) return [];
+    return [
+      peer.voter ? peer.role !== 'leader' && shared('T', 'Transfer leadership') : shared('P', 'Promote'),
+      shared(deleteKey, 'Remove'),
+    ];
+  }
+  const object = objectOf(world, ref);
+  const remove = shared(deleteKey, 'Delete');
+  switch (object?.kind) {
+    case 'Service':
+      return [
+        shared('P'),
+        shared('H'),
+        shared('A'),
+        object.spec.everyNode !== true && object.spec.scale === undefined && shared('S', 'Scale'),
+        shared('e', 'Edit'),
+        shared('R', 'Restart'),
+        object.status.revision > 1 && shared('U', 'Undo'),
+        shared('O', 'Stop'),
+        remove,
+      ];
+    case 'Assignment':
+      return [shared('s', 'Shell')];
+    case 'Node':
+      return [
+        shared('e', 'Label'),
+        shared('C', 'Cordon'),
+        shared('D', 'Drain'),
+        object.status.state === 'down' && remove,
+      ];
+    case 'Route':
+      return [remove];
+    case 'Setting':
+      return [{ label: 'Set', key: 'e', run: () => editSetting(object) }, remove];
+    case 'Secret':
+      return [
+        { label: 'Set', key: 'e', run: () => editSecret(object) },
+        deletion('Delete', object.kind, ref, 'its value is lost for good'),
+      ];
+    case 'Certificate':
+      return [
+        deletion('Delete', object.kind, ref, `proxies stop using it for ${object.spec.hosts.join(', ')}`),
+      ];
+    case 'Token':
+      return [deletion('Revoke', object.kind, ref, 'every user and program that has it loses access')];
+    default:
+      return [];
+  }
+}
+
+function deletion(label: string, kind: ObjectKind, ref: Ref, effect: string): Command {
+  const question = {
+    title: `${label} ${kind.toLowerCase()}`,
+    lines: [span(`${refText(ref)}: ${effect}`)],
+    writes: [{ kind: 'delete', collection: collectionOf(kind), name: ref.name }],
+  } as const;
+  return { label, key: deleteKey, run: () => settle({ kind: 'ask', question }) };
+}

@@ -1,0 +1,123 @@
+// Carries out the outcome of an action of `tui/model`: a navigation, a question, a write or a message.
+
+import type { VNode } from 'preact';
+import { writesOf } from '../../tui/model/dialog.ts';
+import type { Effect } from '../../tui/model/messages.ts';
+import type { Outcome, Question } from '../../tui/model/outcome.ts';
+import type { ViewId } from '../../tui/model/view-ids.ts';
+import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
+import { navigate } from '../router.ts';
+import { Form } from '../ui/form.tsx';
+import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { spans } from '../ui/text.tsx';
+import { toast } from '../ui/toast.tsx';
+
+/** The other views of an object are part of its first tab. */
+const tabs: Readonly<Partial<Record<ViewId, string>>> = {
+  yaml: 'yaml',
+  why: 'why',
+  revisions: 'history',
+  top: 'top',
+  plan: 'plan',
+};
+
+export function settle(outcome: Outcome | undefined): void {
+  switch (outcome?.kind) {
+    case 'go':
+      if (outcome.subject !== undefined) navigate(pathOf(outcome.subject, tabs[outcome.view]));
+      break;
+    case 'logs':
+      navigate(
+        `/services/${outcome.service}/logs${outcome.replica === undefined ? '' : `?replica=${outcome.replica}`}`,
+      );
+      break;
+    case 'ask':
+      outcome.effects?.forEach(perform);
+      openDialog(outcome.question.title, () => <Confirmation question={outcome.question} />);
+      break;
+    case 'prompt':
+      openDialog(outcome.title, () => <Prompt {...outcome} />);
+      break;
+    case 'do':
+      outcome.effects.forEach(perform);
+      break;
+    case 'halt':
+      store.world.plans.rebalance.stop();
+      break;
+    case 'say':
+      toast.set(outcome);
+      break;
+    default: // tables sort and filter themselves
+  }
+}
+
+function perform(effect: Effect): void {
+  const { feed, world } = store;
+  switch (effect.kind) {
+    case 'write':
+      feed?.write(effect.write);
+      break;
+    case 'loss':
+      world.plans.losses.delete(effect.node);
+      feed?.askLoss(effect.node);
+      break;
+    case 'moves':
+      world.plans.moves = undefined;
+      feed?.askMoves();
+      break;
+    case 'edit':
+      navigate(`/apply?service=${effect.service}`);
+      break;
+    case 'shell':
+      navigate(`/services/${effect.service}/exec?replica=${effect.replica}`);
+      break;
+    default: // no action has the other effects
+  }
+}
+
+/** The focus starts on Cancel, so that a stray Enter destroys nothing. */
+function Confirmation({ question }: { readonly question: Question }): VNode {
+  const { plans } = store.world;
+  const writes = writesOf(question, plans);
+  const confirm = (): void => {
+    closeDialog();
+    if (writes.some(({ kind }) => kind === 'move')) plans.rebalance.start();
+    for (const write of writes) perform({ kind: 'write', write });
+  };
+  const onKeyDown = ({ key }: KeyboardEvent): void => {
+    if (key === 'y' && writes.length > 0) confirm();
+    if (key === 'n') closeDialog();
+  };
+  return (
+    <>
+      <div id="effects" aria-live="polite">
+        {[...question.lines, ...(question.planned?.(plans).lines ?? [])].map((line) => (
+          <p>{spans([line])}</p>
+        ))}
+      </div>
+      <footer class="row" onKeyDown={onKeyDown}>
+        <button aria-describedby="effects" onClick={closeDialog}>
+          Cancel
+        </button>
+        <button class="danger" disabled={writes.length === 0} onClick={confirm}>
+          {question.title}
+        </button>
+      </footer>
+    </>
+  );
+}
+
+function Prompt({ title, text, onText }: Extract<Outcome, { kind: 'prompt' }>): VNode {
+  const submit = (field: (name: string) => string): void => {
+    const next = onText(field('text'));
+    if (next.kind === 'say' && next.tone === 'warn') throw new Error(next.text);
+    closeDialog();
+    settle(next);
+  };
+  return (
+    <Form verb="Save" submit={submit}>
+      <input name="text" aria-label={title} defaultValue={text} />
+    </Form>
+  );
+}

@@ -1,0 +1,162 @@
+// The cluster as the page knows it: the terminal UI's model, kept current by one watch.
+//
+// S1. Changes enter the model at once, but cause at most one render per `renderMs`, however many arrive.
+// S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
+
+import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
+import { Feed } from '../../tui/feed.ts';
+import { Freshness } from '../../tui/model/freshness.ts';
+import { glyphsFor } from '../../tui/model/glyphs.ts';
+import { newListState } from '../../tui/model/list-state.ts';
+import type { Input } from '../../tui/model/messages.ts';
+import { type Outcome, say } from '../../tui/model/outcome.ts';
+import type { Ref } from '../../tui/model/refs.ts';
+import type { ViewContext } from '../../tui/model/view.ts';
+import { World } from '../../tui/model/world.ts';
+import { describeWrite } from '../../tui/model/writes.ts';
+import { client, may } from '../session/session.ts';
+import { Signal } from '../signal.ts';
+
+const renderMs = 500;
+
+/** The page draws its own bars. */
+const glyphs = { ...glyphsFor(false), full: '', empty: '' };
+
+const mayRead = (kind: ObjectKind): boolean =>
+  may(kind === 'Token' ? 'admin' : kind === 'Secret' ? 'developer' : 'readonly');
+
+class Store {
+  world = new World();
+  freshness = new Freshness(performance.now());
+  /** Rises whenever views should render. */
+  readonly frame = new Signal(0);
+  /** Results of writes, and the next steps of a rebalance. */
+  readonly outcome = new Signal<Outcome | undefined>(undefined);
+  /** Undefined while the tab is idle (S2). */
+  feed: Feed | undefined;
+  #clock: number | undefined;
+  #render: number | undefined;
+  #renderedMs = 0;
+  #skewMs = 0;
+
+  /** The time by the leader's clock, which stamps all objects. */
+  get wallMs(): number {
+    return Date.now() + this.#skewMs;
+  }
+
+  /** Returns the function that stops the watch and forgets the cluster. */
+  start(): () => void {
+    this.freshness = new Freshness(performance.now());
+    document.addEventListener('visibilitychange', this.#tick);
+    this.#tick();
+    return () => {
+      document.removeEventListener('visibilitychange', this.#tick);
+      this.#pause();
+      this.world = new World();
+    };
+  }
+
+  /** The argument of the views in `tui/model`. */
+  context(subject?: Ref): ViewContext {
+    const { world, freshness, wallMs } = this;
+    const now = { wallMs, monotonicMs: performance.now() };
+    return {
+      world,
+      freshness,
+      now,
+      glyphs,
+      subject,
+      width: 100,
+      height: 0,
+      list: newListState(),
+      revisions: new Map(),
+      logs: undefined,
+    };
+  }
+
+  readonly #tick = (): void => {
+    if (document.hidden && !this.world.plans.rebalance.isRunning) this.#pause();
+    else if (this.feed === undefined) this.#resume();
+    else this.#invalidate(); // ages grow without any input
+  };
+
+  #resume(): void {
+    this.feed = new Feed({
+      peers: client.peers,
+      openClient: () => client,
+      kinds: objectKinds.filter(mayRead),
+      onInput: (input) => {
+        this.outcome.set(this.#take(input));
+        if (input.kind === 'changes') this.#invalidate();
+        else this.#renderNow();
+      },
+    });
+    void this.feed.run();
+    this.#clock = window.setInterval(this.#tick, 1_000);
+  }
+
+  #pause(): void {
+    this.feed?.stop();
+    this.feed = undefined;
+    clearInterval(this.#clock);
+  }
+
+  /** S1. */
+  #invalidate(): void {
+    this.#render ??= window.setTimeout(
+      () => this.#renderNow(),
+      this.#renderedMs + renderMs - performance.now(),
+    );
+  }
+
+  #renderNow(): void {
+    clearTimeout(this.#render);
+    this.#render = undefined;
+    this.#renderedMs = performance.now();
+    this.frame.set(this.frame.value + 1);
+  }
+
+  #take(input: Input): Outcome | undefined {
+    const { world, freshness } = this;
+    const { plans } = world;
+    switch (input.kind) {
+      case 'reset':
+        world.reset(input.items, Number(input.resourceVersion));
+        return plans.rebalance.onChange(world);
+      case 'changes':
+        world.apply(input.changes, Number(input.resourceVersion));
+        return plans.rebalance.onChange(world);
+      case 'peer':
+        freshness.onPeer(input.event, performance.now());
+        break;
+      case 'stats':
+        world.measure(input.stats);
+        freshness.onStats(input.stats, performance.now());
+        this.#skewMs = input.stats.at + input.stats.ageMs - Date.now();
+        break;
+      case 'view':
+        world.cluster = input.cluster;
+        freshness.onView(input.cluster);
+        break;
+      case 'usage.now':
+        world.usage.now = input.answer;
+        break;
+      case 'loss':
+        plans.losses.set(input.node, input.answer);
+        break;
+      case 'moves':
+        plans.moves = input.answer;
+        return plans.rebalance.onPlan(input.answer);
+      case 'written':
+        if (input.write.kind === 'move') plans.rebalance.onMoveAccepted(input.write.move);
+        return say(`${describeWrite(input.write)}: ${input.outcome}`, 'good');
+      case 'failed':
+        if (input.write?.kind === 'move') plans.rebalance.stop();
+        return say(`${input.what}: ${input.error}`, 'bad');
+      default: // views fetch logs, revisions and histories themselves
+    }
+    return undefined;
+  }
+}
+
+export const store = new Store();

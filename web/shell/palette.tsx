@@ -1,0 +1,133 @@
+// The command palette: pages, objects and their commands by any words, and the command lines of the terminal UI, such as `scale web 3`.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { printable } from '../../src/cli/text.ts';
+import { objectKinds } from '../../src/protocol/kinds.ts';
+import type { Ref } from '../../tui/model/refs.ts';
+import { verbs } from '../../tui/model/verbs.ts';
+import { type Command, commandsFor } from '../actions/commands.ts';
+import { settle } from '../actions/settle.tsx';
+import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
+import { navigate } from '../router.ts';
+import { may } from '../session/session.ts';
+import { closeDialog, openDialog } from '../ui/modal.tsx';
+import { commandsOf, mayOpen, sections } from './sections.ts';
+
+const shownMax = 9;
+/** Users find these through their service or job. */
+const unlisted = new Set(['Assignment', 'Event', 'Run']);
+
+interface Entry extends Command {
+  readonly hint: string;
+}
+
+const link = (label: string, hint: string, path: string): Entry => ({
+  label,
+  hint,
+  run: () => navigate(path),
+});
+
+function allEntries(): readonly Entry[] {
+  const { objects, cluster, services } = store.world;
+  const refs: readonly Ref[] = [
+    ...objectKinds
+      .filter((kind) => !unlisted.has(kind))
+      .flatMap((kind) => Array.from(objects[kind].keys(), (name) => ({ kind, name }))),
+    ...(cluster?.peers ?? []).map(({ id }): Ref => ({ kind: 'Peer', name: id })),
+  ];
+  return [
+    ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
+    ...refs.map((ref) => link(ref.name, ref.kind, pathOf(ref))),
+    ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', `/services/${name}/logs`)),
+    ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
+    ...refs.flatMap((ref) =>
+      commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${ref.name}`, run, hint: ref.kind })),
+    ),
+  ];
+}
+
+function search(text: string): readonly Entry[] {
+  const words = text.trim().split(/\s+/);
+  const line = words.join(' ');
+  const verb = verbs.find(({ name, writes }) => writes && name === words[0]);
+  const isExact = ({ label }: Entry): number => Number(label.toLowerCase() === line.toLowerCase());
+  const found = allEntries()
+    .filter(({ label, hint }) =>
+      words.every((word) => `${label} ${hint}`.toLowerCase().includes(word.toLowerCase())),
+    )
+    .sort((a, b) => isExact(b) - isExact(a))
+    .slice(0, shownMax);
+  if (verb === undefined || (found.length > 0 && words.length <= 2)) return found;
+  if (!may(verb.words[0] === 'node' || verb.words[0] === 'peer' ? 'admin' : 'developer')) return found;
+  return [
+    {
+      label: line,
+      hint: `${verb.name} ${verb.usage}`,
+      run: () => settle(verb.run(words.slice(1), store.world)),
+    },
+    ...found,
+  ];
+}
+
+export const openPalette = (): void => openDialog('Search or run a command', () => <Palette />);
+
+function choose(entry: Entry | undefined): void {
+  if (entry === undefined) return;
+  closeDialog();
+  entry.run();
+}
+
+function Palette(): VNode {
+  const [{ text, index }, setState] = useState({ text: '', index: 0 });
+  const entries = useMemo(() => search(text), [text]); // the list must not move under the user's hand
+  useLayoutEffect(
+    () => void document.querySelector(`#entry-${index}`)?.scrollIntoView({ block: 'nearest' }),
+    [index],
+  );
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const step = { ArrowDown: 1, ArrowUp: entries.length - 1 }[event.key];
+    if (event.key === 'Enter') choose(entries[index]);
+    else if (step === undefined || entries.length === 0) return;
+    else setState({ text, index: (index + step) % entries.length });
+    event.preventDefault();
+  };
+  return (
+    <>
+      <input
+        role="combobox"
+        aria-labelledby="dialog-title"
+        aria-controls="entries"
+        aria-expanded={entries.length > 0}
+        aria-activedescendant={entries.length > 0 ? `entry-${index}` : undefined}
+        autocapitalize="off"
+        spellcheck={false}
+        placeholder="web, logs web, scale web 3, drain pi-1 10m"
+        onKeyDown={onKeyDown}
+        onInput={(event) => setState({ text: event.currentTarget.value, index: 0 })}
+      />
+      <ul id="entries" class="entries" role="listbox" aria-label="Results" hidden={entries.length === 0}>
+        {entries.map((entry, at) => (
+          <li
+            id={`entry-${at}`}
+            class="row spread"
+            role="option"
+            aria-selected={at === index}
+            onClick={() => choose(entry)}
+          >
+            {printable(entry.label)} <span class="dim small">{entry.hint}</span>
+          </li>
+        ))}
+      </ul>
+      {entries.length === 0 && (
+        <p class="dim" role="status">
+          Nothing matches.
+        </p>
+      )}
+      <footer class="row">
+        <button onClick={closeDialog}>Close</button>
+      </footer>
+    </>
+  );
+}

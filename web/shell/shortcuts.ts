@@ -1,0 +1,80 @@
+// The keys of the terminal UI. The selection is the browser's focus: a key acts on the focused row, or else on the object of the page.
+
+import { commandsFor } from '../actions/commands.ts';
+import { settle } from '../actions/settle.tsx';
+import { store } from '../live/store.ts';
+import { parsePath, pathOf } from '../paths.ts';
+import { navigate } from '../router.ts';
+import { keyActions, openHelp, singleKeys } from './help.tsx';
+import { openPalette } from './palette.tsx';
+import { commandsOf, sections } from './sections.ts';
+
+const focusedRow = (): Element | undefined => document.activeElement?.closest('[data-row]') ?? undefined;
+
+function focusRow(step: number): void {
+  const rows = [...document.querySelectorAll('[data-row]')];
+  const from = rows.findIndex((row) => row === focusedRow());
+  rows[Math.max(0, Math.min(rows.length - 1, from + step))]?.querySelector('a')?.focus();
+}
+
+function goUp(): void {
+  const { section, subject, tab } = parsePath(location.pathname);
+  if (subject !== undefined) navigate(tab === '' ? `/${section}` : pathOf(subject));
+}
+
+const fixed: Readonly<Record<string, () => void>> = {
+  'ctrl-k': openPalette,
+  ':': openPalette,
+  '?': openHelp,
+  '9': openHelp,
+  '/': () => document.querySelector<HTMLElement>('main input[type=search]')?.focus(),
+  j: () => focusRow(1),
+  k: () => focusRow(-1),
+  g: () => focusRow(-Infinity),
+  G: () => focusRow(Infinity),
+  q: goUp,
+  Escape: goUp,
+};
+
+function handlerOf(key: string): (() => void) | undefined {
+  if (key in fixed) return fixed[key];
+  const row = focusedRow();
+  if (row !== undefined && (key === 'ArrowDown' || key === 'ArrowUp'))
+    return () => focusRow(key === 'ArrowUp' ? -1 : 1);
+  const target = sections.find(({ keys }) => keys?.includes(key));
+  if (target !== undefined) return () => navigate(`/${target.id}`);
+  const { section, subject } = parsePath((row?.querySelector('a') ?? location).pathname);
+  const commands = [
+    ...sections.filter(({ id }) => id === section).flatMap(commandsOf),
+    ...(subject ? commandsFor(subject) : []),
+  ];
+  const outcome =
+    subject && keyActions.find((one) => one.key === key && !one.writes)?.run([subject], store.world);
+  return outcome ? () => settle(outcome) : commands.find((one) => one.key === key)?.run;
+}
+
+function onKeyDown(event: KeyboardEvent): void {
+  const target = event.target as Element;
+  // A dialog that this key has just closed is no longer connected.
+  if (event.defaultPrevented || event.altKey || !target.isConnected || document.querySelector('dialog[open]'))
+    return;
+  const isChord = event.ctrlKey || event.metaKey;
+  const key = isChord ? `ctrl-${event.key}` : event.key;
+  if (key !== 'ctrl-k' && target.matches('input, textarea, select')) {
+    if (key === 'Enter' && target.matches('.table input')) {
+      event.preventDefault();
+      focusRow(-Infinity);
+    }
+    return;
+  }
+  const handler = isChord || singleKeys.value === 'on' ? handlerOf(key) : undefined;
+  if (handler === undefined) return;
+  event.preventDefault();
+  handler();
+}
+
+/** Returns the function that stops them. */
+export function startShortcuts(): () => void {
+  addEventListener('keydown', onKeyDown);
+  return () => removeEventListener('keydown', onKeyDown);
+}

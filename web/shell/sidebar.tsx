@@ -1,0 +1,60 @@
+// Navigation, theme and account. On a phone it is the menu.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import { store } from '../live/store.ts';
+import logo from '../logo.svg';
+import { logOut, useSession } from '../session/session.ts';
+import { useSignal } from '../signal.ts';
+import { Icon } from '../ui/icon.tsx';
+import { theme } from '../ui/theme.ts';
+import { openHelp } from './help.tsx';
+import { mayOpen, sections } from './sections.ts';
+
+export function Sidebar({ current, isOpen }: { readonly current: string; readonly isOpen: boolean }): VNode {
+  const { name, role, isLocked } = useSession();
+  return (
+    <aside class={isOpen ? 'sidebar open' : 'sidebar'}>
+      <p class="brand row">
+        <img src={logo} alt="" width={24} height={24} />
+        <strong>orion</strong>
+        <span class="dim">{printable(store.world.cluster?.name ?? '')}</span>
+      </p>
+      <nav aria-label="Sections">
+        {sections.filter(mayOpen).map(({ id, title, icon, group }) => [
+          group && <p>{group}</p>,
+          icon && (
+            <a href={`/${id}`} aria-current={id === current && 'page'}>
+              <Icon name={icon} />
+              {title}
+            </a>
+          ),
+        ])}
+      </nav>
+      <footer class="small">
+        <select
+          aria-label="Theme"
+          value={useSignal(theme)}
+          onChange={(event) => theme.set(event.currentTarget.value)}
+        >
+          <option value="system">Auto theme</option>
+          <option value="light">Light</option>
+          <option value="dark">Dark</option>
+        </select>
+        <button class="quiet" onClick={openHelp}>
+          Shortcuts
+        </button>
+        {isLocked && (
+          <p>
+            <span class="strong">{printable(name)}</span> <span class="dim">{role}</span>
+          </p>
+        )}
+        {isLocked && (
+          <button class="quiet" onClick={() => void logOut()}>
+            Log out
+          </button>
+        )}
+      </footer>
+    </aside>
+  );
+}

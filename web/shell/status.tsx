@@ -1,0 +1,51 @@
+// How current the page is: the peer that it hears, the age of its data, and trouble with the cluster.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import { settle } from '../actions/settle.tsx';
+import { store } from '../live/store.ts';
+import { capitalized } from '../ui/text.tsx';
+
+const peerName = (url: string): string =>
+  store.world.cluster?.peers.find(({ api }) => api === url)?.id ?? url.replace(/^.*\/\//, '');
+
+export function Liveness(): VNode {
+  const { freshness, world } = store;
+  const nowMs = performance.now();
+  const isLive = freshness.isLive(nowMs);
+  return (
+    <p class="liveness small">
+      <span class={`dot ${isLive ? 'good' : 'warn'}`} />
+      <span class="strong" aria-live="polite">
+        {isLive ? 'Live' : world.listed ? 'Stale' : 'Connecting'}
+      </span>{' '}
+      <span class="dim">
+        {isLive
+          ? `from ${peerName(freshness.peer ?? '')}`
+          : `for ${Math.floor(freshness.ageMs(nowMs) / 1_000)} s`}
+      </span>
+    </p>
+  );
+}
+
+/** The first lists may take this long before the page calls itself disconnected. */
+const loadingMs = 3_000;
+
+export function Banners(): VNode {
+  const { freshness, world } = store;
+  const nowMs = performance.now();
+  const isLoading = world.stats === undefined && freshness.ageMs(nowMs) < loadingMs;
+  const banner = isLoading ? undefined : freshness.banner(nowMs, peerName);
+  const { note } = world.plans.rebalance;
+  return (
+    <>
+      {banner && <p class={`notice banner ${banner.tone}`}>{printable(banner.text)}</p>}
+      {note && (
+        <p class="notice accent row spread">
+          {capitalized(note)}. Keep this tab open.
+          <button onClick={() => settle({ kind: 'halt' })}>Stop after this move</button>
+        </p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,39 @@
+// The one open dialog. The browser's <dialog> traps the focus, closes on Escape and returns the focus.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { Signal, useSignal } from '../signal.ts';
+
+interface Dialog {
+  readonly title: string;
+  /** Called on every render, so that a dialog stays live. */
+  readonly content: () => ComponentChildren;
+}
+
+const current = new Signal<Dialog | undefined>(undefined);
+
+export const openDialog = (title: string, content: Dialog['content']): void =>
+  current.set({ title, content });
+export const closeDialog = (): void => current.set(undefined);
+
+export function Modal(): VNode {
+  const dialog = useSignal(current);
+  const element = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    element.current?.close();
+    if (dialog === undefined) return;
+    element.current?.showModal();
+    element.current?.querySelector('input')?.select();
+  }, [dialog]);
+  useLayoutEffect(() => closeDialog, []); // the next user of this tab must not find it
+  return (
+    <dialog ref={element} aria-labelledby="dialog-title" onCancel={closeDialog}>
+      {dialog !== undefined && (
+        <div class="stack" key={dialog.title}>
+          <h2 id="dialog-title">{dialog.title}</h2>
+          {dialog.content()}
+        </div>
+      )}
+    </dialog>
+  );
+}

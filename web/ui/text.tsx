@@ -1,0 +1,47 @@
+// Text from the cluster. It only ever becomes text nodes, without control characters or changes of the writing direction.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { Line, Span } from '../../tui/model/cells.ts';
+import type { Ref } from '../../tui/model/refs.ts';
+import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
+
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** A line of a view model; its tones are CSS classes. */
+export const spans = (line: Line): ComponentChildren =>
+  line.map(({ text, tone }) =>
+    tone === 'plain' || text === '' ? printable(text) : <span class={tone}>{printable(text)}</span>,
+  );
+
+export const Badge = ({ text, tone }: Span): VNode => <span class={`badge ${tone}`}>{printable(text)}</span>;
+
+export const Link = ({ to, text = to.name }: { readonly to: Ref; readonly text?: string }): VNode => (
+  <a class="name" href={pathOf(to)}>
+    {printable(text)}
+  </a>
+);
+
+export const Code = ({ lines }: { readonly lines: readonly Line[] }): VNode => (
+  <pre class="listing">{lines.map((line) => [spans(line), '\n'])}</pre>
+);
+
+const timeFormat = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
+const minuteFormat = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
+const dateFormat = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+
+export const minuteText = (wallMs: number): string => minuteFormat.format(wallMs);
+
+/** In the user's time zone; with the date unless that is today. */
+export function timeText(time: string | number): string {
+  const date = new Date(time);
+  const isToday = date.toDateString() === new Date(store.wallMs).toDateString();
+  return (isToday ? timeFormat : dateFormat).format(date);
+}
+
+export const Time = ({ at }: { readonly at: string }): VNode => (
+  <time class="dim" dateTime={at} title={at}>
+    {timeText(at)}
+  </time>
+);

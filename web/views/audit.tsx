@@ -1,0 +1,45 @@
+// The writes of users, newest first.
+
+import type { VNode } from 'preact';
+import type { OperationView } from '../../src/protocol/operations.ts';
+import { emptyText, valueOf } from '../../tui/model/answer.ts';
+import { span } from '../../tui/model/cells.ts';
+import { type Column, rowsOf } from '../../tui/model/table.ts';
+import { useAnswer } from '../live/answers.ts';
+import { useParam } from '../router.ts';
+import { client } from '../session/session.ts';
+import { Table } from '../ui/table.tsx';
+import { timeText } from '../ui/text.tsx';
+
+const changesText = ({ changes = [] }: OperationView): string =>
+  changes
+    .filter(({ action }) => action !== 'unchanged')
+    .map(({ kind, name, action }) => `${action} ${kind.toLowerCase()}/${name}`)
+    .join(', ');
+
+const columns: readonly Column<OperationView>[] = [
+  { title: 'TIME', cell: ({ time }) => timeText(time), sort: ({ index }) => index },
+  { title: 'USER', cell: ({ actor }) => actor },
+  { title: 'REQUEST', cell: ({ method, path }) => [span(`${method} `, 'dim'), span(path)] },
+  { title: 'RESULT', cell: ({ state }) => [span(state, state === 'applied' ? 'good' : 'bad')] },
+  { title: 'FROM', cell: ({ from }) => from },
+  { title: 'MESSAGE', cell: (one) => [span(one.message ?? changesText(one), 'dim')] },
+];
+
+export function Audit(): VNode {
+  const [from] = useParam('from');
+  const answer = useAnswer(() => client.audit({ limit: 500, continue: from || undefined }), from);
+  const { items = [], continue: older, remaining } = valueOf(answer) ?? {};
+  const rows = rowsOf(columns, items, ({ index }) => ({ key: String(index) }));
+  return (
+    <>
+      <Table
+        label="Writes"
+        body={{ kind: 'table', columns, rows, empty: emptyText(answer, 'No writes yet') }}
+      />
+      {older !== undefined && (
+        <a href={`/audit?from=${encodeURIComponent(older)}`}>Older writes ({remaining})</a>
+      )}
+    </>
+  );
+}

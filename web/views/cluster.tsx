@@ -1,0 +1,54 @@
+// The control plane: quorum, feature level, alarms, and each peer's lag and disk.
+
+import type { VNode } from 'preact';
+import { bytesOf, printable } from '../../src/cli/text.ts';
+import { quorumSpans } from '../../tui/model/views/pulse.ts';
+import { raftView } from '../../tui/model/views/raft.ts';
+import { grouped } from '../../tui/model/wording.ts';
+import { store } from '../live/store.ts';
+import { Empty, Panel, Tile } from '../ui/parts.tsx';
+import { Table } from '../ui/table.tsx';
+import { Badge, spans, timeText } from '../ui/text.tsx';
+
+export function QuorumTile(): VNode {
+  const { world } = store;
+  return (
+    <Tile title="Leader" value={world.cluster?.leader ?? '–'}>
+      {spans(quorumSpans(world).slice(0, 1))}
+    </Tile>
+  );
+}
+
+export function Cluster(): VNode {
+  const { cluster } = store.world;
+  if (cluster === undefined) return <Empty text="Waiting for the leader…" />;
+  const { term, commitIndex, log, alarms, level = { active: 1, supported: 1 } } = cluster;
+  return (
+    <>
+      <div class="tiles">
+        <QuorumTile />
+        <Tile title="Commit index" value={grouped(commitIndex)}>
+          in term {term}
+        </Tile>
+        <Tile title="Log on disk" value={bytesOf(log.bytes)}>
+          {grouped(log.lastIndex - log.base)} entries
+        </Tile>
+        <Tile title="Feature level" value={level.active}>
+          {level.active < level.supported
+            ? `level ${level.supported} waits for all members`
+            : 'the highest of this version'}
+        </Tile>
+      </div>
+      <Table label="Peers" body={raftView.body(store.context())} />
+      <Panel title="Alarms">
+        {alarms.length === 0 && <p class="dim">No peer reports an alarm.</p>}
+        {alarms.map(({ kind, peer, message, sinceMs }) => (
+          <p>
+            <Badge text={kind} tone="bad" /> <strong>{printable(peer)}</strong> since {timeText(sinceMs)}:{' '}
+            {printable(message)}
+          </p>
+        ))}
+      </Panel>
+    </>
+  );
+}

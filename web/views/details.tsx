@@ -1,0 +1,78 @@
+// The terminal UI's description of an object, as panels. Its fields start with a span in the tone `title`, and each further section with a
+// heading after an empty line.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { Condition } from '../../src/protocol/objects.ts';
+import type { Line } from '../../tui/model/cells.ts';
+import { objectOf } from '../../tui/model/refs.ts';
+import { textOf } from '../../tui/model/table.ts';
+import { describeLines } from '../../tui/model/views/describe.ts';
+import { useCurrentUsage } from '../live/answers.ts';
+import { store } from '../live/store.ts';
+import { Panel } from '../ui/parts.tsx';
+import { Badge, Code, spans, Time } from '../ui/text.tsx';
+import type { About } from './lists.tsx';
+
+/** The page has its own views of these sections. */
+const replaced = new Set(['Conditions', 'Replicas', 'Events', 'Runs']);
+const conditionTones = { True: 'good', False: 'bad', Unknown: 'warn' } as const;
+
+function sectionsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
+  const sections: Line[][] = [[]];
+  for (const line of lines) {
+    if (line.length === 0) sections.push([]);
+    else sections.at(-1)?.push(line);
+  }
+  return sections;
+}
+
+export function Details({ subject }: About): VNode {
+  const object = objectOf(store.world, subject);
+  useCurrentUsage(object?.kind === 'Node' && object.status.capacity.gpus !== undefined);
+  const [fields = [], ...sections] = sectionsOf(describeLines(subject, store.context()));
+  const conditions = object !== undefined && 'conditions' in object.status ? object.status.conditions : [];
+  return (
+    <div class="cards wide">
+      <Panel title="Details">
+        <dl class="facts">
+          {fields.map(([name, ...value]) => [
+            name?.text.trim() && <dt>{name.text}</dt>,
+            <dd>{spans(value)}</dd>,
+          ])}
+        </dl>
+      </Panel>
+      {conditions.length > 0 && <Conditions conditions={conditions} />}
+      {sections.map(([heading = [], ...lines]) => {
+        const title = textOf(heading).trim();
+        return (
+          !replaced.has(title) && (
+            <Panel title={title}>
+              <Code lines={lines} />
+            </Panel>
+          )
+        );
+      })}
+    </div>
+  );
+}
+
+const Conditions = ({ conditions }: { readonly conditions: readonly Condition[] }): VNode => (
+  <Panel title="Conditions">
+    <ul class="list">
+      {conditions.map(({ type, status, message, lastTransitionTime }) => (
+        <li>
+          <p class="row spread">
+            <span class="strong">
+              {type} <Badge text={status} tone={conditionTones[status]} />
+            </span>
+            <Time at={lastTransitionTime} />
+          </p>
+          {message.split('\n').map((line) => (
+            <p class="dim">{printable(line)}</p>
+          ))}
+        </li>
+      ))}
+    </ul>
+  </Panel>
+);

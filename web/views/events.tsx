@@ -1,0 +1,142 @@
+// Events on a timeline, with a lane for each service, node or peer, and as a table.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { Event } from '../../src/protocol/objects.ts';
+import { objectOf, type Ref, refOf, refText, serviceOf } from '../../tui/model/refs.ts';
+import { eventsOf, eventsView, latestFirst, regardingText } from '../../tui/model/views/events.ts';
+import { store } from '../live/store.ts';
+import { useParam } from '../router.ts';
+import { Empty, Panel } from '../ui/parts.tsx';
+import { Table } from '../ui/table.tsx';
+import { Link, minuteText, timeText } from '../ui/text.tsx';
+import type { About } from './lists.tsx';
+
+const lanesMax = 8;
+const marksMax = 60;
+const rangesMs = new Map([
+  ['4m', 240_000],
+  ['20m', 1_200_000],
+  ['2h', 7_200_000],
+  ['24h', 86_400_000],
+]);
+
+export const isDeployment = ({ spec }: Event): boolean =>
+  spec.regarding.kind === 'Service' && ['Created', 'Updated'].includes(spec.reason);
+
+/** The object of an event: a link while it exists. */
+export function Regarding({ event }: { readonly event: Event }): VNode {
+  const ref = event.spec.regarding as Ref;
+  const text = regardingText(event, store);
+  return ref.kind === 'Peer' || objectOf(store.world, ref) ? (
+    <Link to={ref} text={text} />
+  ) : (
+    <span>{printable(text)}</span>
+  );
+}
+
+export function Events({ subject }: Partial<About>): VNode {
+  const context = store.context(subject);
+  const cell =
+    (show: (event: Event) => VNode) =>
+    (name: string): VNode | undefined => {
+      const event = store.world.events.get(name);
+      return event && show(event);
+    };
+  const cells = {
+    LAST: cell((event) => <Link to={refOf(event)} text={timeText(event.status.lastSeen)} />),
+    OBJECT: cell((event) => <Regarding event={event} />),
+    FIRST: null,
+  };
+  return (
+    <>
+      <Timeline events={eventsOf(context).toSorted(latestFirst)} />
+      <Table
+        label="All events"
+        body={eventsView.body(context)}
+        sort={eventsView.sort}
+        cells={cells}
+        titles={{ LAST: 'Time' }}
+      />
+    </>
+  );
+}
+
+/** A replica shares the lane of its service; those that are gone share one lane. */
+function laneOf(event: Event): string {
+  const service = serviceOf(store.world, refOf(event));
+  if (service !== undefined) return refText({ kind: 'Service', name: service });
+  return event.spec.regarding.kind === 'Assignment' ? 'former replicas' : regardingText(event, store);
+}
+
+function Timeline({ events }: { readonly events: readonly Event[] }): VNode {
+  const [range, setRange] = useParam('range');
+  const { wallMs } = store;
+  const ageOf = ({ status }: Event): number => wallMs - Date.parse(status.lastSeen);
+  const spanMs =
+    rangesMs.get(range) ??
+    [...rangesMs.values()].find((ms) => events.every((one) => ageOf(one) <= ms)) ??
+    Math.max(...rangesMs.values());
+  const lanes = [
+    ...Map.groupBy(
+      events.filter((one) => ageOf(one) <= spanMs),
+      laneOf,
+    ),
+  ];
+  const ranges = [...rangesMs].map(([name, ms]) => (
+    <button aria-pressed={ms === spanMs} onClick={() => setRange(name)}>
+      {name}
+    </button>
+  ));
+  return (
+    <Panel
+      title="Timeline"
+      aside={
+        <div class="row" role="group" aria-label="Range">
+          {ranges}
+        </div>
+      }
+    >
+      {lanes.length === 0 ? (
+        <Empty text="No events in this range" />
+      ) : (
+        <div class="timeline small" role="img" aria-label="Events over time; the table below lists them">
+          {lanes
+            .slice(0, lanesMax)
+            .sort(([a], [b]) => (a < b ? -1 : 1))
+            .map(([name, own]) => (
+              <>
+                <span>{printable(name)}</span>
+                <div class="lane">
+                  {own.slice(0, marksMax).map((one) => (
+                    <span
+                      class={`mark ${isDeployment(one) ? 'accent' : one.spec.type === 'Warning' ? 'warn' : 'dim'}`}
+                      style={{ right: `${Math.max(0, (100 * ageOf(one)) / spanMs).toFixed(1)}%` }}
+                      title={printable(
+                        `${timeText(one.status.lastSeen)} ${one.spec.reason}: ${one.spec.message}`,
+                      )}
+                    />
+                  ))}
+                </div>
+              </>
+            ))}
+          <span class="dim">{lanes.length > lanesMax && `and ${lanes.length - lanesMax} more`}</span>
+          <div class="row spread dim">
+            {[1, 0.5].map((share) => (
+              <span>{minuteText(wallMs - share * spanMs)}</span>
+            ))}
+            <span>now</span>
+          </div>
+        </div>
+      )}
+      <p class="row small dim">
+        <span class="mark accent" />
+        Deployment
+        <span class="mark warn" />
+        Warning
+        <span class="mark dim" />
+        Other
+      </p>
+    </Panel>
+  );
+}

@@ -1,0 +1,99 @@
+// The last 15 minutes of a service, a replica or a node.
+
+import type { VNode } from 'preact';
+import { bytesOf, coresOf, printable } from '../../src/cli/text.ts';
+import { combined, newestOf } from '../../tui/model/graph.ts';
+import { type Ref, serviceOf } from '../../tui/model/refs.ts';
+import { latestFirst } from '../../tui/model/views/events.ts';
+import { duration } from '../../tui/model/wording.ts';
+import { useAnswer } from '../live/answers.ts';
+import { store } from '../live/store.ts';
+import { client } from '../session/session.ts';
+import { Chart, type Graph, type Mark } from '../ui/chart.tsx';
+import { isDeployment } from './events.tsx';
+import type { About } from './lists.tsx';
+
+interface Usage {
+  readonly graphs: readonly Graph[];
+  readonly marks: readonly Mark[];
+  readonly stepSeconds: number;
+  readonly endMs: number;
+}
+
+const sum = (a: number, b: number): number => a + b;
+
+async function ofNode({ name }: Ref): Promise<Usage> {
+  const { cpu, memory, disk, stepSeconds } = await client.nodeUsage(name);
+  const { world, wallMs } = store;
+  const services = new Set(world.assignmentsOfNode(name).map(({ spec }) => spec.service));
+  const deployments = [...world.events.values()].filter(
+    (one) => isDeployment(one) && services.has(one.spec.regarding.name),
+  );
+  return {
+    stepSeconds,
+    endMs: wallMs,
+    marks: deployments
+      .sort(latestFirst)
+      .map(({ spec, status }) => ({ wallMs: Date.parse(status.lastSeen), label: spec.regarding.name })),
+    graphs: [
+      { title: 'CPU cores', series: cpu, format: coresOf },
+      { title: 'Memory', series: memory, format: bytesOf, isBytes: true },
+      { title: 'Disk', series: disk, format: bytesOf, isBytes: true },
+    ],
+  };
+}
+
+async function ofReplicas(subject: Ref): Promise<Usage> {
+  const service = serviceOf(store.world, subject) ?? '';
+  const [{ replicas, stepSeconds }, revisions] = await Promise.all([
+    client.serviceUsage(service),
+    client.revisions(service),
+  ]);
+  const own = replicas.filter(({ assignment }) => subject.kind === 'Service' || assignment === subject.name);
+  const lag = combined(
+    own.map((one) => one.eventLoopLagMs ?? []),
+    Math.max,
+  );
+  return {
+    stepSeconds,
+    endMs: store.wallMs,
+    marks: revisions.items.map(({ time, revision }) => ({ wallMs: Date.parse(time), label: `r${revision}` })),
+    graphs: [
+      {
+        title: 'CPU cores',
+        series: combined(
+          own.map((one) => one.cpu),
+          sum,
+        ),
+        format: coresOf,
+      },
+      {
+        title: 'Memory',
+        series: combined(
+          own.map((one) => one.memory),
+          sum,
+        ),
+        format: bytesOf,
+        isBytes: true,
+      },
+      ...(newestOf(lag) === undefined ? [] : [{ title: 'Event loop lag', series: lag, format: duration }]),
+    ],
+  };
+}
+
+export function Graphs({ subject }: About): VNode {
+  const answer = useAnswer(
+    () => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)),
+    subject.name,
+  );
+  if (answer === undefined) return <div class="card chart" aria-busy="true" />;
+  if ('error' in answer) return <p class="notice dim">No graphs: {printable(answer.error)}</p>;
+  const { graphs, stepSeconds, ...shared } = answer.value;
+  return (
+    <div class="cards">
+      {graphs.map((graph) => (
+        <Chart key={graph.title} {...graph} {...shared} stepMs={stepSeconds * 1_000} />
+      ))}
+    </div>
+  );
+}

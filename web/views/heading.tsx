@@ -1,0 +1,35 @@
+// The title of a page, with its commands as buttons.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { printable } from '../../src/cli/text.ts';
+import { type Command, deleteKey } from '../actions/commands.ts';
+
+export function Heading(props: {
+  readonly title: string;
+  readonly commands?: readonly Command[];
+  readonly children?: ComponentChildren;
+}): VNode {
+  const title = printable(props.title);
+  useEffect(() => void (document.title = `${title} · orion`), [title]);
+  return (
+    <header class="row spread">
+      <div class="row">
+        <h1>{title}</h1>
+        {props.children}
+      </div>
+      <div class="row">
+        {props.commands?.map(({ label, key, run }) => (
+          <button
+            key={key}
+            class={key === deleteKey ? 'bad' : undefined}
+            title={key && `Shortcut: ${key}`}
+            onClick={run}
+          >
+            {label}
+          </button>
+        ))}
+      </div>
+    </header>
+  );
+}

@@ -1,0 +1,76 @@
+// The kept revisions of a service, each with its differences from the one before.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { RevisionView } from '../../src/protocol/api.ts';
+import { emptyText, valueOf } from '../../tui/model/answer.ts';
+import { span } from '../../tui/model/cells.ts';
+import { undo } from '../../tui/model/questions.ts';
+import { resultTones } from '../../tui/model/views/revisions.ts';
+import { settle } from '../actions/settle.tsx';
+import { useAnswer } from '../live/answers.ts';
+import { store } from '../live/store.ts';
+import { client, may } from '../session/session.ts';
+import { Empty } from '../ui/parts.tsx';
+import { Badge, Code, Time } from '../ui/text.tsx';
+import type { About } from './lists.tsx';
+import { specDiff } from './spec-diff.ts';
+
+export function History({ subject: { name } }: About): VNode {
+  const service = store.world.services.get(name);
+  const answer = useAnswer(() => client.revisions(name), service?.metadata.resourceVersion);
+  const items = valueOf(answer)?.items ?? [];
+  if (items.length === 0) return <Empty text={emptyText(answer, 'No revision is kept.')} />;
+  return (
+    <>
+      {items.map((one, index) => (
+        <section key={one.revision} class="card stack" aria-label={`Revision ${one.revision}`}>
+          <header class="row spread">
+            <div class="row">
+              <h2>Revision {one.revision}</h2>
+              <Badge text={one.result} tone={resultTones[one.result]} />
+              <span class="dim">
+                <Time at={one.time} /> by {printable(one.actor)}
+                {one.repeats !== undefined && `, back to revision ${one.repeats}`}
+              </span>
+            </div>
+            {one.revision === service?.status.revision ? (
+              <Badge text="current" tone="accent" />
+            ) : (
+              may('developer') && (
+                <button onClick={() => settle(undo(store.world, name, one.revision))}>
+                  Undo to revision {one.revision}
+                </button>
+              )
+            )}
+          </header>
+          {one.message !== undefined && (
+            <Code lines={one.message.split('\n').map((line) => [span(line, 'bad')])} />
+          )}
+          <Changes older={items[index + 1]} newer={one} />
+        </section>
+      ))}
+    </>
+  );
+}
+
+function Changes({
+  older,
+  newer,
+}: {
+  readonly older: RevisionView | undefined;
+  readonly newer: RevisionView;
+}): VNode {
+  if (older === undefined) return <p class="dim">The oldest kept revision.</p>;
+  const differences = specDiff(older.spec, newer.spec);
+  if (differences.length === 0)
+    return <p class="dim">The same spec: a restart, or a changed setting or secret.</p>;
+  return (
+    <pre class="listing">
+      {differences.map(({ path, before, after }) => [
+        before !== undefined && <del class="bad">{printable(`- ${path}: ${before}`)}</del>,
+        after !== undefined && <ins class="good">{printable(`+ ${path}: ${after}`)}</ins>,
+      ])}
+    </pre>
+  );
+}

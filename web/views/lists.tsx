@@ -1,0 +1,99 @@
+// Lists whose columns come from the terminal UI, with bars in place of its glyphs.
+
+import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { gpuModels } from '../../src/cli/gpu-text.ts';
+import { bytesOf, coresOf, printable } from '../../src/cli/text.ts';
+import type { Ref } from '../../tui/model/refs.ts';
+import type { View } from '../../tui/model/view.ts';
+import { assignmentsView } from '../../tui/model/views/assignments.ts';
+import { nodesView } from '../../tui/model/views/nodes.ts';
+import { planView } from '../../tui/model/views/plan.ts';
+import { routesView } from '../../tui/model/views/routes.ts';
+import { servicesView } from '../../tui/model/views/services.ts';
+import { settingsView } from '../../tui/model/views/settings.ts';
+import { topView } from '../../tui/model/views/top.ts';
+import { pairs } from '../../tui/model/wording.ts';
+import { useCurrentUsage } from '../live/answers.ts';
+import { store } from '../live/store.ts';
+import { may } from '../session/session.ts';
+import { Meter } from '../ui/parts.tsx';
+import { Table, type TableProps } from '../ui/table.tsx';
+import { Link } from '../ui/text.tsx';
+import { RolloutBar } from './rollout.tsx';
+
+export interface About {
+  readonly subject: Ref;
+}
+
+function List({ view, subject, ...rest }: { readonly view: View } & Partial<About & TableProps>): VNode {
+  return (
+    <Table label={`All ${view.id}`} body={view.body(store.context(subject))} sort={view.sort} {...rest} />
+  );
+}
+
+export const Services = (): VNode => (
+  <List view={servicesView} cells={{ ROLLOUT: (name) => <RolloutBar name={name} /> }} />
+);
+
+export const Replicas = (about: Partial<About>): VNode => (
+  <List
+    view={assignmentsView}
+    label={about.subject ? 'Replicas' : 'All replicas'}
+    cells={{ PID: null }}
+    {...about}
+  />
+);
+
+export const Routes = (): VNode => <List view={routesView} />;
+
+/** A read-only user gets no values, so their sizes are unknown. */
+export const Settings = (): VNode => (
+  <List view={settingsView} cells={may('developer') ? {} : { SIZE: null }} />
+);
+
+export function Top(about: Partial<About>): VNode {
+  useCurrentUsage(true);
+  return <List view={topView} label="Usage by replica" {...about} />;
+}
+
+export function Plan({ subject }: About): VNode {
+  useEffect(() => store.feed?.askLoss(subject.name), [subject.name]);
+  return <List view={planView} label={`Placement without ${subject.name}`} subject={subject} />;
+}
+
+export function Nodes(): VNode {
+  const { nodes, stats } = store.world;
+  const meter =
+    (resource: 'cpu' | 'memory', isUsed: boolean) =>
+    (name: string): VNode => {
+      const status = nodes.get(name)?.status;
+      const part = (isUsed ? stats?.nodes[name] : status?.allocated)?.[resource];
+      return (
+        <Meter
+          part={part}
+          whole={status?.capacity[resource] ?? 0}
+          format={resource === 'cpu' ? coresOf : bytesOf}
+        />
+      );
+    };
+  const cells: TableProps['cells'] = {
+    NAME: (name) => (
+      <>
+        <Link to={{ kind: 'Node', name }} />
+        <p class="small dim">{printable(gpuModels(nodes.get(name)?.status.capacity.gpus))}</p>
+      </>
+    ),
+    CPU: meter('cpu', false),
+    MEMORY: meter('memory', false),
+    'CPU USED': meter('cpu', true),
+    'MEM USED': meter('memory', true),
+    AGE: null,
+    LABELS: (name) => (
+      <span class="small dim">
+        {printable(pairs(nodes.get(name)?.metadata.labels ?? {}).replaceAll(',', ' '))}
+      </span>
+    ),
+  };
+  return <List view={nodesView} cells={cells} titles={{ CPU: 'CPU reserved', MEMORY: 'Memory reserved' }} />;
+}

@@ -1,0 +1,134 @@
+// The page of one object or peer: its state, its commands, and the tabs of its kind.
+
+import type { FunctionComponent, VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { OrionObject } from '../../src/protocol/objects.ts';
+import { shownState } from '../../src/protocol/replica.ts';
+import type { Role } from '../../src/protocol/roles.ts';
+import { type Span, span } from '../../tui/model/cells.ts';
+import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
+import { serviceState } from '../../tui/model/service-state.ts';
+import { nodeSpan, stateSpan } from '../../tui/model/wording.ts';
+import { replicaName } from '../../tui/model/world.ts';
+import { yamlLines } from '../../tui/model/yaml-text.ts';
+import { commandsFor } from '../actions/commands.ts';
+import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
+import { may } from '../session/session.ts';
+import { Logs, Terminal } from '../shell/on-demand.ts';
+import { lazy } from '../ui/lazy.tsx';
+import { Empty } from '../ui/parts.tsx';
+import { Badge, Code } from '../ui/text.tsx';
+import { Details } from './details.tsx';
+import { Events } from './events.tsx';
+import { Graphs } from './graphs.tsx';
+import { Heading } from './heading.tsx';
+import { History } from './history.tsx';
+import { type About, Plan, Replicas, Top } from './lists.tsx';
+import { Rollout } from './rollout.tsx';
+import { Why } from './why.tsx';
+
+interface Tab {
+  readonly id: string;
+  readonly title: string;
+  readonly parts: readonly FunctionComponent<About>[];
+  readonly role?: Role;
+}
+
+const find = (subject: Ref): object | undefined =>
+  subject.kind === 'Peer'
+    ? store.world.cluster?.peers.find(({ id }) => id === subject.name)
+    : objectOf(store.world, subject);
+
+const Manifest = lazy(async () => (await import('./manifest.tsx')).Manifest);
+const Yaml = ({ subject }: About): VNode => (
+  <div class="card">
+    <Code lines={yamlLines(find(subject))} />
+  </div>
+);
+const ServiceLogs = ({ subject }: About): VNode => useMemo(() => <Logs service={subject.name} />, []);
+
+function Exec({ subject }: About): VNode {
+  const running = store.world
+    .assignmentsOfService(subject.name)
+    .filter(({ status }) => status.state === 'running');
+  const replicas = [...new Set(running.map(({ spec }) => spec.index))];
+  return useMemo(() => <Terminal service={subject.name} replicas={replicas} />, [replicas.join()]);
+}
+
+const summary = (...parts: Tab['parts']): Tab => ({ id: '', title: 'Summary', parts: [...parts, Details] });
+const events: Tab = { id: 'events', title: 'Events', parts: [Events] };
+const top: Tab = { id: 'top', title: 'Top', parts: [Top] };
+const why: Tab = { id: 'why', title: 'Why', parts: [Why] };
+const yaml: Tab = { id: 'yaml', title: 'YAML', parts: [Yaml] };
+
+const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
+  Service: [
+    summary(({ subject }) => <Rollout name={subject.name} />, Graphs, Replicas),
+    { id: 'logs', title: 'Logs', parts: [ServiceLogs] },
+    { id: 'history', title: 'History', parts: [History] },
+    events,
+    why,
+    top,
+    { id: 'exec', title: 'Exec', parts: [Exec], role: 'developer' },
+    { id: 'manifest', title: 'Manifest', parts: [Manifest] },
+  ],
+  Assignment: [summary(Graphs), events, why],
+  Node: [summary(Graphs, Replicas), events, top, { id: 'plan', title: 'If it fails', parts: [Plan] }],
+  Peer: [summary(), events],
+};
+
+function stateOf(object: OrionObject | undefined): Span | undefined {
+  switch (object?.kind) {
+    case 'Service':
+      return span(serviceState(object).word, serviceState(object).tone);
+    case 'Assignment':
+      return stateSpan(shownState(object));
+    case 'Node':
+      return nodeSpan(object);
+    default:
+      return undefined;
+  }
+}
+
+export function ObjectPage({ subject, tab }: About & { readonly tab: string }): VNode {
+  if (find(subject) === undefined) {
+    const isKnown = subject.kind !== 'Peer' || store.world.cluster !== undefined;
+    return (
+      <>
+        <Heading title={subject.name} />
+        <Empty
+          text={
+            isKnown ? `There is no ${refText(subject)}. It may have been deleted.` : 'Waiting for the leader…'
+          }
+        />
+      </>
+    );
+  }
+  const object = objectOf(store.world, subject);
+  const replica = object?.kind === 'Assignment' ? object : undefined;
+  const state = stateOf(object);
+  const tabs = [...(tabsByKind[subject.kind] ?? [summary()]), yaml].filter(({ role }) =>
+    may(role ?? 'readonly'),
+  );
+  const parts = tabs.find(({ id }) => id === tab)?.parts;
+  return (
+    <>
+      <Heading title={replica ? replicaName(replica) : subject.name} commands={commandsFor(subject)}>
+        {state && <Badge {...state} />}
+      </Heading>
+      <nav class="tabs" aria-label="Tabs">
+        {tabs.map(({ id, title }) => (
+          <a href={pathOf(subject, id)} aria-current={id === tab && 'page'}>
+            {title}
+          </a>
+        ))}
+        {replica && <a href={`/services/${replica.spec.service}/logs?replica=${replica.spec.index}`}>Logs</a>}
+        {replica && <a href={`/services/${replica.spec.service}`}>Service</a>}
+      </nav>
+      {parts?.map((Part) => <Part subject={subject} />) ?? (
+        <Empty text="This tab does not exist, or your role may not open it." />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,141 @@
+// The cluster at a glance: problems first, then totals, the boxes with their replicas, and the latest events.
+
+import type { VNode } from 'preact';
+import { bytesOf, coresOf, printable } from '../../src/cli/text.ts';
+import type { Node } from '../../src/protocol/objects.ts';
+import { shownState } from '../../src/protocol/replica.ts';
+import type { Span } from '../../tui/model/cells.ts';
+import { refOf } from '../../tui/model/refs.ts';
+import { serviceState } from '../../tui/model/service-state.ts';
+import { latestFirst } from '../../tui/model/views/events.ts';
+import { grouped, nodeSpan, stateSpan } from '../../tui/model/wording.ts';
+import { replicaName } from '../../tui/model/world.ts';
+import { store } from '../live/store.ts';
+import { pathOf } from '../paths.ts';
+import { Bar, Empty, Meter, Panel, Tile } from '../ui/parts.tsx';
+import { Badge, Link, Time } from '../ui/text.tsx';
+import { QuorumTile } from './cluster.tsx';
+import { Regarding } from './events.tsx';
+import { Problems } from './problems.tsx';
+
+const boxesMax = 12;
+const chipsMax = 12;
+const eventsMax = 6;
+
+const troubleFirst = (a: Span, b: Span): number => Number(a.tone === 'good') - Number(b.tone === 'good');
+
+export function Overview(): VNode {
+  const { world } = store;
+  const nodes = [...world.nodes.values()].sort(
+    (a, b) => troubleFirst(nodeSpan(a), nodeSpan(b)) || (a.metadata.name < b.metadata.name ? -1 : 1),
+  );
+  const services = [...world.services.values()].filter((one) => serviceState(one).tone !== 'dim');
+  const events = [...world.events.values()].sort(latestFirst).slice(0, eventsMax);
+  return (
+    <>
+      <Problems />
+      <div class="tiles">
+        <QuorumTile />
+        <Total
+          title="Nodes"
+          ready={nodes.filter((one) => nodeSpan(one).tone === 'good').length}
+          all={nodes.length}
+        />
+        <Total
+          title="Services"
+          ready={services.filter((one) => serviceState(one).tone === 'good').length}
+          all={services.length}
+        />
+        <Total
+          title="Replicas"
+          ready={services.reduce((sum, { status }) => sum + Math.min(status.ready, status.desired), 0)}
+          all={services.reduce((sum, { status }) => sum + status.desired, 0)}
+        />
+      </div>
+      <div class="columns">
+        <Panel
+          title="Boxes"
+          aside={<a href="/nodes">{nodes.length > boxesMax ? `All ${nodes.length} nodes` : 'All nodes'}</a>}
+        >
+          {nodes.length === 0 && <Empty text="No nodes yet: orion agent start" />}
+          <ul class="list">
+            {nodes.slice(0, boxesMax).map((node) => (
+              <Box key={node.metadata.name} node={node} />
+            ))}
+          </ul>
+        </Panel>
+        <Panel title="Latest events" aside={<a href="/events">All events</a>}>
+          {events.length === 0 && <Empty text="No events yet" />}
+          <ul class="list small">
+            {events.map((event) => (
+              <li key={event.metadata.name}>
+                <p class="row spread">
+                  <span>
+                    <Regarding event={event} />{' '}
+                    <span class={event.spec.type === 'Warning' ? 'warn strong' : 'dim'}>
+                      {printable(event.spec.reason)}
+                    </span>
+                  </span>
+                  <Time at={event.status.lastSeen} />
+                </p>
+                <p class="dim">{printable(event.spec.message.split('\n')[0] ?? '')}</p>
+              </li>
+            ))}
+          </ul>
+        </Panel>
+      </div>
+    </>
+  );
+}
+
+const Total = ({
+  title,
+  ready,
+  all,
+}: {
+  readonly title: string;
+  readonly ready: number;
+  readonly all: number;
+}): VNode => (
+  <Tile title={title} value={grouped(ready)} unit={`of ${grouped(all)} ready`}>
+    <Bar
+      parts={[
+        [ready, 'good'],
+        [all - ready, 'warn'],
+      ]}
+      whole={all}
+    />
+  </Tile>
+);
+
+function Box({ node }: { readonly node: Node }): VNode {
+  const { world } = store;
+  const { name } = node.metadata;
+  const { capacity } = node.status;
+  const used = world.stats?.nodes[name];
+  const replicas = world
+    .assignmentsOfNode(name)
+    .map((one) => ({ one, state: stateSpan(shownState(one)) }))
+    .sort((a, b) => troubleFirst(a.state, b.state));
+  return (
+    <li class="box" data-row>
+      <h3 class="row">
+        <Link to={refOf(node)} />
+        <Badge {...nodeSpan(node)} />
+        {world.cluster?.leader === name && <Badge text="leader" tone="accent" />}
+      </h3>
+      <Meter title="CPU" part={used?.cpu} whole={capacity.cpu} format={coresOf} />
+      <Meter title="Memory" part={used?.memory} whole={capacity.memory} format={bytesOf} />
+      <p class="row small dim">
+        {replicas.slice(0, chipsMax).map(({ one, state }) => (
+          <a key={one.metadata.name} class="chip" href={pathOf(refOf(one))}>
+            <span class={`dot ${state.tone}`} />
+            {replicaName(one)} {state.tone !== 'good' && <span class={state.tone}>{state.text}</span>}
+          </a>
+        ))}
+        {replicas.length > chipsMax && `and ${replicas.length - chipsMax} more`}
+        {replicas.length === 0 && 'No replicas'}
+      </p>
+    </li>
+  );
+}

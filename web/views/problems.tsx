@@ -1,0 +1,73 @@
+// Everything that needs attention: the problems of the terminal UI, and those of routes and certificates.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { OrionObject } from '../../src/protocol/objects.ts';
+import { routeProblem } from '../../src/protocol/route-state.ts';
+import { span } from '../../tui/model/cells.ts';
+import { type Problem, problemsOf } from '../../tui/model/problems.ts';
+import { refOf, refText } from '../../tui/model/refs.ts';
+import { textOf } from '../../tui/model/table.ts';
+import { plural } from '../../tui/model/wording.ts';
+import { store } from '../live/store.ts';
+import { useParam } from '../router.ts';
+import { Icon } from '../ui/icon.tsx';
+import { Panel } from '../ui/parts.tsx';
+import { Badge, Link } from '../ui/text.tsx';
+import { certificateProblem } from './credentials.tsx';
+
+const shownMax = 5;
+
+const problemOf = (object: OrionObject, state: string, why: string | undefined): readonly Problem[] =>
+  why === undefined ? [] : [{ ref: refOf(object), tone: 'warn', state: [span(state)], why }];
+
+export function Problems(): VNode | null {
+  const { world, wallMs, freshness } = store;
+  const [extent, setExtent] = useParam('problems');
+  const problems = [
+    ...problemsOf(world, wallMs),
+    ...[...world.objects.Route.values()].flatMap((one) =>
+      problemOf(
+        one,
+        'unavailable',
+        routeProblem(one.spec, (name) => world.services.get(name)),
+      ),
+    ),
+    ...[...world.objects.Certificate.values()].flatMap((one) =>
+      problemOf(one, 'not issued', certificateProblem(one)),
+    ),
+  ].sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+  if (problems.length === 0) {
+    const hasBanner = freshness.banner(performance.now(), String) !== undefined; // stale data, no quorum, or an alarm
+    return hasBanner ? null : (
+      <p class="notice good row">
+        <Icon name="check" />
+        No problems
+      </p>
+    );
+  }
+  const isAll = extent === 'all';
+  return (
+    <Panel
+      title={plural(problems.length, 'problem')}
+      aside={
+        problems.length > shownMax && (
+          <button aria-pressed={isAll} onClick={() => setExtent(isAll ? '' : 'all')}>
+            Show all
+          </button>
+        )
+      }
+    >
+      <ul class="list">
+        {problems.slice(0, isAll ? undefined : shownMax).map(({ ref, tone, state, why }) => (
+          <li key={refText(ref)} class="row" data-row>
+            <Icon name="alert" tone={tone} />
+            <Link to={ref} text={refText(ref)} />
+            <Badge text={textOf(state)} tone={tone} />
+            <span class="dim">{printable(why)}</span>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}

@@ -1,0 +1,46 @@
+// The progress of a service's rollout.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import { rolloutOf } from '../../src/protocol/rollout.ts';
+import { serviceState, whyOfService } from '../../tui/model/service-state.ts';
+import { plural } from '../../tui/model/wording.ts';
+import { store } from '../live/store.ts';
+import { Bar, Panel } from '../ui/parts.tsx';
+
+/** Ready replicas of the current revision, then the other running ones. */
+export function RolloutBar({ name }: { readonly name: string }): VNode {
+  const { ready = 0, running = 0, desired = 0 } = store.world.services.get(name)?.status ?? {};
+  return (
+    <Bar
+      parts={[
+        [ready, 'good'],
+        [Math.max(0, Math.min(running, desired) - ready), 'warn'],
+      ]}
+      whole={desired}
+    />
+  );
+}
+
+/** Shown until the service is as it was asked for. */
+export function Rollout({ name }: { readonly name: string }): VNode | null {
+  const { world } = store;
+  const service = world.services.get(name);
+  if (service === undefined) return null;
+  const { tone } = serviceState(service);
+  if (tone !== 'warn' && tone !== 'bad') return null;
+  const { revision, ready, desired, old, message } = rolloutOf(service, world.assignmentsOfService(name));
+  return (
+    <Panel
+      title={`Revision ${revision}`}
+      aside={
+        <span class="dim">
+          {ready} of {desired} ready{old > 0 && `, ${plural(old, 'older replica')} left`}
+        </span>
+      }
+    >
+      <RolloutBar name={name} />
+      <p class={tone}>{printable(whyOfService(service, world) || message)}</p>
+    </Panel>
+  );
+}

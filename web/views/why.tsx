@@ -1,0 +1,61 @@
+// Why a service runs where it does, or nowhere: the verdict of each scheduler filter on each node.
+
+import type { VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { printable } from '../../src/cli/text.ts';
+import { judgePlaces } from '../../src/protocol/why.ts';
+import { serviceOf } from '../../tui/model/refs.ts';
+import { plural } from '../../tui/model/wording.ts';
+import { store } from '../live/store.ts';
+import { Icon } from '../ui/icon.tsx';
+import { Empty, Panel } from '../ui/parts.tsx';
+import { Badge } from '../ui/text.tsx';
+import type { About } from './lists.tsx';
+import { Rollout } from './rollout.tsx';
+
+/** The verdicts depend on every replica of the cluster, so they are not computed for each render. */
+const judgeMs = 2_000;
+
+export function Why({ subject }: About): VNode {
+  return useMemo(() => <Verdicts subject={subject} />, [Math.floor(performance.now() / judgeMs)]);
+}
+
+function Verdicts({ subject }: About): VNode {
+  const { world, wallMs } = store;
+  const service = world.services.get(serviceOf(world, subject) ?? '');
+  if (service === undefined) return <Empty text="The service is gone." />;
+  const facts = { nodes: [...world.nodes.values()], assignments: [...world.assignments.values()], wallMs };
+  const replica = subject.kind === 'Assignment' ? world.assignments.get(subject.name) : undefined;
+  const verdicts = judgePlaces(service, facts, replica);
+  return (
+    <>
+      <Rollout name={service.metadata.name} />
+      <p>
+        {replica === undefined ? 'One more replica' : 'This replica'} fits{' '}
+        {verdicts.filter(({ fits }) => fits).length} of {plural(verdicts.length, 'node')}.
+      </p>
+      <div class="cards">
+        {verdicts.map(({ node, fits, filters }) => (
+          <Panel
+            key={node}
+            title={node}
+            aside={<Badge text={fits ? 'fits' : 'does not fit'} tone={fits ? 'good' : 'bad'} />}
+          >
+            <dl class="facts small">
+              {filters.map(({ filter, passed, detail, remedy }) => (
+                <>
+                  <dt>
+                    <Icon name={passed ? 'check' : 'cross'} tone={passed ? 'good' : 'bad'} /> {filter}
+                    {!passed && <span class="visually-hidden"> fails</span>}
+                  </dt>
+                  <dd class={passed ? undefined : 'bad'}>{printable(detail)}</dd>
+                  {remedy !== undefined && <dd>{printable(remedy)}</dd>}
+                </>
+              ))}
+            </dl>
+          </Panel>
+        ))}
+      </div>
+    </>
+  );
+}
