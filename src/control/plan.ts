@@ -1,6 +1,7 @@
 // The commands of controllers, without their fence: Control adds it when it sends them.
 
 import type { CommandBody } from '../protocol/command.ts';
+import type { JobControlCommand } from '../protocol/job-commands.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 
 type Unfenced<T> = T extends unknown ? Omit<T, 'fence'> : never;
@@ -17,7 +18,10 @@ export type HookCommand = Of<'hook.give' | 'hook.lose'>;
 
 export type RolloutCommand = Of<'rollout.promote' | 'rollout.revert'>;
 
+export type TickCommand = Of<'job.tick'>;
+
 export type ControlCommand =
+  | JobControlCommand
   | CreateCommand
   | StopCommand
   | PreemptCommand

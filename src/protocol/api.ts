@@ -38,7 +38,7 @@ export const listSchema = <T extends z.ZodType>(item: T) =>
 const changesSchema = z
   .array(
     z.strictObject({
-      kind: z.enum(['Service', 'Route']),
+      kind: z.enum(['Service', 'Route', 'Job']),
       name: z.string(),
       action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
     }),

@@ -9,12 +9,14 @@
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import type { Capability } from './capabilities.ts';
 import type { HookEnd } from './hooks.ts';
+import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './job-commands.ts';
 import type { MachineFacts } from './machine-facts.ts';
 import type { NodeProxy } from './network.ts';
 import type {
   Certificate,
   Condition,
   Event,
+  JobSpec,
   NodeState,
   OrionObject,
   ReplicaReport,
@@ -71,6 +73,10 @@ export interface ManifestService {
   readonly spec: ServiceSpec;
 }
 
+export interface ManifestJob extends Omit<ManifestService, 'spec'> {
+  readonly spec: JobSpec;
+}
+
 export interface ManifestRoute {
   readonly name: string;
   readonly spec: RouteSpec;
@@ -83,6 +89,7 @@ export interface Manifest {
   readonly services: readonly ManifestService[];
   /** From level 2 on. Absent: none. */
   readonly routes?: readonly ManifestRoute[];
+  readonly jobs?: readonly ManifestJob[];
 }
 
 /** An agent's report about the replica of one assignment. */
@@ -139,6 +146,7 @@ export type CommandBody =
     } & Preconditions)
   /** Its replicas are asked to stop in the same entry; each is deleted once its end is reported. */
   | ({ readonly kind: 'service.delete'; readonly name: string } & Preconditions)
+  | (JobUserCommand & Preconditions)
   | ({ readonly kind: 'route.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'setting.put'; readonly name: string; readonly data: string } & Preconditions)
   | ({ readonly kind: 'setting.delete'; readonly name: string } & Preconditions)
@@ -313,6 +321,7 @@ export type CommandBody =
    */
   | (Fenced &
       Rollout & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
+  | (Fenced & JobControlCommand)
   /** Gives a run of a hook to the agent of this replica. Refused when it has a node already. */
   | (Fenced & {
       readonly kind: 'hook.give';
@@ -507,10 +516,11 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'hook.give': 2,
   'hook.lose': 2,
   'hook.end': 2,
+  ...jobCommandLevels,
 };
 
 export interface ObjectChange {
-  readonly kind: 'Service' | 'Route';
+  readonly kind: 'Service' | 'Route' | 'Job';
   readonly name: string;
   readonly action: 'created' | 'updated' | 'deleted' | 'unchanged';
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 
 export const objectDiff = z
   .strictObject({
-    kind: z.enum(['Service', 'Route']).describe('Kind of the object.'),
+    kind: z.enum(['Service', 'Route', 'Job']).describe('Kind of the object.'),
     name: z.string().describe('Name of the object.'),
     path: z.string().describe('Dotted path of one value in the object, as `spec.replicas`.'),
     before: z.unknown().exactOptional().describe('What stands there now; absent when nothing does.'),

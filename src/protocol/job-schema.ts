@@ -103,6 +103,7 @@ export const runInputSchema = z.strictObject({
 
 export const runSpecSchema = z.strictObject({
   job: z.string().describe('Name of its job.'),
+  jobUid: z.string().describe('Uid of its job.'),
   number: z.int().min(1).describe('Counts the runs of the job, from 1.'),
   startedBy: z
     .strictObject({

@@ -4,10 +4,17 @@
 // the service `job/NAME` that is never restarted. So capacity, placement, runtimes and secrets work as for services, and names cannot
 // collide: no real service has a slash in its name.
 
-import type { Attempt, RunState } from './job-schema.ts';
+import type { Attempt, MissedTick, RunState } from './job-schema.ts';
 import type { Assignment, Job, JobSpec, Run, Service, ServiceSpec } from './objects.ts';
 
 export const jobDefaults = { timeZone: 'UTC', retries: 0, parallel: 1, keep: 10 } as const;
+
+export const missedWords: Readonly<Record<MissedTick['reason'], string>> = {
+  Overlap: 'an earlier run had not ended',
+  TooLate: 'startWithinSeconds had passed',
+  Superseded: 'a later tick was due, too',
+  TooManyRuns: 'too many runs were active',
+};
 
 type Policy = Pick<JobSpec, 'schedule' | 'overlap' | 'onIsolation'>;
 

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { ErrorCode } from '../lib/errors.ts';
 
 const changeSchema = z.strictObject({
-  kind: z.enum(['Service', 'Route']),
+  kind: z.enum(['Service', 'Route', 'Job']),
   name: z.string(),
   action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
 });

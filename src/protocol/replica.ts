@@ -39,6 +39,8 @@ export function shownState(assignment: Assignment): ShownState {
 export function messageOfReplica(assignment: Assignment): string {
   const { spec, status } = assignment;
   if (status.state !== 'lost' || !isUnknown(assignment)) return status.message ?? '';
+  if (spec.workload.run !== undefined)
+    return `node ${spec.node} is down: bring it back to learn how the attempt ended`;
   return `node ${spec.node} is down, and the program runs only once: bring the node back to learn how it ended, or run \`orion restart ${spec.service}\` to run it again`;
 }
 
@@ -123,6 +125,10 @@ const replicaReasons = {
   EXIT_UNKNOWN: { cause: 'program' },
   /** It failed its live check, and is started again; the message names the check and its last answer. */
   UNHEALTHY: { cause: 'program' },
+  /** An attempt of a job exceeded `timeoutSeconds`. */
+  TIMED_OUT: { cause: 'program' },
+  /** An attempt of a job was not started, because `startWithinSeconds` had passed. */
+  TOO_LATE: { cause: 'request' },
   /** It runs, but does not pass its ready check. */
   NOT_READY: { cause: 'program' },
   /** Another process listens on a port that it needs; the message names that process. */
@@ -146,11 +152,11 @@ const replicaReasons = {
 export type ReplicaReason = keyof typeof replicaReasons;
 
 /** True for a replica that cannot run for a reason of its node: another node may run it. */
-export function isFaultOfNode({ status }: Assignment): boolean {
-  const { state, reason = '' } = status;
-  return (
-    state === 'failed' &&
-    Object.hasOwn(replicaReasons, reason) &&
-    replicaReasons[reason as ReplicaReason].cause === 'node'
-  );
-}
+export const isFaultOfNode = ({ status }: Assignment): boolean =>
+  status.state === 'failed' && isReasonOfNode(status.reason);
+
+export const isReasonOfNode = (reason = ''): boolean =>
+  Object.hasOwn(replicaReasons, reason) && replicaReasons[reason as ReplicaReason].cause === 'node';
+
+/** In the message of a replica that ended, between how it ended and the end of its output. */
+export const lastLinesHeading = '; it wrote last:\n';

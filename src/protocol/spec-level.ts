@@ -31,8 +31,8 @@ const fieldLevels = {
 /** Of runtimes that the first release does not know. */
 const runtimesLevel = 2;
 
-/** Of `spec.routes`. */
-const routesLevel = 2;
+/** Of `spec.routes` and `spec.jobs`. */
+const listsLevel = 2;
 
 const placementLevels = { where: 2, spreadBy: 2, apart: 2, gpus: 2 } as const satisfies Partial<
   Record<keyof Placement, number>
@@ -61,6 +61,8 @@ export function levelOf(body: CommandBody): number {
   const ofKind = commandLevels[body.kind];
   if (body.kind !== 'manifest.apply') return ofKind;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
-  const ofRoutes = body.manifests.some(({ routes }) => routes !== undefined) ? routesLevel : ofKind;
-  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofRoutes);
+  const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)
+    ? listsLevel
+    : ofKind;
+  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofLists);
 }

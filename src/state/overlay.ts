@@ -8,10 +8,10 @@
 // O4. Derived status agrees with the rows it is derived from, in every entry (status.ts).
 
 import { assert } from '../lib/assert.ts';
-import type { Assignment, Event, Metadata, Node, Route, Service } from '../protocol/objects.ts';
+import type { Assignment, Event, Job, Metadata, Node, Route, Run, Service } from '../protocol/objects.ts';
 import type { RevisionRow } from '../protocol/records.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
-import { ownerOf } from '../protocol/owner.ts';
+import { byRunNumber } from '../protocol/jobs.ts';
 import { settingsOf } from '../protocol/references.ts';
 import { secretsOf } from '../protocol/secret-references.ts';
 import type { Contents } from './contents.ts';
@@ -98,6 +98,11 @@ export class Overlay {
     return this.#tables[table].get(name) as RowOf[Name] | undefined;
   }
 
+  /** Whether this entry has put or deleted the row. */
+  writes(table: TableName, name: string): boolean {
+    return this.#writes[table]?.has(name) === true;
+  }
+
   /** How many rows the table has without what this entry writes. */
   sizeBefore(table: TableName): number {
     return this.#tables[table].size;
@@ -115,6 +120,17 @@ export class Overlay {
     return merged(this.#tables.route.values(), this.#writes.route, () => true);
   }
 
+  jobs(): readonly Job[] {
+    return merged(this.#tables.job.values(), this.#writes.job, () => true);
+  }
+
+  /** Oldest first. */
+  runsOf(job: string): readonly Run[] {
+    return merged(this.#tables.run.ofJob(job), this.#writes.run, ({ spec }) => spec.job === job).toSorted(
+      byRunNumber,
+    );
+  }
+
   /** Services whose spec names the setting. */
   servicesUsing(setting: string): readonly Service[] {
     const base = this.#tables.service.using(setting);
@@ -130,7 +146,7 @@ export class Overlay {
   }
 
   assignmentsOfService(name: string): readonly Assignment[] {
-    const base = this.#tables.assignment.of({ kind: 'Service', name });
+    const base = this.#tables.assignment.ofService(name);
     return merged(base, this.#writes.assignment, (row) => row.spec.service === name);
   }
 
@@ -244,21 +260,17 @@ export class Overlay {
   #touch(row: ObjectRow): void {
     if (row.kind === 'Service') this.#touchedServices.add(row.metadata.name);
     if (row.kind === 'Assignment') {
-      this.#touchOwner(row);
+      this.#touchedServices.add(row.spec.service);
       this.#touchedNodes.add(row.spec.node);
     }
     if (row.kind === 'Node') {
       const { name } = row.metadata;
       this.#touchedNodes.add(name);
-      for (const assignment of this.assignmentsOfNode(name)) this.#touchOwner(assignment);
+      for (const assignment of this.assignmentsOfNode(name))
+        this.#touchedServices.add(assignment.spec.service);
       for (const { metadata, spec } of this.services())
         if (spec.everyNode === true) this.#touchedServices.add(metadata.name);
     }
-  }
-
-  #touchOwner(assignment: Assignment): void {
-    const { kind, name } = ownerOf(assignment);
-    if (kind === 'Service') this.#touchedServices.add(name);
   }
 
   #deriveService(name: string): void {

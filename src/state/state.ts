@@ -17,9 +17,10 @@ import {
   commandSchemaVersion,
   type EntryResult,
 } from '../protocol/command.ts';
+import { byRunNumber } from '../protocol/jobs.ts';
 import { type RowOf, type TableName, tableOf } from '../protocol/kinds.ts';
 import { firstLevel } from '../protocol/level.ts';
-import type { Assignment, Event, Node, Service, Setting } from '../protocol/objects.ts';
+import type { Assignment, Event, Node, Run, Service, Setting } from '../protocol/objects.ts';
 import type { LevelRow, OperationRow, RevisionRow } from '../protocol/records.ts';
 import { refused } from './apply/judge.ts';
 import { answerWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
@@ -135,11 +136,15 @@ export class State implements View {
   }
 
   assignmentsOfService(name: string): readonly Assignment[] {
-    return this.#tables.assignment.of({ kind: 'Service', name });
+    return this.#tables.assignment.ofService(name);
   }
 
   assignmentsOfNode(name: string): readonly Assignment[] {
     return this.#tables.assignment.ofNode(name);
+  }
+
+  runsOf(job: string): readonly Run[] {
+    return this.#tables.run.ofJob(job).toSorted(byRunNumber);
   }
 
   get windowStart(): number {

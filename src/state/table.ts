@@ -2,15 +2,14 @@
 // Owns: the rows and what finds them. Does not own: who may write (only State does, in apply).
 //
 // T1. Iteration is in the order of names by code units, on every peer alike.
-// T2. A row is replaced, never changed; the owner and the node of an assignment never change.
+// T2. A row is replaced, never changed; the service and the node of an assignment never change.
 // T3. The services that use a setting are found at once: settings are written often.
 // T4. A write moves the rows of one part, and a read after it copies whole parts: with one sorted list of 100,000 names a new
 //     row cost 15 µs, and each read after a write 30 ms.
 
 import { assert, present } from '../lib/assert.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
-import type { Assignment, Service } from '../protocol/objects.ts';
-import { type Owner, ownerKey, ownerOf } from '../protocol/owner.ts';
+import type { Assignment, Run, Service } from '../protocol/objects.ts';
 import { settingsOf } from '../protocol/references.ts';
 import type { ObjectRow } from './row.ts';
 import type { TableView } from './view.ts';
@@ -98,13 +97,13 @@ class ServiceTable extends Table<Service> {
   }
 }
 
-/** Assignments, found by their owner and by their node as well. */
+/** Assignments, found by their service and by their node as well. */
 class AssignmentTable extends Table<Assignment> {
-  readonly #byOwner = new Map<string, Table<Assignment>>();
+  readonly #byService = new Map<string, Table<Assignment>>();
   readonly #byNode = new Map<string, Table<Assignment>>();
 
-  of(owner: Owner): readonly Assignment[] {
-    return this.#byOwner.get(ownerKey(owner))?.values() ?? [];
+  ofService(name: string): readonly Assignment[] {
+    return this.#byService.get(name)?.values() ?? [];
   }
 
   ofNode(name: string): readonly Assignment[] {
@@ -113,13 +112,12 @@ class AssignmentTable extends Table<Assignment> {
 
   override set(row: Assignment): void {
     const before = this.get(row.metadata.name);
-    const owner = ownerKey(ownerOf(row));
     if (before !== undefined) {
-      assert(ownerKey(ownerOf(before)) === owner, 'an assignment stays with its owner'); // T2
+      assert(before.spec.service === row.spec.service, 'an assignment stays with its service'); // T2
       assert(before.spec.node === row.spec.node, 'an assignment stays on its node'); // T2
     }
     super.set(row);
-    group(this.#byOwner, owner).set(row);
+    group(this.#byService, row.spec.service).set(row);
     group(this.#byNode, row.spec.node).set(row);
   }
 
@@ -127,8 +125,29 @@ class AssignmentTable extends Table<Assignment> {
     const row = this.get(name);
     if (row === undefined) return;
     super.delete(name);
-    ungroup(this.#byOwner, ownerKey(ownerOf(row)), name);
+    ungroup(this.#byService, row.spec.service, name);
     ungroup(this.#byNode, row.spec.node, name);
+  }
+}
+
+/** Runs, found by their job as well. */
+class RunTable extends Table<Run> {
+  readonly #byJob = new Map<string, Table<Run>>();
+
+  ofJob(name: string): readonly Run[] {
+    return this.#byJob.get(name)?.values() ?? [];
+  }
+
+  override set(row: Run): void {
+    super.set(row);
+    group(this.#byJob, row.spec.job).set(row);
+  }
+
+  override delete(name: string): void {
+    const row = this.get(name);
+    if (row === undefined) return;
+    super.delete(name);
+    ungroup(this.#byJob, row.spec.job, name);
   }
 }
 
@@ -136,11 +155,17 @@ class AssignmentTable extends Table<Assignment> {
 export type Tables = { readonly [Name in TableName]: Table<RowOf[Name]> } & {
   readonly service: ServiceTable;
   readonly assignment: AssignmentTable;
+  readonly run: RunTable;
 };
 
 export function makeTables(): Tables {
   const plain = Object.fromEntries(tableNames.map((name) => [name, new Table()]));
-  return { ...plain, service: new ServiceTable(), assignment: new AssignmentTable() } as Tables;
+  return {
+    ...plain,
+    service: new ServiceTable(),
+    assignment: new AssignmentTable(),
+    run: new RunTable(),
+  } as Tables;
 }
 
 export function putRow(tables: Tables, row: ObjectRow): void {

@@ -1,7 +1,7 @@
 // The read-only view of the state: all that controllers, the gateway and the API ever see of it.
 // What it answers is as of `appliedIndex`; rows are never changed in place, so that a row once read stays as it was.
 
-import type { Assignment, Event, Node, Service, Setting } from '../protocol/objects.ts';
+import type { Assignment, Event, Node, Run, Service, Setting } from '../protocol/objects.ts';
 import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../protocol/queue-records.ts';
 import type { OperationRow, RevisionRow } from '../protocol/records.ts';
 import type { RowOf, TableName } from '../protocol/kinds.ts';
@@ -69,6 +69,8 @@ export interface View {
   /** Assignments of a service (by name, over all its uids and revisions), in order of their names. */
   assignmentsOfService(name: string): readonly Assignment[];
   assignmentsOfNode(name: string): readonly Assignment[];
+  /** Oldest first. */
+  runsOf(job: string): readonly Run[];
 
   /** Every change of objects with an index above this one is known, with what was before (window.ts). */
   readonly windowStart: number;

@@ -51,6 +51,10 @@ export class FakeView implements View {
   assignmentsOfService(name: string): readonly Assignment[] {
     return [...this.assignments.values()].filter((row) => row.spec.service === name);
   }
+  runsOf(): readonly never[] {
+    return [];
+  }
+
   assignmentsOfNode(name: string): readonly Assignment[] {
     return [...this.assignments.values()].filter((row) => row.spec.node === name);
   }

@@ -14,12 +14,14 @@
 import { isAskedFor } from '../../protocol/every-node.ts';
 import { misfit, roomOf } from '../../protocol/fit.ts';
 import type { AssignmentReport, CommandResult } from '../../protocol/command.ts';
+import { isAttempt } from '../../protocol/jobs.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
 import type { Placement } from '../../protocol/placement-schema.ts';
 import { isRecreated, mustEndFirst } from '../../protocol/recreate.ts';
 import { holdsSlot, isLive, isReady, isReserving, priorityOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
+import { reportAttempt } from './job-attempt.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
 import { succeed, withdrawn } from './succession.ts';
 import { workloadNow } from './uses.ts';
@@ -233,6 +235,10 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (assignment.status.state === 'lost') continue; // A4
     if (report.sequence <= assignment.status.sequence) continue; // A2
     const reported = withReport(assignment, report, overlay);
+    if (isAttempt(assignment)) {
+      reportAttempt(overlay, reported, report);
+      continue;
+    }
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A8: a crash may be on its way here when the replica is asked to stop.
     const isStopped =

@@ -41,7 +41,7 @@ export function dependencyIssues(
 }
 
 /** Names on a circle of dependencies, or behind one. */
-function neverStarting(
+export function neverStarting(
   names: Iterable<string>,
   dependenciesOf: (name: string) => readonly string[],
 ): ReadonlySet<string> {

@@ -15,6 +15,7 @@ import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
 import { dependencyIssues } from './dependencies.ts';
+import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { type CommandOf, refused, unmetPrecondition } from './judge.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
@@ -47,16 +48,17 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   if (unstartable.length > 0) {
     return refused('INVALID', 'A service would wait for ever: mend what is listed.', unstartable);
   }
-  const unreachable = unreachableIn(overlay, command);
-  if (unreachable !== undefined) return unreachable;
+  const refusal = unreachableIn(overlay, command) ?? refusedJobs(overlay, command);
+  if (refusal !== undefined) return refusal;
   const changes: ObjectChange[] = [];
   for (const { owner, services } of manifests) {
     for (const wanted of services) {
       changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, owner, wanted) });
     }
   }
-  for (const { owner, routes = [] } of manifests) {
+  for (const { owner, routes = [], jobs = [] } of manifests) {
     for (const route of routes) changes.push(applyRoute(overlay, owner, route));
+    for (const job of jobs) changes.push(applyJob(overlay, owner, job));
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
   return { kind: 'applied', changes };
@@ -114,8 +116,8 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
 function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
   const [only, ...others] = command.manifests.flatMap(({ services }) => services);
-  const hasRoutes = command.manifests.some(({ routes }) => routes !== undefined);
-  if (only === undefined || others.length > 0 || hasRoutes || command.prune) {
+  const hasMore = command.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined);
+  if (only === undefined || others.length > 0 || hasMore || command.prune) {
     return refused('INVALID', 'If-Match and If-None-Match go with one service, and without prune.');
   }
   return unmetPrecondition(command, overlay.get('service', only.name));
@@ -190,6 +192,7 @@ function pruneOwners(overlay: Overlay, manifests: readonly Manifest[]): ObjectCh
   return prunedBy(overlay, manifests).map((one) => {
     const { kind, metadata } = one;
     if (kind === 'Service') removeService(overlay, one);
+    else if (kind === 'Job') removeJob(overlay, one);
     else overlay.delete(one);
     return { kind, name: metadata.name, action: 'deleted' };
   });

@@ -13,12 +13,14 @@
 import { unreachable } from '../../lib/assert.ts';
 import type { CommandResult } from '../../protocol/command.ts';
 import { isAskedFor } from '../../protocol/every-node.ts';
+import { isAttempt } from '../../protocol/jobs.ts';
 import type { MachineFacts } from '../../protocol/machine-facts.ts';
 import type { Assignment, Node, NodeState } from '../../protocol/objects.ts';
 import { isEnded, isUnknown } from '../../protocol/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain, slotHolder } from './assignment.ts';
+import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { expelMachine } from './security.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
 import { withdrawn } from './succession.ts';
@@ -59,7 +61,8 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const running = new Set(command.running);
   for (const assignment of overlay.assignmentsOfNode(name)) {
     const stillRuns = running.has(assignment.metadata.name);
-    if (assignment.status.state === 'lost') {
+    if (isAttempt(assignment)) resumeAttempt(overlay, assignment, stillRuns);
+    else if (assignment.status.state === 'lost') {
       if (!isWanted(overlay, assignment)) overlay.delete(assignment); // N3
       else if (stillRuns) revive(overlay, assignment);
       else if (overlay.level >= 2 && isUnknown(assignment)) {
@@ -127,6 +130,7 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
 }
 
 function lose(overlay: Overlay, assignment: Assignment): void {
+  if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
   if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
   if (isEnded(assignment)) return; // N2
   const { pid: _pid, ready: _ready, readySince: _readySince, ...status } = assignment.status;
@@ -151,7 +155,7 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   expelMachine(overlay, 'agent', command.name);
   for (const assignment of overlay.assignmentsOfNode(command.name)) {
     if (assignment.status.state !== 'lost') continue;
-    if (overlay.level < 2 || !isUnknown(assignment)) overlay.delete(assignment);
+    if (overlay.level < 2 || isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);
     else overlay.put('assignment', withoutOutcome(assignment, 'was deleted')); // N4
   }
   return { kind: 'deleted' };

@@ -1,7 +1,7 @@
 // What a request would leave: every service and route as it would be, with the place of those that stand in the request.
 
 import type { Manifest, ManifestRoute, ManifestService } from '../../protocol/command.ts';
-import type { Route, Service, ServiceSpec } from '../../protocol/objects.ts';
+import type { Job, Route, Service, ServiceSpec } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import type { CommandOf } from './judge.ts';
 
@@ -31,7 +31,7 @@ export function outcomeOf(
   const routes = manifests.flatMap(({ owner, routes = [] }, number) =>
     routes.map((route, at) => ({ ...route, owner, path: `${rootOf(manifests, number)}spec.routes[${at}]` })),
   );
-  const gone = new Set<Service | Route>(prune ? prunedBy(overlay, manifests) : []);
+  const gone = new Set(prune ? prunedBy(overlay, manifests) : []);
   const listed = {
     Service: new Set(services.map(({ name }) => name)),
     Route: new Set(routes.map(({ name }) => name)),
@@ -63,14 +63,19 @@ export function outcomeWith(overlay: Overlay, name: string, spec: ServiceSpec): 
 }
 
 /** What the owners of `manifests` applied before and list no more; services first. */
-export function prunedBy(overlay: Overlay, manifests: readonly Manifest[]): readonly (Service | Route)[] {
+export function prunedBy(
+  overlay: Overlay,
+  manifests: readonly Manifest[],
+): readonly (Service | Route | Job)[] {
   const owners = new Set(manifests.map(({ owner }) => owner));
   const services = new Set(manifests.flatMap(({ services }) => services.map(({ name }) => name)));
   const routes = new Set(manifests.flatMap(({ routes = [] }) => routes.map(({ name }) => name)));
-  const isOwned = ({ metadata: { owner } }: Service | Route): boolean =>
+  const jobs = new Set(manifests.flatMap(({ jobs = [] }) => jobs.map(({ name }) => name)));
+  const isOwned = ({ metadata: { owner } }: Service | Route | Job): boolean =>
     owner !== undefined && owners.has(owner);
   return [
     ...overlay.services().filter((one) => isOwned(one) && !services.has(one.metadata.name)),
     ...overlay.routes().filter((one) => isOwned(one) && !routes.has(one.metadata.name)),
+    ...overlay.jobs().filter((one) => isOwned(one) && !jobs.has(one.metadata.name)),
   ];
 }

@@ -19,6 +19,9 @@ import {
 } from './certificate.ts';
 import { recordEvents } from './event.ts';
 import { endHook, giveHook, loseHook } from './hooks.ts';
+import { placeAttempt } from './job-attempt.ts';
+import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
+import { deleteJob, tickJob } from './job.ts';
 import { stale } from './judge.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
@@ -82,6 +85,20 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return promoteRollout(overlay, command);
     case 'rollout.revert':
       return revertRollout(overlay, command);
+    case 'job.run':
+      return runJob(overlay, command);
+    case 'job.delete':
+      return deleteJob(overlay, command);
+    case 'job.tick':
+      return tickJob(overlay, command);
+    case 'run.cancel':
+      return cancelRun(overlay, command);
+    case 'run.place':
+      return placeAttempt(overlay, command);
+    case 'run.wait':
+      return setRunWaiting(overlay, command);
+    case 'run.expire':
+      return expireRun(overlay, command);
     case 'setting.put':
       return putSetting(overlay, command);
     case 'setting.delete':

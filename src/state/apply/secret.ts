@@ -6,7 +6,8 @@
 
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult } from '../../protocol/command.ts';
-import type { Secret } from '../../protocol/objects.ts';
+import type { Job, Secret } from '../../protocol/objects.ts';
+import { secretsOf } from '../../protocol/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../protocol/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './judge.ts';
@@ -35,7 +36,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>): C
   };
   overlay.put('secret', secret);
   const users = overlay.servicesWithSecret(name);
-  const issues = userIssues(overlay, users); // E1
+  const issues = userIssues(overlay, [...users, ...jobsUsing(overlay, name)]); // E1
   if (issues.length > 0) {
     return refused('INVALID', `Services use the secret "${name}", and could not run with this one.`, issues);
   }
@@ -43,6 +44,9 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>): C
   for (const service of users) repeatRevision(overlay, service); // E2
   return { kind: 'object', created: existing === undefined, object: secret };
 }
+
+const jobsUsing = (overlay: Overlay, secret: string): readonly Job[] =>
+  overlay.jobs().filter(({ spec }) => secretsOf(spec).has(secret));
 
 /** Refused when the cluster has no key, or not the one any more, that opens it. */
 export function unopenable(
@@ -70,7 +74,7 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   if (existing === undefined) return notFound('Secret', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  const users = overlay.servicesWithSecret(name);
+  const users = [...overlay.servicesWithSecret(name), ...jobsUsing(overlay, name)];
   if (users.length > 0) {
     const message = `The secret "${name}" is used by ${namesOf(users)}: take it out of there first.`;
     return refused('CONFLICT', message); // E1

@@ -1,10 +1,11 @@
 // Settings: named texts that users put and delete, and that services use.
 //
-// T1. A setting that a service uses is not deleted, and not made such that the service could not run.
+// T1. A setting that a service or job uses is not deleted, and not made such that its user could not run.
 // T2. Another text is, in the same entry, a new revision of every service that uses it: its replicas are replaced.
 
 import type { CommandResult } from '../../protocol/command.ts';
-import type { Service, Setting } from '../../protocol/objects.ts';
+import type { Job, Service, Setting } from '../../protocol/objects.ts';
+import { settingsOf } from '../../protocol/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './judge.ts';
 import { repeatRevision } from './revision.ts';
@@ -24,7 +25,7 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>):
   overlay.put('setting', setting);
   if (existing?.spec.data !== data) {
     const users = overlay.servicesUsing(name);
-    const issues = userIssues(overlay, users); // T1
+    const issues = userIssues(overlay, [...users, ...jobsUsing(overlay, name)]); // T1
     if (issues.length > 0) {
       return refused(
         'INVALID',
@@ -42,7 +43,7 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
   if (existing === undefined) return notFound('Setting', command.name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  const users = overlay.servicesUsing(command.name);
+  const users = [...overlay.servicesUsing(command.name), ...jobsUsing(overlay, command.name)];
   if (users.length > 0)
     return refused(
       'CONFLICT',
@@ -52,10 +53,17 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
   return { kind: 'deleted' };
 }
 
+const jobsUsing = (overlay: Overlay, setting: string): readonly Job[] =>
+  overlay.jobs().filter(({ spec }) => settingsOf(spec).has(setting));
+
 const namedMax = 10;
 
-export function namesOf(services: readonly Service[]): string {
-  const names = services.slice(0, namedMax).map(({ metadata }) => `"${metadata.name}"`);
-  const more = services.length - names.length;
-  return `${services.length === 1 ? 'the service' : 'the services'} ${names.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+export function namesOf(users: readonly (Service | Job)[]): string {
+  const ofKind = (kind: string): string => {
+    const all = users.filter((one) => one.kind === kind);
+    const names = all.slice(0, namedMax).map(({ metadata }) => `"${metadata.name}"`);
+    const more = all.length - names.length;
+    return `the ${kind.toLowerCase()}${all.length === 1 ? '' : 's'} ${names.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  };
+  return [...new Set(users.map(({ kind }) => kind))].map(ofKind).join(', and ');
 }

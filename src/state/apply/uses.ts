@@ -2,7 +2,8 @@
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { Service, ServiceSpec, Workload } from '../../protocol/objects.ts';
+import { serviceSpecOf } from '../../protocol/jobs.ts';
+import type { Job, Service, ServiceSpec, Workload } from '../../protocol/objects.ts';
 import { factsOf, type SettingFacts, settingIssues, workloadWith } from '../../protocol/references.ts';
 import { type SecretFacts, secretIssues } from '../../protocol/secret-references.ts';
 import type { Overlay } from '../overlay.ts';
@@ -31,13 +32,13 @@ export function useIssues(overlay: Overlay): (spec: ServiceSpec) => readonly Iss
 }
 
 /** Why `users` of a setting or secret could not run with the data that it has now. */
-export function userIssues(overlay: Overlay, users: readonly Service[]): readonly Issue[] {
+export function userIssues(overlay: Overlay, users: readonly (Service | Job)[]): readonly Issue[] {
   const issuesOf = useIssues(overlay);
   const issues: Issue[] = [];
-  for (const { metadata, spec } of users) {
-    for (const { path, message } of issuesOf(spec)) {
+  for (const { kind, metadata, spec } of users) {
+    for (const { path, message } of issuesOf(kind === 'Job' ? serviceSpecOf(spec) : spec)) {
       const where = path === '' ? '' : `, ${path}`;
-      issues.push({ path: 'data', message: `service "${metadata.name}"${where}: ${message}` });
+      issues.push({ path: 'data', message: `${kind.toLowerCase()} "${metadata.name}"${where}: ${message}` });
     }
     if (issues.length >= limits.issuesMax) break;
   }
