@@ -29,6 +29,8 @@ export interface KeeperOptions {
   readonly environment: Readonly<Record<string, string>>;
   readonly runFile: string;
   readonly logFile: string;
+  /** Its standard input. Default /dev/null. */
+  readonly inputFile?: string | undefined;
   /** See `markOf`. */
   readonly mark: number;
   readonly groups: readonly ControlGroup[];
@@ -65,6 +67,7 @@ export function keeperScript({
   environment,
   runFile,
   logFile,
+  inputFile = '/dev/null',
   mark,
   groups,
   opening,
@@ -112,7 +115,7 @@ ${groups.map(joining).join('')}\
   trap 'echo "notExecuted $?" >> "$__run"' EXIT
   shopt -s execfail
 ${exported.map(([name, value]) => `  export ${name}=${quote(value)}\n`).join('')}\
-  exec ${program.map(quote).join(' ')} < /dev/null >&4 2>&4 4>&-
+  exec ${program.map(quote).join(' ')} < ${quote(inputFile)} >&4 2>&4 4>&-
   exit $?
 )
 __code=$?

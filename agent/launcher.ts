@@ -4,6 +4,7 @@
 import { messageOf } from '../src/lib/errors.ts';
 import type { Replica } from '../src/protocol/agent-directory.ts';
 import type { ReplicaReason } from '../src/protocol/replica.ts';
+import { lateness } from './attempt.ts';
 import type { Hooks } from './hooks/hooks.ts';
 import type { Logs } from './logs.ts';
 import type { PortBook } from './ports.ts';
@@ -83,6 +84,8 @@ export class Launcher {
         if (!request.isWanted()) return unwanted();
         if (obstacle !== undefined) return failed('HOOK_FAILED', obstacle);
       }
+      const late = lateness(workload, Date.now());
+      if (late !== undefined) return failed('TOO_LATE', late);
       const runtime = runtimes[workload.runtime];
       runtime.prepare(assigned);
       records.save({ format: 1, replica, ports }); // Before the start: no process is ever without a record.

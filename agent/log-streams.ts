@@ -133,10 +133,10 @@ export class LogStreams {
   }
 
   #liveLog(open: Extract<Open, { type: 'logs.open' }>): LogSource | undefined {
-    const { assignmentId, tail, follow, select } = open;
+    const { assignmentId, task, tail, follow, select } = open;
     const { logs } = this.#options;
-    const index = this.#options.indexOf(assignmentId);
-    const file = logs.get(assignmentId);
+    const index = task ?? this.#options.indexOf(assignmentId);
+    const file = logs.get(assignmentId) ?? (task === undefined ? undefined : logs.runs.of(assignmentId));
     if (index === undefined || file === undefined) return undefined;
     logs.poll(assignmentId);
     const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });

@@ -3,9 +3,12 @@
 
 import { join } from 'node:path';
 import { limits } from '../src/lib/limits.ts';
+import type { AgentDown } from '../src/protocol/agent.ts';
+import { jobNameOf } from '../src/protocol/jobs.ts';
 import { LogFile } from './log-file.ts';
 import type { AgentLog } from './log.ts';
 import { PreviousLogs } from './previous-logs.ts';
+import { RunLogs } from './run-logs.ts';
 
 export interface LogsOptions {
   /** The agent's directory. */
@@ -21,11 +24,13 @@ export class Logs {
   readonly #options: LogsOptions;
   readonly #files = new Map<string, LogFile>();
   readonly previous: PreviousLogs;
+  readonly runs: RunLogs;
   #timers: readonly NodeJS.Timeout[] = [];
 
   constructor(options: LogsOptions) {
     this.#options = options;
     this.previous = new PreviousLogs(options);
+    this.runs = new RunLogs(options);
   }
 
   /** `onPolled` is called after each look at the files. */
@@ -63,13 +68,27 @@ export class Logs {
     return this.#files.get(assignmentId);
   }
 
-  /** The replica of an assignment is no more: its log is kept among the previous ones. */
+  /** The replica of an assignment is no more: its log is kept among the previous ones, or those of runs. */
   retire(of: { readonly assignmentId: string; readonly service: string; readonly index: number }): void {
     const file = this.#files.get(of.assignmentId);
     if (file === undefined) return;
     this.poll(of.assignmentId);
     this.#files.delete(of.assignmentId);
-    this.previous.keep(file, of, Date.now());
+    if (jobNameOf(of.service) === undefined) this.previous.keep(file, of, Date.now());
+    else this.runs.keep(file, of.assignmentId);
+  }
+
+  /** Removes the logs of runs that are gone. What cannot be removed now is found again in the next session. */
+  pruneRuns({ type, assignmentIds }: Extract<AgentDown, { type: 'logs.keep' | 'logs.remove' }>): void {
+    try {
+      if (type === 'logs.keep') return this.runs.removeAllBut(assignmentIds);
+      for (const id of assignmentIds) {
+        if (this.#files.has(id)) this.runs.removeWhenKept(id);
+        else this.runs.remove(id);
+      }
+    } catch (error) {
+      this.#options.log({ error: String(error) }, 'logs of runs cannot be removed');
+    }
   }
 
   #prune(): void {

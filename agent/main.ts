@@ -277,6 +277,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory): Promis
       else if (message.type === 'hook.run') hooks.onRun(message);
       else if (message.type === 'tunnel') tunnels.onRequest(message);
       else if (message.type === 'network' || message.type === 'network.secrets') network.onMessage(message);
+      else if (message.type === 'logs.keep' || message.type === 'logs.remove') logs.pruneRuns(message);
       else streams.onMessage(message);
       return undefined;
     },

@@ -12,7 +12,7 @@ import { memoryKillsIn } from './control-groups.ts';
 import { type Entries, programs } from './entries.ts';
 import { endGuard, startGuard } from './guard.ts';
 import { beginRun, pipePathOf, readRun, type Run } from './keeper.ts';
-import { endOfRun, environmentOf, launch } from './process.ts';
+import { endOfRun, environmentOf, inputFileOf, launch } from './process.ts';
 import {
   bootId,
   type Family,
@@ -223,7 +223,8 @@ export class ProcessRuntime implements Runtime {
     this.#options.secrets.remove(assigned);
     this.#seen.delete(assignmentId);
     this.#killed.delete(assignmentId);
-    fs.rmSync(this.#options.runFileOf(assignmentId), { force: true });
+    const runFile = this.#options.runFileOf(assignmentId);
+    for (const file of [inputFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
   }
 
   #limitsOf({ resources: { limits } }: Workload): ResourceLimits | undefined {

@@ -13,6 +13,7 @@ import { present } from '../src/lib/assert.ts';
 import { messageOf } from '../src/lib/errors.ts';
 import type { Workload } from '../src/protocol/objects.ts';
 import { urlVariableOf } from '../src/protocol/service-address.ts';
+import { inputOf } from './attempt.ts';
 import type { ControlGroup } from './control-groups.ts';
 import { isErrno } from './files.ts';
 import type { Machine } from './machine.ts';
@@ -38,6 +39,8 @@ export interface LaunchOptions extends StartOptions {
   readonly opening: readonly string[];
 }
 
+export const inputFileOf = (runFile: string): string => `${runFile}.in`;
+
 /** Starts the process. It never throws for what a workload can get wrong. */
 export async function launch(options: LaunchOptions): Promise<Started> {
   const { workload, assignmentId } = options.assigned;
@@ -53,11 +56,14 @@ export async function launch(options: LaunchOptions): Promise<Started> {
   try {
     fs.rmSync(pipePathOf(logFile), { force: true });
     fs.closeSync(fs.openSync(logFile, 'a', 0o600));
+    const input = inputOf(workload);
+    if (input !== undefined) fs.writeFileSync(inputFileOf(runFile), input, { mode: 0o600 });
     const script = keeperScript({
       argv,
       environment: { ...environmentOf(options), ...options.variables },
       runFile,
       logFile,
+      inputFile: input && inputFileOf(runFile),
       mark: markOf(agentId, assignmentId),
       groups: options.groups,
       opening: options.opening,

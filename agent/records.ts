@@ -47,6 +47,11 @@ export class Records {
     return fs.existsSync(this.runFileOf(assignmentId));
   }
 
+  /** When its runtime recorded something last: for a start that ended while no agent ran, the time of that end. */
+  lastRecordedAt(assignmentId: string): Date | undefined {
+    return fs.statSync(this.runFileOf(assignmentId), { throwIfNoEntry: false })?.mtime;
+  }
+
   /** Where its runtime records what becomes of it (runtime.ts). */
   runFileOf(assignmentId: string): string {
     return join(this.#directory, `${encodeURIComponent(assignmentId)}.run`);

@@ -13,10 +13,13 @@
 // S7. A replica that serves is reported to be stopping before it is asked to: clients and proxies have `leaveMs` to turn to others.
 // S8. A replica that failed its live check is stopped like any other, and then counts as crashed.
 // S9. One that exceeds its limit of memory is killed at once, as the kernel does it, and counts as crashed.
+// S10. An attempt of a job (attempt.ts) that ended by itself keeps that result, even if it is not wanted any more.
 
 import { unreachable } from '../src/lib/assert.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { Replica, ReplicaEnd, ReplicaPhase } from '../src/protocol/agent-directory.ts';
+import { lastLinesHeading } from '../src/protocol/replica.ts';
+import { isAttempt } from './attempt.ts';
 import { isSameHandle, type Handle } from './runtime.ts';
 
 export interface ReplicaTiming {
@@ -65,6 +68,8 @@ export type ReplicaInput =
     }
   /** It uses more memory than it may, or lost processes for that. */
   | { readonly kind: 'outOfMemory'; readonly process: Handle; readonly message: string }
+  /** An attempt has exceeded its time-out. */
+  | { readonly kind: 'timedOut' }
   /** After `stopping`: nothing of its group is left. */
   | { readonly kind: 'groupGone' }
   | { readonly kind: 'wake' };
@@ -116,6 +121,8 @@ export function step(replica: Replica, input: ReplicaInput, timing: ReplicaTimin
       return isOf(replica.phase, input.process) ? onUnhealthy(replica, input, timing) : stay(replica);
     case 'outOfMemory':
       return isOf(replica.phase, input.process) ? onOutOfMemory(replica, input.message) : stay(replica);
+    case 'timedOut':
+      return onTimedOut(replica);
     case 'groupGone':
       return onGroupGone(replica);
     case 'wake':
@@ -249,9 +256,24 @@ function onOutOfMemory(replica: Replica, message: string): Step {
   };
 }
 
+function onTimedOut(replica: Replica): Step {
+  const { phase, assigned } = replica;
+  if (phase.kind !== 'starting' && phase.kind !== 'running') return stay(replica);
+  const message = `stopped at its timeout of ${assigned.workload.run?.timeoutSeconds} s`;
+  return stop(replica, {
+    ...phase,
+    kind: 'stopping',
+    end: { state: 'failed', reason: 'TIMED_OUT', message },
+  });
+}
+
 function onGroupGone(replica: Replica): Step {
   if (replica.phase.kind !== 'stopping') return stay(replica);
   const { end: unhealthy, exitCode } = replica.phase;
+  if (isAttempt(replica.assigned)) {
+    const message = 'stopped: it was cancelled, or its node was drained, shut down or cut off';
+    return end(replica, { ...stopped(exitCode), message, ...unhealthy });
+  }
   if (unhealthy !== undefined && replica.wanted === 'running') {
     // S3. The first start follows at once, and so the replica is not reported as failed in between.
     const isAtOnce = replica.failures === 0 && replica.assigned.workload.restart !== 'never';
@@ -288,6 +310,7 @@ function onWake(replica: Replica, timing: ReplicaTiming): Step {
 
 /** Its end was not asked for: the policy decides whether another start follows. */
 function settle(replica: Replica, ended: ReplicaEnd): Step {
+  if (isAttempt(replica.assigned)) return end(replica, ended); // S10
   if (replica.wanted === 'stopped') return end(replica, stoppedWhileRunning(replica, ended.exitCode)); // S1
   const policy = replica.assigned.workload.restart;
   const again = policy === 'always' || (policy === 'on-failure' && ended.state === 'failed');
@@ -333,13 +356,13 @@ function endOf(
   { assigned }: Replica,
   { code, signal, lastLines, outOfMemory, obstacle, leftOthers }: Exit,
 ): ReplicaEnd {
-  const wrote = lastLines === '' ? '' : `; it wrote last:\n${lastLines}`;
+  const wrote = lastLines === '' ? '' : `${lastLinesHeading}${lastLines}`;
   if (obstacle !== undefined) {
     return { state: 'failed', reason: 'SPAWN_FAILED', message: `${obstacle}${wrote}` };
   }
   if (code === undefined) {
     const remedy =
-      assigned.workload.restart === 'never'
+      assigned.workload.restart === 'never' && !isAttempt(assigned)
         ? `, and it runs only once: check what it did, and run \`orion restart ${assigned.service}\` to run it again`
         : '';
     const message = `it ended, and nothing recorded how${remedy}${wrote}`;
@@ -366,6 +389,7 @@ function stoppedWhileRunning({ assigned }: Replica, exitCode: number | undefined
 
 /** S6. The end of a replica that never had a process bears no message. */
 function mayRunAgain({ assigned }: Replica, { reason, message }: ReplicaEnd): boolean {
+  if (isAttempt(assigned)) return false;
   return reason === 'STOPPED' && (assigned.workload.restart !== 'never' || message === undefined);
 }
 

@@ -219,6 +219,8 @@ export class Session {
       case 'logs.access':
       case 'logs.credit':
       case 'logs.close':
+      case 'logs.keep':
+      case 'logs.remove':
       case 'usage.read':
       case 'tunnel':
       case 'credentials.ask':

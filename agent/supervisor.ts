@@ -18,6 +18,7 @@ import type { Assigned } from '../src/protocol/agent.ts';
 import type { Replica, ReplicaRecord } from '../src/protocol/agent-directory.ts';
 import type { ToProxy } from '../src/protocol/proxy-link.ts';
 import { hasOwnFiles } from '../src/protocol/workload-rules.ts';
+import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { HealthChecks } from './checks/health-checks.ts';
 import type { HealthFiles } from './checks/health-files.ts';
 import type { Place } from './hooks/hooks.ts';
@@ -55,6 +56,8 @@ interface Unit {
   wake: NodeJS.Timeout | undefined;
   /** Sends a signal later. */
   leave: NodeJS.Timeout | undefined;
+  /** Stops an attempt that takes too long. */
+  timeout: NodeJS.Timeout | undefined;
 }
 
 /** An assignment of this node. */
@@ -125,6 +128,7 @@ export class Supervisor {
     });
     this.#options.healthFiles.prune(new Set(this.#units.keys()));
     for (const assigned of wanted.values()) {
+      if (isAttempt(assigned) && !records.hasStarted(assigned.assignmentId)) continue; // A2 of attempt.ts
       left.push(this.#restore({ format: 1, replica: newReplica(assigned), ports: {} }, assigned));
     }
     await Promise.all(left);
@@ -238,6 +242,7 @@ export class Supervisor {
     for (const unit of this.#units.values()) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
+      clearTimeout(unit.timeout);
     }
     this.#checks.close();
   }
@@ -259,9 +264,10 @@ export class Supervisor {
       { assignment: assignmentId, pid: process?.pid, phase: phase.kind },
       'replica found again',
     );
-    // S6 of replica.ts.
-    const mayHaveRun =
-      found?.kind === 'unknown' && phase.kind === 'launching' && workload.restart === 'never';
+    // S6 of replica.ts, A1 of attempt.ts.
+    const mayHaveRun = isAttempt(replica.assigned)
+      ? found !== undefined && process === undefined
+      : found?.kind === 'unknown' && phase.kind === 'launching' && workload.restart === 'never';
     const exit = found?.kind === 'ended' || mayHaveRun ? this.#exitOf(unit) : undefined;
     // The state machine ends what a start left behind only if the record names that start.
     if (found?.kind === 'ended' && recorded === undefined) this.#signal(unit, found.handle, 'SIGKILL');
@@ -285,6 +291,7 @@ export class Supervisor {
       isCleared: false,
       wake: undefined,
       leave: undefined,
+      timeout: undefined,
     };
     this.#units.set(assignmentId, unit);
     this.#options.logs.open(assignmentId);
@@ -303,8 +310,10 @@ export class Supervisor {
   #input(unit: Unit, input: ReplicaInput): void {
     if (this.#phase === 'closed') return;
     const before = unit.replica;
-    const { replica, effects } = step(before, input, this.#options.timing);
-    unit.replica = replica;
+    const { replica: stepped, effects } = step(before, input, this.#options.timing);
+    unit.replica = stepped;
+    if (isAttempt(before.assigned)) this.#followAttempt(unit, before, input);
+    const { replica } = unit;
     if (replica.phase.kind !== before.phase.kind) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
@@ -321,6 +330,33 @@ export class Supervisor {
     }
     if (replica.phase.kind !== before.phase.kind || input.kind === 'restored') this.#report(unit);
     if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
+  }
+
+  /** Runs the time-out of an attempt while its process lives, and completes its end (A3 of attempt.ts). */
+  #followAttempt(unit: Unit, before: Replica, input: ReplicaInput): void {
+    const { phase, assigned } = unit.replica;
+    const live = processOf(phase);
+    const leftMs = live && timeLeftMs(assigned.workload, live.startedAt, Date.now());
+    if (leftMs !== undefined) {
+      unit.timeout ??= setTimeout(() => {
+        if (!this.#hasJustEnded(unit)) this.#input(unit, { kind: 'timedOut' });
+      }, leftMs);
+    }
+    if (phase.kind !== 'ended' || before.phase.kind === 'ended') return;
+    clearTimeout(unit.timeout);
+    const isFound = input.kind === 'restored';
+    const recorded = isFound ? this.#options.records.lastRecordedAt(assigned.assignmentId) : undefined;
+    const finishedAt = (recorded ?? new Date()).toISOString();
+    const startedAt = processOf(before.phase)?.startedAt ?? (isFound ? finishedAt : undefined);
+    if (startedAt === undefined) return;
+    const end = withResult(phase.end, { startedAt, finishedAt, lastLines: this.#lastLines(unit) });
+    unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
+  }
+
+  /** Its process is gone, and the state machine has not heard of it yet: the agent was paused, for example. */
+  #hasJustEnded(unit: Unit): boolean {
+    const live = processOf(unit.replica.phase);
+    return live !== undefined && !this.#runtimeOf(unit).isAlive(live.process);
   }
 
   #perform(unit: Unit, effect: ReplicaEffect): void {
@@ -399,7 +435,7 @@ export class Supervisor {
     const { assigned, phase } = replica;
     const { assignmentId } = assigned;
     if (phase.kind !== 'starting' && phase.kind !== 'running') return this.#checks.end(assignmentId);
-    if (this.#checks.reportOf(assignmentId) !== undefined) return;
+    if (isAttempt(assigned) || this.#checks.reportOf(assignmentId) !== undefined) return;
     const { process, startedAt } = phase;
     const runtime = this.#options.runtimes[assigned.workload.runtime];
     this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted });
@@ -532,6 +568,11 @@ export class Supervisor {
   #want(unit: Unit, isServing = false): void {
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && this.#options.lease.isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
+    if (wanted === 'stopped' && isAttempt(unit.replica.assigned)) {
+      // Its end would be final: a new one waits for the lease, and one that has ended keeps its own result.
+      const isWaiting = unit.replica.phase.kind === 'new' && unit.desired === 'running';
+      if (isWaiting || this.#hasJustEnded(unit)) return;
+    }
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 

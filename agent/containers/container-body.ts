@@ -82,6 +82,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
     ...((command !== undefined || args.length > 0) && { Cmd: args }),
     ...(path !== '/' && { WorkingDir: path }),
     ...(container?.user !== undefined && { User: container.user }),
+    ...(workload.run?.input !== undefined && { OpenStdin: true, AttachStdin: true, StdinOnce: true }),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
     Labels: {
       [labelNames.agent]: agentId,

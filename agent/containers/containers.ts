@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
+import { inputOf } from '../attempt.ts';
 import { variablesOf } from '../process.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process-table.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
@@ -90,7 +91,7 @@ export class Containers {
     new LogPositionFile(this.positionFileOf(assignmentId)).begin();
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
     try {
-      await this.#engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+      await this.#start(container, inputOf(workload));
       const logPath = await this.#logPathOf(container);
       const process = await this.#identify(assigned, container);
       const started = { ...run, process, ...(logPath !== undefined && { logPath }) };
@@ -99,6 +100,17 @@ export class Containers {
     } catch (error) {
       await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
       throw explain(error, assigned, facts);
+    }
+  }
+
+  async #start(container: string, input: Buffer | undefined): Promise<void> {
+    const stream =
+      input && (await this.#engine.upgrade({ path: `/containers/${container}/attach?stream=1&stdin=1` }));
+    stream?.on('error', () => {}).resume(); // The program need not read its input.
+    try {
+      await this.#engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+    } finally {
+      stream?.end(input);
     }
   }
 
@@ -151,7 +163,7 @@ export class Containers {
   }
 
   #nameOf({ service, index }: Assigned, place: string): string {
-    return `orion-${service}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
+    return `orion-${service.replace('/', '-')}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
   }
 
   async #make(

@@ -23,6 +23,7 @@ import { deleteRoutes } from './deleting.ts';
 import { documentRoutes } from './documents.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import { jobRoutes } from './jobs.ts';
 import { lockingRoutes } from './locking.ts';
 import { logRoutes } from './logs.ts';
 import { countRequests, metricRoutes } from './metrics.ts';
@@ -138,6 +139,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   readRoutes(app, context);
   deleteRoutes(app, context);
   serviceRoutes(app, context);
+  jobRoutes(app, context);
   settingRoutes(app, context);
   secretRoutes(app, context);
   certificateRoutes(app, context);

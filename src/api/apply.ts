@@ -8,6 +8,7 @@ import type { Applied } from '../peer/control-plane.ts';
 import type { ApplyAnswer } from '../protocol/api.ts';
 import type { ArchiveName } from '../protocol/archives.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
+import { programsIn } from '../protocol/jobs.ts';
 import { mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
 import type { Bodies } from './bodies.ts';
 import { type ApiContext, accepted, sendJson } from './context.ts';
@@ -38,7 +39,7 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
 
 /** Each once. */
 function archivesIn({ manifests }: ApplyCommand): readonly ArchiveName[] {
-  const sources = manifests.flatMap(({ services }) => services.flatMap(({ spec }) => spec.source ?? []));
+  const sources = manifests.flatMap(programsIn).flatMap(({ spec }) => spec.source ?? []);
   return [...new Map(sources.map((source) => [source.digest, source])).values()];
 }
 

@@ -8,6 +8,7 @@ import { submit } from './submit.ts';
 
 const commands = {
   Service: 'service.delete',
+  Job: 'job.delete',
   Node: 'node.delete',
   Route: 'route.delete',
   Setting: 'setting.delete',

@@ -4,13 +4,13 @@
 // T2. A list counts as one value: positions in it say little. The order of keys says nothing: rows keep another one than requests.
 
 import type { ObjectDiff } from '../protocol/dry-run.ts';
-import type { Route, Service } from '../protocol/objects.ts';
+import type { Job, Route, Service } from '../protocol/objects.ts';
 import type { RowChange } from '../state/view.ts';
 
 export function diffOf(changes: readonly RowChange[]): ObjectDiff[] {
   return changes.flatMap(({ before, after }) => {
     const row = after ?? before;
-    if (row?.kind !== 'Service' && row?.kind !== 'Route') return [];
+    if (row?.kind !== 'Service' && row?.kind !== 'Route' && row?.kind !== 'Job') return [];
     const was = valuesOf(before);
     const will = valuesOf(after);
     const paths = [...new Set([...was.keys(), ...will.keys()])].toSorted();
@@ -32,7 +32,7 @@ function textOf(value: unknown): string | undefined {
 type Values = ReadonlyMap<string, unknown>;
 
 function one(
-  { kind, metadata: { name } }: Service | Route,
+  { kind, metadata: { name } }: Service | Route | Job,
   path: string,
   { was, will }: { was: Values; will: Values },
 ): ObjectDiff {

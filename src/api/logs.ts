@@ -1,4 +1,4 @@
-// `GET /api/services/:name/logs`: lines as they come from the agents, no faster than the reader takes them.
+// `GET /api/{services,jobs,runs}/:name/logs`: lines as they come from the agents, no faster than the reader takes them.
 // Agents hold their sessions to the leader, so any other peer passes the request on (pass-on.ts).
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -6,9 +6,10 @@ import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { parseMoment } from '../lib/moment.ts';
 import { askedOf } from '../protocol/every-node.ts';
+import { kinds } from '../protocol/kinds.ts';
 import { type LogLevel, logLevels } from '../protocol/log-level.ts';
 import { lineTestOf, type LogSelection } from '../protocol/log-selection.ts';
-import type { LogLine, LogRequest } from '../protocol/logs.ts';
+import { type LogLine, type LogRequest, logSubjectOf } from '../protocol/logs.ts';
 import type { View } from '../state/view.ts';
 import type { ApiContext } from './context.ts';
 import { passOn } from './pass-on.ts';
@@ -20,10 +21,20 @@ const ndjson = 'application/x-ndjson';
 const plain = 'text/plain; charset=utf-8';
 
 export function logRoutes(app: FastifyInstance, context: ApiContext): void {
+  logRoute(app, context, { collection: 'services', prefix: '' });
+  logRoute(app, context, { collection: 'jobs', prefix: 'job/' });
+  logRoute(app, context, { collection: 'runs', prefix: 'run/' });
+}
+
+function logRoute(
+  app: FastifyInstance,
+  context: ApiContext,
+  { collection, prefix }: { readonly collection: string; readonly prefix: string },
+): void {
   const { controlPlane, logs } = context;
 
-  app.get<{ Params: { name: string } }>('/api/services/:name/logs', async (request, reply) => {
-    const logRequest = logRequestOf(request, request.params.name);
+  app.get<{ Params: { name: string } }>(`/api/${collection}/:name/logs`, async (request, reply) => {
+    const logRequest = logRequestOf(request, `${prefix}${request.params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
     if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
@@ -44,7 +55,8 @@ export function logRoutes(app: FastifyInstance, context: ApiContext): void {
 const selecting = ['since', 'until', 'grep', 'ignoreCase', 'level'] as const;
 
 function logRequestOf(request: FastifyRequest, service: string): LogRequest {
-  const query = queryOf(request, ['follow', 'tail', 'replica', 'previous', 'access', ...selecting]);
+  const ofServices = logSubjectOf(service).kind === 'Service' ? (['previous', 'access'] as const) : [];
+  const query = queryOf(request, ['follow', 'tail', 'replica', ...ofServices, ...selecting]);
   const previous = flag(query, 'previous');
   if (previous && flag(query, 'follow')) {
     throw new OrionError('MALFORMED', '"previous" logs do not go on: leave "follow" out.');
@@ -101,6 +113,11 @@ function levelNamed(text: string): LogLevel {
 /** A replica exists while its service wants it, and for as long as anything of it is left. */
 function assertExists(view: View, { service, replica, previous }: LogRequest): void {
   if (previous === true) return; // Nodes keep logs of what was deleted, too.
+  const { kind, name } = logSubjectOf(service);
+  if (kind !== 'Service') {
+    if (view.table(kinds[kind].table).get(name) === undefined) throw absent(kinds[kind].plural, name);
+    return;
+  }
   const row = view.services.get(service);
   if (row === undefined) throw absent('services', service);
   if (replica === undefined || askedOf(row).has(replica)) return;

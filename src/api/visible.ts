@@ -1,10 +1,10 @@
-// What a caller sees of objects: the role `readonly` sees no values of settings, wherever they stand, and no secrets; tokens are for
-// admins.
+// What a caller sees of objects: the role `readonly` sees no values of settings, wherever they stand, no inputs of runs, and no
+// secrets; tokens are for admins.
 //
 // V1. Selectors judge what their caller sees, so that nobody finds a value out by asking for it.
 
 import type { FastifyRequest } from 'fastify';
-import type { Assignment, OrionObject } from '../protocol/objects.ts';
+import type { Assignment, OrionObject, Run } from '../protocol/objects.ts';
 import { callerOf } from './callers.ts';
 
 /** The object as it may be seen; undefined when it may not be. */
@@ -29,17 +29,34 @@ function withoutValues(object: OrionObject): OrionObject {
       return { ...object, spec: { data: hiddenText } };
     case 'Assignment':
       return withoutSettings(object);
+    case 'Run':
+      return withoutInput(object);
     default:
       return object;
   }
 }
 
+const hiddenValues = (env: object): Record<string, string> =>
+  Object.fromEntries(Object.keys(env).map((name) => [name, hiddenText]));
+
+function withoutInput(run: Run): Run {
+  const { env, input } = run.spec;
+  return {
+    ...run,
+    spec: {
+      ...run.spec,
+      ...(env !== undefined && { env: hiddenValues(env) }),
+      ...(input !== undefined && { input: { data: hiddenText } }),
+    },
+  };
+}
+
 /** Its variables and files have settings filled in. */
 function withoutSettings(object: Assignment): Assignment {
   const { workload } = object.spec;
-  const env = Object.fromEntries(Object.keys(workload.env).map((name) => [name, hiddenText]));
+  const env = hiddenValues(workload.env);
   const files = workload.files?.map((file) => ({ ...file, data: hiddenText }));
-  const { usedSecrets } = workload;
+  const { usedSecrets, run } = workload;
   const secretEnv = Object.keys(usedSecrets?.env ?? {}).map((name) => [name, [hiddenText]]);
   return {
     ...object,
@@ -48,6 +65,7 @@ function withoutSettings(object: Assignment): Assignment {
       workload: {
         ...workload,
         env,
+        ...(run?.input !== undefined && { run: { ...run, input: { data: hiddenText } } }),
         ...(files !== undefined && { files }),
         ...(usedSecrets !== undefined && {
           usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) },

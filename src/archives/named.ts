@@ -1,6 +1,7 @@
-// Which archives the state names: those of services, and of their kept revisions.
+// Which archives the state names: those of services and their kept revisions, and of jobs and their attempts.
 
 import type { ArchiveName } from '../protocol/archives.ts';
+import { serviceNameOf } from '../protocol/jobs.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 export class NamedArchives {
@@ -11,9 +12,10 @@ export class NamedArchives {
     this.#view = view;
   }
 
-  /** Revisions change with their service. */
+  /** Revisions change with their service, and the last attempt of a run ends with a change of its job. */
   onChanges(changes: readonly RowChange[]): void {
-    if (changes.some(({ before, after }) => (after ?? before)?.kind === 'Service')) this.forget();
+    if (changes.some(({ before, after }) => ['Service', 'Job'].includes((after ?? before)?.kind ?? '')))
+      this.forget();
   }
 
   /** Another state has taken the place of the one before. */
@@ -32,6 +34,12 @@ export class NamedArchives {
     for (const service of this.#view.services.values()) {
       for (const { spec } of [service, ...this.#view.revisionsOf(service.metadata.name)]) {
         if (spec.source !== undefined) named.set(spec.source.digest, spec.source);
+      }
+    }
+    for (const job of this.#view.table('job').values()) {
+      const attempts = this.#view.assignmentsOfService(serviceNameOf(job.metadata.name));
+      for (const { source } of [job.spec, ...attempts.map(({ spec }) => spec.workload)]) {
+        if (source !== undefined) named.set(source.digest, source);
       }
     }
     this.#byDigest = named;

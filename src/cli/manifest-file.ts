@@ -6,8 +6,9 @@ import { dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { OrionClient } from '../client/index.ts';
 import { isOrionError, type Issue, messageOf, OrionError } from '../lib/errors.ts';
-import type { Manifest } from '../protocol/command.ts';
+import type { Manifest, ManifestJob, ManifestService } from '../protocol/command.ts';
 import { parseDocument, partsOf } from '../protocol/document.ts';
+import { programsIn } from '../protocol/jobs.ts';
 import { issueAt } from '../protocol/manifest-rules.ts';
 import { type Mistake, mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
 import { type ParseOptions, readManifests, type SourceManifest } from '../protocol/manifest.ts';
@@ -147,12 +148,12 @@ export class ManifestFiles {
   }
 
   /** A program that would not find its packages: git ignores them as a rule. */
-  #withoutPackages({ services }: Manifest): readonly Mistake[] {
-    return services.flatMap(({ name, spec }, index) => {
+  #withoutPackages(manifest: Manifest): readonly Mistake[] {
+    return programsIn(manifest).flatMap(({ name, spec, path }) => {
       if (!this.#files.lacksPackages(spec)) return [];
       const message =
         'node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev';
-      return [{ service: name, path: ['spec', 'services', index, 'source'], message }];
+      return [{ service: name, path: [...path, 'source'], message }];
     });
   }
 
@@ -183,23 +184,26 @@ async function packed(
 ): Promise<readonly FileManifest[]> {
   await archives.pack((stand, error) => {
     for (const { manifest, document, file } of sources) {
-      const index = manifest.services.findIndex(({ spec }) => spec.source?.digest === stand.digest);
-      if (index === -1) continue;
-      const path = ['spec', 'services', index, 'source'];
+      const program = programsIn(manifest).find(({ spec }) => spec.source?.digest === stand.digest);
+      if (program === undefined) continue;
+      const path = [...program.path, 'source'];
       const issue = issueAt(document, path, error.message);
       return new OrionError(error.code, describeIssue(issue, file), { issues: [issue], cause: error });
     }
     return error;
   });
+  const withArchive = <T extends ManifestService | ManifestJob>(program: T): T => {
+    const { source: stand } = program.spec;
+    return stand === undefined
+      ? program
+      : { ...program, spec: { ...program.spec, source: archives.archiveOf(stand) } };
+  };
   return sources.map((source) => ({
     ...source,
     manifest: {
       ...source.manifest,
-      services: source.manifest.services.map((service) => {
-        const { source: stand } = service.spec;
-        if (stand === undefined) return service;
-        return { ...service, spec: { ...service.spec, source: archives.archiveOf(stand) } };
-      }),
+      services: source.manifest.services.map(withArchive),
+      ...(source.manifest.jobs !== undefined && { jobs: source.manifest.jobs.map(withArchive) }),
     },
   }));
 }

@@ -18,12 +18,12 @@ import type {
   TransferAnswer,
 } from '../protocol/api.ts';
 import type { RolloutAction } from '../protocol/command.ts';
-import type { LogLine } from '../protocol/logs.ts';
+import { type LogLine, logSubjectOf } from '../protocol/logs.ts';
 import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/machines.ts';
 import type { AuditAnswer, OperationView } from '../protocol/operations.ts';
 import type { Queue } from '../protocol/queues.ts';
 import type { CertificateBody } from '../protocol/certificate-body.ts';
-import type { Certificate, Node, OrionObject, Secret, Service, Setting } from '../protocol/objects.ts';
+import type { Certificate, Node, OrionObject, Run, Secret, Service, Setting } from '../protocol/objects.ts';
 import type { SealSecret } from '../protocol/secrets.ts';
 import { keepsNoSecrets } from '../protocol/security.ts';
 import type { LeaderStats } from '../protocol/watch.ts';
@@ -41,6 +41,7 @@ import type {
   DrainOptions,
   ListOptions,
   PutOptions,
+  RunOptions,
   ReadOptions,
   UndoOptions,
   WriteOptions,
@@ -212,6 +213,18 @@ export class OrionClient {
     return this.#postService(name, 'scale', { replicas }, options);
   }
 
+  /** Starts a run of a job. `env` overrides variables of the job, and `args` follow its arguments. */
+  async runJob(name: string, { env, args, ...options }: RunOptions = {}): Promise<Run> {
+    const path = `${objectPath('jobs', name)}/run`;
+    return this.#json({ method: 'POST', path, ...jsonBody({ env, args }, options), ...keyOf(options) });
+  }
+
+  /** Its state is `cancelled` once its processes have ended. Throws CONFLICT if it has succeeded or failed. */
+  async cancelRun(name: string, options: WriteOptions = {}): Promise<Run> {
+    const path = objectPath('runs', name);
+    return this.#json({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
+  }
+
   /** Starts every replica anew, as a new revision with the same spec. */
   async restart(name: string, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'restart', {}, options);
@@ -324,11 +337,12 @@ export class OrionClient {
     return { items, versions };
   }
 
-  /** What the replicas of a service write, as it comes. The iteration's end closes the stream. */
+  /** The output of a service, of `job/NAME` or of `run/NAME`, as it comes. The iteration's end closes the stream. */
   logs(service: string, options: LogsOptions = {}): AsyncGenerator<LogLine, void, undefined> {
     const { signal: _signal, onBreak: _onBreak, follow, tail: _tail, ...query } = options;
+    const { kind, name } = logSubjectOf(service);
     const open = async (tail: number | undefined, stop: AbortSignal): Promise<AsyncIterable<Uint8Array>> => {
-      const path = `${objectPath('services', service)}/logs${queryText({ follow, tail, ...query })}`;
+      const path = `${objectPath(collectionOf(kind), name)}/logs${queryText({ follow, tail, ...query })}`;
       const headers = { accept: 'application/x-ndjson' };
       return (await this.#connection.stream({ path, headers, stop, guard: 'leader' })).body;
     };

@@ -12,7 +12,17 @@ import { objectPath, queryText } from './request-parts.ts';
 
 // What programs name themselves.
 export { isOrionError, OrionError } from '../lib/errors.ts';
-export type { Assignment, Event, Node, OrionObject, Secret, Service, Setting } from '../protocol/objects.ts';
+export type {
+  Assignment,
+  Event,
+  Job,
+  Node,
+  OrionObject,
+  Run,
+  Secret,
+  Service,
+  Setting,
+} from '../protocol/objects.ts';
 export type { Delivery, Message, Queue } from '../protocol/queues.ts';
 export type { NodeHistory, NodeUsage, ReplicaUsage, ServiceUsage, Usage } from '../protocol/usage.ts';
 export type { Tunnel } from '../tunnels/client-tunnel.ts';

@@ -66,3 +66,8 @@ export interface AddPeerOptions {
   /** It takes the place of the peer of that id, whose disk is lost. Default false. */
   readonly replace?: boolean;
 }
+
+export interface RunOptions extends WriteOptions {
+  readonly env?: Readonly<Record<string, string>> | undefined;
+  readonly args?: readonly string[] | undefined;
+}

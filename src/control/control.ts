@@ -14,19 +14,22 @@
 // K7. If nothing has to change, nothing is proposed, however often all services are checked.
 // K8. Services with a higher priority are planned first: room that they wait for is not given to others.
 // K9. A plan may name a time at which it wants to be made anew: a rollout waits until replicas have been ready for a while.
+// K10. Jobs share the queue and the scheduling passes, under the name `job/NAME`. When the wall clock jumps, they are planned anew.
 
 import { backoffMs } from '../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
+import { asService, jobNameOf, serviceNameOf } from '../protocol/jobs.ts';
 import type { Node } from '../protocol/objects.ts';
 import { isReserving, priorityOf } from '../protocol/replica.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { isAvailable } from './dependencies.ts';
 import { stepOfDrain } from './drains.ts';
+import { JobReconciler } from './job-reconciler.ts';
 import { Liveness } from './liveness.ts';
-import type { ControlCommand, CreateCommand } from './plan.ts';
-import { type Claim, SchedulingPass, Standings } from './scheduler.ts';
+import type { ControlCommand } from './plan.ts';
+import { type Claim, type Reservation, SchedulingPass, type SchedulingView, Standings } from './scheduler.ts';
 import { reconcileService } from './service-reconciler.ts';
 
 export interface ControlOptions {
@@ -51,7 +54,7 @@ interface Run {
   readonly liveness: Liveness;
   readonly queue: Set<string>;
   /** The creations of each service whose commands have not settled (K2). */
-  readonly inFlight: Map<string, readonly CreateCommand[]>;
+  readonly inFlight: Map<string, readonly Reservation[]>;
   commandsInFlight: number;
   readonly nodesInFlight: Set<string>;
   /** Services whose plan failed: how often in a row, and when to look again. */
@@ -67,6 +70,9 @@ interface Run {
   /** A node is not ready any more: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere with the next tick. */
   hasLostNode: boolean;
   readonly standings: Standings;
+  readonly jobs: JobReconciler;
+  /** The wall clock minus the monotonic one, when all jobs were planned last (K10). */
+  clockOffsetMs: number;
   resyncedMs: number;
   isAwake: boolean;
 }
@@ -82,6 +88,19 @@ function mayMoveReplicas(before: Node, after: Node): boolean {
   const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
   return isDrainNew || before.metadata.labels !== after.metadata.labels;
 }
+
+/** K10: attempts that are planned and not applied yet reserve room, too. */
+const withJobs = (view: View): SchedulingView => ({
+  nodes: view.nodes,
+  assignmentsOfNode: (name) => view.assignmentsOfNode(name),
+  assignmentsOfService: (name) => view.assignmentsOfService(name),
+  services: {
+    get(name) {
+      const job = view.table('job').get(jobNameOf(name) ?? '');
+      return job === undefined ? view.services.get(name) : asService(job);
+    },
+  },
+});
 
 export class Control {
   readonly #options: ControlOptions;
@@ -110,6 +129,8 @@ export class Control {
       newRoom: 'unseen',
       hasLostNode: false,
       standings: new Standings(),
+      jobs: new JobReconciler(this.#options.view),
+      clockOffsetMs: wallMs - nowMs,
       resyncedMs: nowMs,
       isAwake: false,
     };
@@ -138,6 +159,8 @@ export class Control {
       ) {
         this.#onNewRoom(run); // those that depend on it wait like those without room
       }
+      if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
+      if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
       if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
       if (before?.kind === 'Node' && after?.kind === 'Node' && mayMoveReplicas(before, after)) {
         const replicas = this.#options.view.assignmentsOfNode(after.metadata.name);
@@ -185,6 +208,8 @@ export class Control {
       run.dueMs.delete(name);
       this.#enqueue(run, [name]);
     }
+    if (Math.abs(this.#options.wallMs() - nowMs - run.clockOffsetMs) > limits.controlTickMs)
+      this.#enqueueJobs(run); // K10
     const isRoomDue = run.newRoom === 'due';
     run.newRoom = 'unseen';
     if (isRoomDue) this.#onNewRoom(run);
@@ -217,6 +242,13 @@ export class Control {
   #enqueueAll(run: Run): void {
     const { view } = this.#options;
     for (const { metadata } of view.services.values()) run.queue.add(metadata.name);
+    this.#enqueueJobs(run);
+  }
+
+  #enqueueJobs(run: Run): void {
+    const { view, wallMs, nowMs } = this.#options;
+    run.clockOffsetMs = wallMs() - nowMs();
+    for (const { metadata } of view.table('job').values()) run.queue.add(serviceNameOf(metadata.name));
     this.#wake(run);
   }
 
@@ -264,7 +296,7 @@ export class Control {
 
   #schedulingPass(run: Run): SchedulingPass {
     return new SchedulingPass({
-      view: this.#options.view,
+      view: withJobs(this.#options.view),
       liveNodes: run.liveness.sessions,
       reservations: [...run.inFlight.values()].flat(),
       wallMs: this.#options.wallMs(),
@@ -275,11 +307,15 @@ export class Control {
 
   #plan(run: Run, name: string, pass: SchedulingPass): readonly ControlCommand[] {
     try {
-      const { commands, unplaced, claim, lookAgainMs } = reconcileService(name, {
-        view: this.#options.view,
-        pass,
-        ledSinceMs: run.wallMs,
-      });
+      const job = jobNameOf(name);
+      const { commands, unplaced, claim, lookAgainMs } =
+        job !== undefined
+          ? run.jobs.reconcile(job, pass, this.#options.nowMs())
+          : reconcileService(name, {
+              view: this.#options.view,
+              pass,
+              ledSinceMs: run.wallMs,
+            });
       if (lookAgainMs === undefined) run.dueMs.delete(name);
       else run.dueMs.set(name, this.#options.nowMs() + Math.max(0, lookAgainMs - pass.wallMs)); // K9
       if (claim === undefined) run.claims.delete(name);
@@ -297,7 +333,7 @@ export class Control {
   async #execute(run: Run, name: string, commands: readonly ControlCommand[]): Promise<void> {
     run.inFlight.set(
       name,
-      commands.filter((command) => command.kind === 'assignment.create'),
+      commands.filter((command) => command.kind === 'assignment.create' || command.kind === 'run.place'),
     );
     run.commandsInFlight += commands.length;
     const settled = await Promise.all(commands.map((command) => this.#propose(run, command)));

@@ -8,6 +8,7 @@
 
 import { limits } from '../lib/limits.ts';
 import type { DryRunPlan, PlannedReplica } from '../protocol/dry-run.ts';
+import { asService } from '../protocol/jobs.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { isRecreated } from '../protocol/recreate.ts';
 import { isLive } from '../protocol/replica.ts';
@@ -53,6 +54,15 @@ export function* planDryRun(
       warnings.push(...warningsOf(after, slots, planned));
     } else if (before?.kind === 'Service') {
       warnings.push(deletion(before, view));
+    } else if (after?.kind === 'Job') {
+      const { reason } = nodeOf(pass.wouldPlace(asService(after), 0, []));
+      if (reason !== undefined)
+        warnings.push(`job "${after.metadata.name}": a run fits no node now: ${reason}`);
+      yield; // Y3
+    } else if (before?.kind === 'Job') {
+      warnings.push(
+        `job "${before.metadata.name}" is deleted with its runs, of which ${before.status.active} are active`,
+      );
     }
   }
   return { placement, warnings };

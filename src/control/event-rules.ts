@@ -5,12 +5,23 @@
 
 import { unreachable } from '../lib/assert.ts';
 import { orderedType } from '../protocol/certificate-schema.ts';
+import { isAttempt } from '../protocol/jobs.ts';
 import { shownNodeState } from '../protocol/node.ts';
-import type { Assignment, Certificate, Condition, Event, Node, Service } from '../protocol/objects.ts';
+import type {
+  Assignment,
+  Certificate,
+  Condition,
+  Event,
+  Job,
+  Node,
+  Run,
+  Service,
+} from '../protocol/objects.ts';
 import { isRevert, progressingType } from '../protocol/progress.ts';
 import { isLive } from '../protocol/replica.ts';
 import { filesMissingReason } from '../protocol/why.ts';
 import type { RowChange } from '../state/view.ts';
+import { eventsOfJob, eventsOfRun } from './job-events.ts';
 
 export type EventSpec = Event['spec'];
 
@@ -26,7 +37,11 @@ export function eventsOf({ before, after }: RowChange): readonly EventSpec[] {
     case 'Service':
       return ofService({ before, after } as Change<Service>);
     case 'Assignment':
-      return ofAssignment({ before, after } as Change<Assignment>);
+      return isAttempt(row) ? [] : ofAssignment({ before, after } as Change<Assignment>);
+    case 'Job':
+      return eventsOfJob(before as Job | undefined, after as Job | undefined);
+    case 'Run':
+      return eventsOfRun(before as Run | undefined, after as Run | undefined);
     case 'Node':
       return ofNode({ before, after } as Change<Node>);
     case 'Certificate':

@@ -1,6 +1,7 @@
 // The slots of a service: one for each index below `spec.replicas`, with its assignments.
 
 import { indexesOf, isAskedFor } from '../protocol/every-node.ts';
+import { isAttempt } from '../protocol/jobs.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { holdsSlot, isEnded, isLive, isReady, isReserving } from '../protocol/replica.ts';
 import { hasFailed } from '../protocol/rollout.ts';
@@ -53,6 +54,7 @@ export function isLeaving(
 ): boolean {
   if (!isReserving(assignment)) return false;
   const { spec } = assignment;
+  if (isAttempt(assignment)) return spec.desired === 'stopped';
   if (spec.desired === 'stopped' || service?.metadata.uid !== spec.serviceUid) return true;
   if (!isAskedFor(service, spec)) return true;
   const { revision } = service.status;

@@ -41,6 +41,7 @@ import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
 import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { Relay, type Upgrade } from './relay.ts';
+import { removedAttempts } from './run-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
 import { nodeOf } from './speaking-for.ts';
 import { FleetTraffic } from './traffic.ts';
@@ -343,6 +344,10 @@ export class Gateway implements LogSource, SessionHost {
     }
     for (const [node, assigned] of changesByNode(changes)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
+    }
+    for (const [node, assignmentIds] of removedAttempts(changes)) {
+      const session = this.#liveSession(node);
+      if (session?.capabilities.has('jobs') === true) session.send({ type: 'logs.remove', assignmentIds });
     }
     for (const { node, message } of newHooks(changes)) this.#byNode.get(node)?.session.sendHook(message);
     this.#logs.refresh();

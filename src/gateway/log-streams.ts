@@ -34,6 +34,8 @@ export interface AccessRequest {
 
 export interface StreamRequest {
   readonly assignmentId: string;
+  /** Only for attempts of jobs. */
+  readonly task?: number;
   /** Of the replica, put on every line. */
   readonly index: number;
   readonly tail: number;
@@ -67,11 +69,12 @@ export class LogStreams {
   }
 
   /** The answer closes the stream; its sink hears nothing more. */
-  open({ assignmentId, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
+  open({ assignmentId, task, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.open',
       ...stream,
       assignmentId,
+      ...(task !== undefined && { task }),
       tail,
       follow,
       ...this.#selected(select),

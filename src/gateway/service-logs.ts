@@ -1,4 +1,4 @@
-// The logs of a service as one stream: its replicas' streams, joined, for as long as a reader stays.
+// The logs of a service, job or run as one stream: its replicas' streams, joined, for as long as a reader stays.
 // Owns: the readers. Does not own: the agents' sessions, from which it opens a stream for each replica.
 //
 // L1. A reader that follows sees replicas that come later from their first line, and a replica whose node came back
@@ -12,11 +12,11 @@ import type { Clock } from '../lib/clock.ts';
 import { OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { LogLine, LogRequest, LogSink } from '../protocol/logs.ts';
-import type { Assignment } from '../protocol/objects.ts';
 import { SeenLines } from '../protocol/seen-lines.ts';
 import type { View } from '../state/view.ts';
 import { LogMerge } from './log-merge.ts';
 import type { LogStreams, StreamSink } from './log-streams.ts';
+import { logsGoOn, type LogTarget, logTargets } from './log-targets.ts';
 
 export interface ServiceLogsOptions {
   readonly view: View;
@@ -130,9 +130,9 @@ class Reader {
     } else if (this.#request.access === true) {
       if (isFirst || this.#request.follow) this.#openAccess(isFirst);
     } else if (isFirst || this.#request.follow) {
-      for (const row of this.#options.view.assignmentsOfService(this.#request.service)) {
-        if (this.#isWanted(row)) this.#openStream(row, isFirst);
-      }
+      const targets = logTargets(this.#options.view, this.#request.service);
+      for (const target of targets) if (this.#isWanted(target)) this.#openStream(target, isFirst);
+      this.#forgetAllBut(targets);
     }
     this.#isOpening = false;
     this.#settle();
@@ -156,20 +156,31 @@ class Reader {
     return this.#request.previous !== true && this.#request.access !== true;
   }
 
-  #isWanted({ metadata, spec, status }: Assignment): boolean {
-    if (this.#request.replica !== undefined && spec.index !== this.#request.replica) return false;
-    if (status.state === 'pending') return false; // L2
-    // The agent of a node that came back stops what runs elsewhere by now.
-    if (status.state === 'lost' && this.#options.streamsOf(spec.node) !== undefined) return false;
-    return !this.#open.has(metadata.name) && !this.#finished.has(metadata.name);
+  /** A reader may follow a job through any number of runs. */
+  #forgetAllBut(targets: readonly LogTarget[]): void {
+    if (this.#finished.size <= targets.length * 2) return;
+    const kept = new Set(targets.map(({ id }) => id));
+    for (const id of this.#finished) {
+      if (kept.has(id)) continue;
+      this.#finished.delete(id);
+      this.#seen.delete(id);
+    }
   }
 
-  #openStream({ metadata, spec, status }: Assignment, isFirst: boolean): void {
-    const id = metadata.name;
-    const streams = status.state === 'lost' ? undefined : this.#options.streamsOf(spec.node);
-    if (streams === undefined) return this.#tellMissing(id, spec);
+  #isWanted({ id, index, node, state }: LogTarget): boolean {
+    if (this.#request.replica !== undefined && index !== this.#request.replica) return false;
+    if (state === 'pending') return false; // L2
+    // The agent of a node that came back stops what runs elsewhere by now.
+    if (state === 'lost' && this.#options.streamsOf(node) !== undefined) return false;
+    return !this.#open.has(id) && !this.#finished.has(id);
+  }
+
+  #openStream(target: LogTarget, isFirst: boolean): void {
+    const { id, index, node, state, isAttempt } = target;
+    const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
+    if (streams === undefined) return this.#tellMissing(id, target);
     if (this.#options.openStreams() >= limits.logStreamsMax) {
-      this.#failure ??= new OrionError('BUSY', `The logs of replica ${spec.index} cannot be had now.`);
+      this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} cannot be had now.`);
       return;
     }
     this.#missing.delete(id);
@@ -181,9 +192,13 @@ class Reader {
     this.#seen.set(id, seen);
     this.#begin(
       id,
-      spec,
+      target,
       streams,
-      (sink) => streams.open({ assignmentId: id, index: spec.index, tail, follow, select }, sink),
+      (sink) =>
+        streams.open(
+          { assignmentId: id, index, ...(isAttempt && { task: index }), tail, follow, select },
+          sink,
+        ),
       (line) => seen.isNew(line),
     );
   }
@@ -292,6 +307,6 @@ class Reader {
   #settle(): void {
     if (this.#state !== 'open' || this.#isOpening || this.#open.size > 0) return;
     if (!this.#request.follow) return this.end(this.#failure);
-    if (this.#options.view.services.get(this.#request.service) === undefined) this.end();
+    if (!logsGoOn(this.#options.view, this.#request.service)) this.end();
   }
 }

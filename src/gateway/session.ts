@@ -37,6 +37,7 @@ import { LogStreams } from './log-streams.ts';
 import { withUrls } from './network.ts';
 import { ProxyReports } from './proxy-reports.ts';
 import { ReportQueue } from './reports.ts';
+import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import type { FleetTraffic } from './traffic.ts';
 
@@ -449,6 +450,12 @@ export class Session {
     const rows = this.#host.controlPlane.view.assignmentsOfNode(agent.nodeId);
     const set = assignedSet(rows).flatMap((one) => this.#toldOf({ agent }, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
+    if (this.capabilities.has('jobs')) {
+      this.send({
+        type: 'logs.keep',
+        assignmentIds: keptAttempts(this.#host.controlPlane.view, agent.nodeId),
+      });
+    }
     if (!this.capabilities.has('hooks')) return;
     for (const message of hooksOfNode(agent.nodeId, this.#host.controlPlane.view)) this.send(message);
   }

@@ -876,5 +876,7 @@ export const jobLimits = {
   periodsMax: 8,
   /** A longer series of skipped ticks may be the work of a wrong clock (control/ticks.ts). */
   clockJumpMs: 60_000,
+  /** A reader of the logs of a job or run gets those of its newest attempts. */
+  logAttemptsMax: 100,
   retryBackoff: { baseMs: 2_000, maxMs: 300_000 },
 } as const;

@@ -40,6 +40,9 @@ const replicaEndSchema = z.strictObject({
   reason: z.string(),
   message: z.string().optional(),
   exitCode: z.int().optional(),
+  /** Only of attempts of jobs. */
+  startedAt: z.iso.datetime().optional(),
+  finishedAt: z.iso.datetime().optional(),
 });
 
 const live = { process: processIdentitySchema, startedAt: z.iso.datetime() };

@@ -210,6 +210,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     type: z.literal('logs.open'),
     streamId: z.int(),
     assignmentId: z.string(),
+    /** Only to agents with `jobs`: the assignment is an attempt of this task, and may have ended. */
+    task: z.int().min(0).optional(),
     /** Lines from the end to begin with. */
     tail: z.int().min(0),
     follow: z.boolean(),
@@ -239,6 +241,10 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
   }),
+  /** To agents with `jobs`, after each complete set: the only attempts whose logs stay. */
+  z.strictObject({ type: z.literal('logs.keep'), assignmentIds: z.array(z.string()) }),
+  /** To the same: attempts whose runs are gone. */
+  z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
   z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
   /** To agents with `usage`. `service`: of its replicas; absent: of the node. */

@@ -29,6 +29,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * machine, and takes what that needs to know. `sources`: the agent fetches, unpacks and builds files of services. `runtimes`: it knows
  * containers, static sites, WebAssembly and versions of runtimes. `hardware`: it tells of its machine, and assigns graphics processors.
  * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
+ * `jobs`: it runs attempts of jobs, and keeps their logs.
  */
 const capabilities = [
   'tolerant',
@@ -46,6 +47,7 @@ const capabilities = [
   'hardware',
   'tunnels',
   'logQueries',
+  'jobs',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

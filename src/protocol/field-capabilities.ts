@@ -27,6 +27,7 @@ const essentialCapabilities = {
   container: 'runtimes',
   mounts: 'runtimes',
   static: 'runtimes',
+  run: 'jobs',
 } as const satisfies Partial<Record<keyof Workload, Capability>>;
 
 type OuterField = keyof typeof fieldCapabilities;

@@ -3,6 +3,7 @@
 
 import { limits } from '../lib/limits.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
+import { jobNameOf } from './jobs.ts';
 import { isSchedulable } from './node.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from './objects.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
@@ -85,6 +86,16 @@ const hasCapableAgent: FitFilter = {
     if (unsupported.length === 0) return `supports ${demandingFields(spec).join(', ')}`;
     return `upgrade the agent of ${metadata.name}: it does not support ${unsupported.join(', ')}`;
   },
+};
+const isJob = ({ metadata }: Asking): boolean => jobNameOf(metadata.name) !== undefined;
+const knowsJobs = ({ status }: Node): boolean => status.capabilities?.includes('jobs') === true;
+const runsJobs: FitFilter = {
+  name: 'jobs',
+  concerns: isJob,
+  check: (service, node) => !isJob(service) || knowsJobs(node),
+  explain: (count) => `${count} node(s) have an agent too old for jobs`,
+  detail: (_service, node) =>
+    knowsJobs(node) ? 'runs jobs' : `upgrade the agent of ${node.metadata.name}: it does not support jobs`,
 };
 const hasLabels: FitFilter = {
   name: 'labels',
@@ -178,6 +189,7 @@ const canBeTold: FitFilter = {
 const fitFilters: readonly FitFilter[] = [
   isReady,
   takesReplicas,
+  runsJobs,
   hasCapableAgent,
   hasRuntime,
   hasLabels,
@@ -208,7 +220,7 @@ export const ownFilters: readonly FitFilter[] = [isApart];
 export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
 
 /** Services with the same key get the same verdicts of the common filters: it holds every field that these read. */
-export const fitKey = ({ spec }: Asking): string =>
+export const fitKey = ({ metadata, spec }: Asking): string =>
   JSON.stringify([
     spec.runtime,
     spec.runtimeVersion,
@@ -216,6 +228,7 @@ export const fitKey = ({ spec }: Asking): string =>
     spec.resources,
     spec.placement,
     spec.everyNode,
+    isJob({ metadata, spec }),
     demandingFields(spec),
   ]);
 

@@ -4,6 +4,7 @@
 // the service `job/NAME` that is never restarted. So capacity, placement, runtimes and secrets work as for services, and names cannot
 // collide: no real service has a slash in its name.
 
+import type { Manifest, ManifestService } from './command.ts';
 import type { Attempt, MissedTick, RunState } from './job-schema.ts';
 import type { Assignment, Job, JobSpec, Run, Service, ServiceSpec } from './objects.ts';
 
@@ -60,6 +61,20 @@ export function serviceSpecOf(spec: JobSpec): ServiceSpec {
   } = spec;
   return { ...shared, ports: [], restart: 'never', replicas: parallel };
 }
+
+/** The services and jobs of a manifest, each with its path there. */
+export const programsIn = ({
+  services,
+  jobs = [],
+}: Manifest): readonly (ManifestService & { readonly path: readonly (string | number)[] })[] => [
+  ...services.map(({ name, labels, spec }, at) => ({ name, labels, spec, path: ['spec', 'services', at] })),
+  ...jobs.map(({ name, labels, spec }, at) => ({
+    name,
+    labels,
+    spec: serviceSpecOf(spec),
+    path: ['spec', 'jobs', at],
+  })),
+];
 
 /** A job as the scheduler sees it. */
 export const asService = ({ metadata, spec }: Job): Service => ({

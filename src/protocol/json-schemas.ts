@@ -41,6 +41,7 @@ import { addSchema } from './members.ts';
 import { auditAnswerSchema, operationSchema } from './operations.ts';
 import { queueAnswers, queueBodies } from './queues.ts';
 import { objectSchemas } from './objects.ts';
+import { runBodySchema } from './run-body.ts';
 import { nodeHistorySchema, serviceUsageSchema, usageSchema } from './usage.ts';
 import { secretBodySchema } from './secrets.ts';
 import { newTokenSchema, tokenBodySchema, whoAmISchema } from './tokens.ts';
@@ -103,6 +104,7 @@ const taken = {
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),
   DrainBody: drainBodySchema,
+  RunBody: runBodySchema,
   MoveBody: moveBodySchema,
   LabelsBody: labelsBodySchema,
   RolloutBody: z.strictObject({

@@ -3,7 +3,7 @@
 
 import { isOrionError, type Issue } from '../lib/errors.ts';
 import type { SourceDocument } from './document.ts';
-import { issueAt, servicesOf } from './manifest-rules.ts';
+import { issueAt, programsOf } from './manifest-rules.ts';
 import { isRaw, type Raw } from './raw.ts';
 import type { Source } from './source-schema.ts';
 
@@ -14,18 +14,17 @@ export interface LocalReader {
   readonly readEnvFile?: ((path: string) => Readonly<Record<string, string>>) | undefined;
 }
 
-/** Changes the services of `document`. */
+/** Changes the services and jobs of `document`. */
 export function resolveLocalFields(document: SourceDocument, reader: LocalReader): readonly Issue[] {
   const { readSource, readEnvFile } = reader;
   const issues: Issue[] = [];
-  for (const [index, service] of servicesOf(document.value).entries()) {
-    if (!isRaw(service)) continue;
+  for (const { path, fields: service } of programsOf(document.value)) {
     const replace = (field: string, fields: () => Raw): void => {
       try {
         Object.assign(service, fields());
       } catch (error) {
         if (!isOrionError(error)) throw error;
-        issues.push(issueAt(document, ['spec', 'services', index, field], error.message));
+        issues.push(issueAt(document, [...path, field], error.message));
       }
     };
     const { source, envFile, env = {} } = service;

@@ -24,7 +24,17 @@ interface MissingLog {
   readonly isReplaced: boolean;
 }
 
+/** The object that `NAME`, `job/NAME` or `run/NAME` stands for. */
+export function logSubjectOf(text: string): {
+  readonly kind: 'Service' | 'Job' | 'Run';
+  readonly name: string;
+} {
+  const [, prefix, name = text] = /^(job|run)\/(.*)$/s.exec(text) ?? [];
+  return { kind: prefix === undefined ? 'Service' : prefix === 'job' ? 'Job' : 'Run', name };
+}
+
 export interface LogRequest {
+  /** Or `job/NAME`, or `run/NAME`. */
   readonly service: string;
   /** Only this replica; undefined = all of them. */
   readonly replica: number | undefined;

@@ -9,6 +9,7 @@ import type { SourceDocument } from './document.ts';
 import { checkSchema, healthSchema } from './health.ts';
 import { hookActionSchema, hooksSchema } from './hooks.ts';
 import { type FormTools, hookForms } from './manifest-hooks.ts';
+import { jobForms } from './manifest-jobs.ts';
 import { routeForms } from './manifest-routes.ts';
 import { issueAt } from './manifest-rules.ts';
 import { isRaw, type Raw } from './raw.ts';
@@ -23,6 +24,7 @@ import type { ValuePath } from './yaml-value.ts';
 export interface KnownKeys {
   readonly metadata: ReadonlySet<string>;
   readonly service: ReadonlySet<string>;
+  readonly job: ReadonlySet<string>;
 }
 
 export interface LongForm {
@@ -75,17 +77,31 @@ class Forms {
       const [name = 'web'] = Object.keys(spec['services']);
       this.#refuse(path, `it is a list: write each service as - name: ${name}`);
     }
-    const { services, routes } = spec;
+    const { services, routes, jobs } = spec;
+    if (isRaw(jobs))
+      this.#refuse(
+        ['spec', 'jobs'],
+        `it is a list: write each job as - name: ${Object.keys(jobs)[0] ?? 'backup'}`,
+      );
     return {
       ...long,
       spec: {
-        ...this.#filled(spec, new Set(['routes'])),
+        ...this.#filled(spec, new Set(['routes', 'jobs'])),
+        ...(jobs !== undefined && jobs !== null && { services: services ?? [] }),
+        ...(Array.isArray(jobs) && {
+          jobs: jobs.map((job: unknown, index) => this.#job(job, ['spec', 'jobs', index])),
+        }),
         ...(Array.isArray(services) && {
           services: services.map((service: unknown, index) => this.#service(service, [...path, index])),
         }),
         ...(Array.isArray(routes) && { routes: this.#each(routes, ['spec', 'routes'], this.#routes) }),
       },
     };
+  }
+
+  #job(given: unknown, path: ValuePath): unknown {
+    const job = this.#service(given, path);
+    return isRaw(job) ? this.#fields(this.#filled(job, this.#known.job), path, jobForms(this.#tools)) : job;
   }
 
   #service(given: unknown, path: ValuePath): unknown {

@@ -3,6 +3,7 @@
 
 import type { Manifest, ManifestService } from './command.ts';
 import { oddCharacterIn } from '../lib/odd-characters.ts';
+import { programsIn } from './jobs.ts';
 import type { ValuePath } from './yaml-value.ts';
 
 export interface Mistake {
@@ -14,21 +15,21 @@ export interface Mistake {
 
 /** As the API tells it: `service "web", command: …`. */
 export function mistakeText({ service, path, message }: Mistake): string {
-  const [, , , ...inner] = path;
+  const [, list, , ...inner] = path;
   const field = inner.reduce<string>(
     (text, key) =>
       typeof key === 'number' ? `${text}[${key}]` : `${text}${text === '' ? '' : '.'}${String(key)}`,
     '',
   );
-  return `service "${service}", ${field}: ${message}`;
+  return `${list === 'jobs' ? 'job' : 'service'} "${service}", ${field}: ${message}`;
 }
 
 /** In the order of the manifest; at most one for each field. */
-export function mistakesIn({ services }: Manifest): readonly Mistake[] {
-  return services.flatMap((service, index) =>
+export function mistakesIn(manifest: Manifest): readonly Mistake[] {
+  return programsIn(manifest).flatMap((service) =>
     mistakesOf(service).map(({ path, message }) => ({
       service: service.name,
-      path: ['spec', 'services', index, ...path],
+      path: [...service.path, ...path],
       message,
     })),
   );

@@ -6,8 +6,9 @@ import type { Issue } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { pathText, type SourceDocument } from './document.ts';
 import { hookIssues } from './manifest-hooks.ts';
+import { jobIssues } from './manifest-jobs.ts';
 import { notWritable } from './manifest-values.ts';
-import { isRaw } from './raw.ts';
+import { isRaw, type Raw } from './raw.ts';
 import { routeIssues } from './route-rules.ts';
 import { limitIssues } from './resource-limits.ts';
 import { scaleIssues } from './scaling.ts';
@@ -29,12 +30,15 @@ const toldEnv = [
   'ORION_NODE_ID',
 ];
 
+export const agentVariables: readonly string[] = [...supervisionEnv, ...toldEnv];
+
 /** Every broken rule, with its path and line. */
 export function ruleIssues(document: SourceDocument): readonly Issue[] {
-  const services = servicesOf(document.value);
   return [
-    ...duplicateIssues(services, ['spec', 'services'], document),
-    ...services.flatMap((service, index) => serviceIssues(service, index, document)),
+    ...programLists.flatMap((list) =>
+      duplicateIssues(listOf(document.value, list), ['spec', list], document),
+    ),
+    ...programsOf(document.value).flatMap((program) => programIssues(program, document)),
     ...routesOf(document.value).flatMap((route, index) =>
       (isRaw(route) ? routeIssues(route) : []).map(({ path, message }) =>
         issueAt(document, ['spec', 'routes', index, ...path], message),
@@ -49,21 +53,31 @@ export function issueAt(document: SourceDocument, path: readonly PropertyKey[], 
   return { path: pathText([...document.root, ...path]), ...(line === undefined ? {} : { line }), message };
 }
 
-/** The services of what may be a manifest, each as it stands there. */
-export function servicesOf(value: unknown): readonly unknown[] {
-  const services = isRaw(value) && isRaw(value['spec']) ? value['spec']['services'] : undefined;
-  return Array.isArray(services) ? services : [];
+const programLists = ['services', 'jobs'] as const;
+
+/** A service or a job, as it stands in a manifest. */
+interface Program {
+  readonly path: readonly ['spec', (typeof programLists)[number], number];
+  readonly fields: Raw;
 }
 
-/** The routes of what may be a manifest, each as it stands there. */
-export function routesOf(value: unknown): readonly unknown[] {
-  const routes = isRaw(value) && isRaw(value['spec']) ? value['spec']['routes'] : undefined;
-  return Array.isArray(routes) ? routes : [];
+/** A list in the `spec` of what may be a manifest. */
+function listOf(value: unknown, key: string): readonly unknown[] {
+  const list = isRaw(value) && isRaw(value['spec']) ? value['spec'][key] : undefined;
+  return Array.isArray(list) ? list : [];
 }
 
-function serviceIssues(service: unknown, index: number, document: SourceDocument): readonly Issue[] {
-  if (!isRaw(service)) return [];
-  const path = ['spec', 'services', index];
+/** The services and jobs of what may be a manifest. */
+export const programsOf = (value: unknown): readonly Program[] =>
+  programLists.flatMap((list) =>
+    listOf(value, list).flatMap((fields, index): Program[] =>
+      isRaw(fields) ? [{ path: ['spec', list, index], fields }] : [],
+    ),
+  );
+
+export const routesOf = (value: unknown): readonly unknown[] => listOf(value, 'routes');
+
+function programIssues({ path, fields: service }: Program, document: SourceDocument): readonly Issue[] {
   const issues: Issue[] = [];
   const add = (field: readonly PropertyKey[], message: string): void => {
     issues.push(issueAt(document, [...path, ...field], message));
@@ -99,6 +113,7 @@ function serviceIssues(service: unknown, index: number, document: SourceDocument
   }
   for (const { path: field, message } of [
     ...workloadIssues(service),
+    ...(path[1] === 'jobs' ? jobIssues(service) : []),
     ...healthIssues(service),
     ...rolloutIssues(service),
     ...everyNodeIssues(service),

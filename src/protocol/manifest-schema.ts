@@ -6,10 +6,11 @@ import { limits } from '../lib/limits.ts';
 import { mountSchema } from './container-schema.ts';
 import { checkSchema, healthSchema } from './health.ts';
 import { hookActionSchema, hooksSchema } from './hooks.ts';
+import { jobShape } from './job-schema.ts';
 import { manifestRouteSchema } from './manifest-route-schema.ts';
 import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './manifest-values.ts';
 import { nameSchema } from './name-schema.ts';
-import { labelsSchema, serviceSpecSchema } from './objects.ts';
+import { labelsSchema, serviceSpecSchema, sharedWithJobs } from './objects.ts';
 import { manifestPlacementShape } from './placement-schema.ts';
 import { publishedPortSchema } from './published-port-schema.ts';
 import { resourceLimitsSchema } from './resource-limits.ts';
@@ -43,7 +44,7 @@ const envValueSchema = z.union([z.string(), z.number(), z.boolean()], {
       : 'a variable is text: write it in quotes',
 });
 
-const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
+export const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
   error: ({ input }) => {
     const name = String(input)
       .replaceAll(/\W/g, '_')
@@ -258,12 +259,20 @@ export const manifestServiceSchema = z.strictObject({
   ),
 });
 
+export const manifestJobSchema = z.strictObject({
+  name: nameSchema.describe('Name of the job in the cluster: no other manifest may use it.'),
+  ...manifestServiceSchema.pick({ ...sharedWithJobs, labels: true, envFile: true }).shape,
+  ...jobShape,
+});
+
 export const manifestSchema = z.strictObject({
   apiVersion: z.literal('orion/v1').describe('The form of this file.'),
-  kind: z.literal('Config').describe('A list of services, and of routes to them.'),
+  kind: z.literal('Config').describe('A list of services, routes to them, and jobs.'),
   metadata: z
     .strictObject({
-      name: nameSchema.describe('Owner of the services and routes below: no other manifest touches them.'),
+      name: nameSchema.describe(
+        'Owner of the services, routes and jobs below: no other manifest touches them.',
+      ),
       description: z.string().optional().describe('For people.'),
     })
     .describe('Whose services these are.'),
@@ -272,12 +281,19 @@ export const manifestSchema = z.strictObject({
       services: z
         .array(manifestServiceSchema)
         .max(limits.manifestServicesMax)
-        .describe('What shall run. `[]` with --prune removes all that this owner applied before.'),
+        .describe(
+          'What shall run. `[]` with --prune removes all that this owner applied before. Optional beside `jobs`.',
+        ),
       routes: z
         .array(manifestRouteSchema)
         .max(limits.routesMax)
         .optional()
         .describe('Which hosts and paths lead to which services, on ports 80 and 443 of every node.'),
+      jobs: z
+        .array(manifestJobSchema)
+        .max(limits.manifestServicesMax)
+        .optional()
+        .describe('Programs that run to their end: on demand, by a schedule or by a trigger.'),
     })
     .describe('What is asked for.'),
 });

@@ -9,8 +9,8 @@ import type { z } from 'zod';
 import { isOrionError, type Issue, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { oddCharacterIn, withoutOddCharacters } from '../lib/odd-characters.ts';
-import type { Manifest, ManifestService } from './command.ts';
-import type { ServiceSpec } from './objects.ts';
+import type { Manifest, ManifestJob, ManifestService } from './command.ts';
+import { type JobSpec, type ServiceSpec, sharedWithJobs } from './objects.ts';
 import { compactYaml } from './compact-yaml.ts';
 import type { Mount } from './container-schema.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from './document.ts';
@@ -18,12 +18,17 @@ import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
 import { longFormOf } from './manifest-forms.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from './health.ts';
 import { storedHooks } from './manifest-hooks.ts';
-import { issueAt, ruleIssues, servicesOf } from './manifest-rules.ts';
+import { issueAt, programsOf, ruleIssues } from './manifest-rules.ts';
 import { type LocalReader, resolveLocalFields } from './local-fields.ts';
+import { storedJobFields } from './manifest-jobs.ts';
 import { resolvePages, storedRoute, writtenRoute } from './manifest-routes.ts';
-import { type manifestMountSchema, manifestSchema, manifestServiceSchema } from './manifest-schema.ts';
+import {
+  manifestJobSchema,
+  type manifestMountSchema,
+  manifestSchema,
+  manifestServiceSchema,
+} from './manifest-schema.ts';
 import { storedPlacement } from './placement.ts';
-import { isRaw } from './raw.ts';
 import { storedPorts, writtenPorts } from './published-ports.ts';
 import { rolloutDefaults } from './rollout-policy.ts';
 import { storedFields, writtenFields } from './secret-references.ts';
@@ -87,12 +92,13 @@ export function readManifests(
     issues.push(...ofForms, ...others.filter((issue) => !isTold(issue)));
     if (!parsed.success) continue;
     const { metadata, spec } = parsed.data;
-    const { routes = [] } = spec;
+    const { routes = [], jobs = [] } = spec;
     read.push({
       manifest: {
         owner: metadata.name,
         services: spec.services.map(normalised),
         ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
+        ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob) }),
       },
       document,
     });
@@ -172,7 +178,7 @@ function documentsFor(manifests: readonly Manifest[]): object {
 }
 
 /** The document that says what `manifest` holds. */
-export function documentOf({ owner, services, routes }: Manifest): object {
+export function documentOf({ owner, services, routes, jobs }: Manifest): object {
   return {
     apiVersion: 'orion/v1',
     kind: 'Config',
@@ -180,6 +186,7 @@ export function documentOf({ owner, services, routes }: Manifest): object {
     spec: {
       services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })),
       ...(routes !== undefined && { routes: routes.map(writtenRoute) }),
+      ...(jobs !== undefined && { jobs: jobs.map(writtenJob) }),
     },
   };
 }
@@ -195,9 +202,12 @@ export function askedIn(spec: ServiceSpec): object {
   return rest.everyNode === true ? fields : { replicas, ...fields };
 }
 
+function writtenJob({ name, labels, spec: { env, files, secrets, ...rest } }: ManifestJob): object {
+  return { name, labels, ...rest, ...writtenFields({ env, files, secrets }) };
+}
+
 function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {
-  for (const service of servicesOf(value)) {
-    if (!isRaw(service)) continue;
+  for (const { fields: service } of programsOf(value)) {
     const path = service['path'];
     if (path !== undefined && typeof path !== 'string') continue;
     Object.assign(service, {
@@ -259,6 +269,15 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
   };
 }
 
+/** The fields that a job shares with services are stored in the same way. */
+function normalisedJob(job: z.infer<typeof manifestJobSchema>): ManifestJob {
+  const { name, labels, spec } = normalised({ ...job, replicas: 1, ports: [], restart: 'never' });
+  const shared = Object.entries(spec).filter(
+    ([key]) => key === 'secrets' || Object.hasOwn(sharedWithJobs, key),
+  );
+  return { name, labels, spec: { ...(Object.fromEntries(shared) as JobSpec), ...storedJobFields(job) } };
+}
+
 const storedMount = ({ source, target, readOnly }: z.infer<typeof manifestMountSchema>): Mount => ({
   source,
   target,
@@ -286,6 +305,7 @@ const ownPart = <Key extends string, T>(key: Key, part: T | undefined): { readon
 const knownKeys = {
   metadata: new Set(Object.keys(manifestSchema.shape.metadata.shape)),
   service: new Set(Object.keys(manifestServiceSchema.shape)),
+  job: new Set(Object.keys(manifestJobSchema.shape)),
 };
 
 const isWithin = (path: string, outer: string): boolean =>
@@ -345,6 +365,8 @@ const otherNames: Readonly<Record<string, string>> = {
   environment: 'env',
   port: 'ports',
   cmd: 'command',
+  cron: 'schedule',
+  timezone: 'timeZone',
   script: 'entry',
   instances: 'replicas',
   scale: 'replicas',

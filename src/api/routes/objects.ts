@@ -28,7 +28,14 @@ import {
   unchangedAnswer,
 } from './route.ts';
 
-const selectingLines: readonly Parameter[] = [
+export const logAnswers: Route['answers'] = {
+  200: {
+    description: 'lines, as they come',
+    content: { type: 'text/plain', schema: { type: 'string' } },
+  },
+};
+
+export const selectingLines: readonly Parameter[] = [
   {
     name: 'since',
     description: 'lines from then on: how long ago, as 10m, or a time (RFC 3339)',
@@ -209,12 +216,7 @@ const services: readonly Route[] = [
       countParameter('replica', 'only the replica of that index', limits.replicasMax),
       ...selectingLines,
     ],
-    answers: {
-      200: {
-        description: 'lines, as they come',
-        content: { type: 'text/plain', schema: { type: 'string' } },
-      },
-    },
+    answers: logAnswers,
     errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
   },
   {

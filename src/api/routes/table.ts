@@ -5,6 +5,7 @@ import { routesOfCluster } from './cluster.ts';
 import { routesOfObjects } from './objects.ts';
 import { routesOfQueues } from './queues.ts';
 import type { Access } from '../../protocol/roles.ts';
+import { routesOfJobs } from './jobs.ts';
 import type { Route } from './route.ts';
 import { routesOfSecrets } from './secrets.ts';
 import { routesOfSecurity } from './security.ts';
@@ -15,6 +16,7 @@ import { routesOfWatches } from './watch.ts';
 export const routes: readonly Route[] = [
   ...routesOfObjects,
   ...routesOfQueues,
+  ...routesOfJobs,
   ...routesOfUsage,
   ...routesOfSecrets,
   ...routesOfTokens,

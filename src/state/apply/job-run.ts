@@ -49,7 +49,11 @@ export function createRun(overlay: Overlay, jobName: string, request: RunRequest
   return { kind: 'object', created: true, object: run };
 }
 
-export function runJob(overlay: Overlay, { name, env, args }: CommandOf<'job.run'>): CommandResult {
+export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): CommandResult {
+  const { name, env, args } = command;
+  const job = overlay.get('job', name);
+  const unmet = job && unmetPrecondition(command, job);
+  if (unmet !== undefined) return unmet;
   return createRun(overlay, name, {
     startedBy: { kind: 'user', name: overlay.actor },
     ...(env !== undefined && { env }),
