@@ -38,8 +38,8 @@ beforeAll(async () => {
   cluster = await Cluster.start();
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
-  // Tunnels are no requests: test/e2e/tunnels.test.ts.
-  contract = new Contract(body, (tag) => tag !== 'tunnels' && !lockedTags.includes(tag));
+  // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document.
+  contract = new Contract(body, (tag) => !['tunnels', 'queues', 'hooks', ...lockedTags].includes(tag));
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });
 });

@@ -31,7 +31,8 @@ function ofOperation(
 ): fc.Arbitrary<FuzzRequest> {
   const { schemas } = document.components;
   const parametersIn = (place: 'path' | 'query' | 'header'): fc.Arbitrary<Record<string, unknown>> => {
-    const mine = operation.parameters.filter((parameter) => parameter.in === place);
+    // A long poll would outlast the patience of the sender.
+    const mine = operation.parameters.filter((one) => one.in === place && one.name !== 'waitSeconds');
     const sound = mine.map(({ name, schema }) => [name, soundValue(schema, schemas)] as const);
     return fc.record(Object.fromEntries(sound), { requiredKeys: [], noNullPrototype: true });
   };
