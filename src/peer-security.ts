@@ -16,6 +16,7 @@ import { Locking } from './security/locking.ts';
 import { ownAddresses } from './security/own-addresses.ts';
 import { PeerRenewal } from './security/peer-renewal.ts';
 import { Registrar } from './security/registrar.ts';
+import { SessionSeal } from './security/session-seal.ts';
 import { judgementOf } from './security/tls.ts';
 import { AccessTokens } from './security/tokens.ts';
 
@@ -73,6 +74,7 @@ export function createPeerSecurity(options: {
         // A machine that was removed has a certificate, too.
         return view.security.credential(role, name)?.key === judgement.key ? { role, name } : undefined;
       },
+      sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
       tokenSigner: () => (security.secrets.length === 0 ? undefined : signToken),
     },
     registrar: new Registrar({ controlPlane: peer, security, wallMs }),

@@ -333,6 +333,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       locking,
       allowedHosts: config.peers.map((one) => one.api),
       ownApi: () => place.api,
+      dashboardFolder: join(import.meta.dirname, '../web'),
       tunnels: gateway.tunnels,
       upgrades: {
         '/ws': { access: 'agent', upgrade: gateway.upgrade },

@@ -158,6 +158,7 @@ const rules: readonly Rule[] = [
     ],
     packages: ['node:fs', 'node:path'],
   },
+  { from: 'src/api/dashboard/files.ts', may: ['src/lib/'], packages: ['node:*'] },
   {
     from: 'src/api/',
     may: [
@@ -325,6 +326,7 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/protocol/',
       'src/client/',
+      'src/cli/schema-path.ts',
       'src/cli/text.ts',
       'src/cli/gpu-text.ts',
       'tui/model/',

@@ -3,9 +3,9 @@
 //
 // H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.
 // H2. In an open cluster no request is served that calls this peer by a name it does not have, or that comes from a foreign page.
-// H3. A known path with another method is 405 with Allow; an unknown path is 404.
+// H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
 
-import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { type Clock, systemClock } from '../lib/clock.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../lib/limits.ts';
@@ -19,6 +19,10 @@ import { clusterRoutes } from './cluster.ts';
 import type { ApiContext, Log } from './context.ts';
 import { type CallerFacts, Callers, everyone } from './callers.ts';
 import { Clients, type ClientSocket } from './clients.ts';
+import { SessionCredentials } from './dashboard/credentials.ts';
+import { PageOrigins } from './dashboard/origins.ts';
+import { dashboardPages, type ServePage } from './dashboard/pages.ts';
+import { sessionRoutes } from './dashboard/sessions.ts';
 import { deleteRoutes } from './deleting.ts';
 import { documentRoutes } from './documents.ts';
 import { Drain } from './drain.ts';
@@ -56,6 +60,8 @@ export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'larg
   readonly allowedHosts: readonly string[];
   /** URL of this API. Default: one of those. */
   readonly ownApi?: () => string;
+  /** The folder of the built dashboard. Default: none is served. */
+  readonly dashboardFolder?: string;
   /** Default: there are none. */
   readonly tunnels?: TunnelSource;
   /** What becomes a WebSocket here, by path, beside a watch; default: nothing. */
@@ -91,17 +97,19 @@ export function buildApi(options: ApiOptions): Api {
 
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
-  const { access = everyone } = options;
-  const isKnown = hostGuard(options.allowedHosts, options.ownApi);
-  // Foreign pages have no token for a locked cluster: people may call its peers by any name.
-  const permitted: typeof isKnown = (request) => access.isLocked() || isKnown(request);
-  guardRoutes(app, { permitted, clients, endingOf });
-  const callers = new Callers(access, { view: options.controlPlane.view, clock });
+  const { access = everyone, controlPlane, dashboardFolder } = options;
+  const origins = new PageOrigins(() => controlPlane.cluster().peers.map(({ api }) => api), access.isLocked);
+  const permitted = originGuard(options, origins);
+  const servePage = dashboardFolder === undefined ? undefined : dashboardPages(dashboardFolder, origins);
+  guardRoutes(app, { permitted, clients, endingOf, origins, servePage });
+  const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
+  const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers);
   const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
-  const hub = new WatchHub({ controlPlane: options.controlPlane, clock, bounds, log });
+  const hub = new WatchHub({ controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);
+  sessionRoutes(app, context, { credentials, clock });
   queueRoutes(app, context, clock);
   routeUpgrades(app.server, {
     routes: {
@@ -114,12 +122,13 @@ export function buildApi(options: ApiOptions): Api {
       }),
       '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },
     },
-    admit: ({ socket, rawHeaders, headers: { host, origin } }) => {
+    admit: (request) => {
+      const { socket, rawHeaders } = request;
       const ending = endingOf(socket);
       if (ending !== undefined) throw ending;
       clients.take(socket);
       assertHeaders('GET', rawHeaders);
-      if (!permitted({ host, origin })) throw unknownHere(); // H2
+      if (!permitted(request)) throw unknownHere(); // H2
     },
     callers,
     log,
@@ -160,16 +169,32 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   documentRoutes(app);
 }
 
+/** H2. Foreign pages have no credentials for a locked cluster: people may call its peers by any name. */
+function originGuard(
+  { access = everyone, allowedHosts, ownApi }: ApiOptions,
+  origins: PageOrigins,
+): (request: FastifyRequest['raw']) => boolean {
+  const isKnown = hostGuard(allowedHosts, ownApi);
+  return (request) => {
+    if (access.isLocked()) return true;
+    // A peer that joined later is not among the allowed hosts.
+    const origin = origins.isOfPeer(request) ? undefined : request.headers.origin;
+    return isKnown({ host: calledBy(request), origin }) && !origins.isForeign(request);
+  };
+}
+
 /** What is refused before any route sees it. */
 function guardRoutes(
   app: FastifyInstance,
   guards: {
-    readonly permitted: ReturnType<typeof hostGuard>;
+    readonly permitted: ReturnType<typeof originGuard>;
+    readonly origins: PageOrigins;
+    readonly servePage: ServePage | undefined;
     readonly clients: Clients;
     readonly endingOf: EndingOf;
   },
 ): void {
-  const { permitted, clients, endingOf } = guards;
+  const { permitted, clients, endingOf, origins, servePage } = guards;
   const methodsOf = trackMethods(app);
   app.addHook('onRequest', (request, reply, done) => {
     const { socket } = request.raw;
@@ -181,14 +206,15 @@ function guardRoutes(
     clients.take(socket);
     const mayCompress = request.routeOptions.url === archiveContentRoute;
     assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
-    const { origin } = request.headers;
-    const host = calledBy(request.raw);
-    if (!permitted({ host, origin })) {
-      return done(unknownHere()); // H2
-    }
+    if (!permitted(request.raw)) return done(unknownHere()); // H2
+    if (origins.share(request, reply)) return;
     if (!request.is404) return done();
     const methods = methodsOf(request.url);
-    if (methods.length === 0) return done(new OrionError('NOT_FOUND', 'There is no such route.'));
+    if (methods.length === 0) {
+      const refuse = (): void => done(new OrionError('NOT_FOUND', 'There is no such route.'));
+      if (servePage === undefined) return refuse();
+      return void servePage(request, reply).then((isServed) => isServed || refuse(), done);
+    }
     reply.header('allow', methods.join(', ')); // H3
     return done(new OrionError('METHOD_NOT_ALLOWED', `This route takes ${methods.join(', ')}.`));
   });

@@ -5,20 +5,29 @@
 // L3. A peer that passes a user's request on names the user. The next peer believes this of peers alone.
 // L4. An address from which invalid tokens come again and again gets its answers later and later. Callers with a valid token never wait.
 // L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
+// L6. A session of the dashboard counts as its token, until either of them ends.
 
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../lib/clock.ts';
 import { OrionError } from '../lib/errors.ts';
 import { limits, servingLimits } from '../lib/limits.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import { includes, type Access, type Role, roles } from '../protocol/roles.ts';
 import type { Token } from '../protocol/objects.ts';
-import type { View } from '../state/view.ts';
+import { hasEnded } from '../protocol/sessions.ts';
+import {
+  type Credential,
+  type CredentialForm,
+  isLogin,
+  type Seal,
+  type SessionCredentials,
+} from './dashboard/credentials.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
 type IncomingMessage = FastifyRequest['raw'];
 
 export type Caller =
-  | { readonly kind: 'person'; readonly name: string; readonly role: Role }
+  | { readonly kind: 'person'; readonly name: string; readonly role: Role; readonly token?: TokenSubject }
   | { readonly kind: 'machine'; readonly role: 'peer' | 'agent'; readonly name: string };
 
 /** What a peer knows of its cluster's security. */
@@ -33,6 +42,8 @@ export interface CallerFacts {
   ) => { readonly role: 'peer' | 'agent'; readonly name: string } | undefined;
   /** Makes the text of a token; undefined in an open cluster, where tokens have no effect. */
   readonly tokenSigner: () => ((token: Token) => Promise<string>) | undefined;
+  /** Absent: there are no sessions. */
+  readonly sessionSeal?: Seal;
 }
 
 /** Of an open cluster (L1). */
@@ -63,18 +74,26 @@ const waitMsMax = 4_000;
 /** After this time without a refusal, an address begins anew. */
 const forgivenMs = 60_000;
 
+interface CallersOptions {
+  readonly controlPlane: ControlPlane;
+  readonly credentials: SessionCredentials;
+  readonly clock: Clock;
+}
+
 export class Callers {
   readonly #facts: CallerFacts;
-  readonly #view: View;
+  readonly #controlPlane: ControlPlane;
+  readonly #credentials: SessionCredentials;
   readonly #clock: Clock;
   /** By remote address. */
   readonly #refusals = new Map<string, { count: number; lastMs: number }>();
   readonly #connections: TokenConnections;
   #waiting = 0;
 
-  constructor(facts: CallerFacts, options: { readonly view: View; readonly clock: Clock }) {
+  constructor(facts: CallerFacts, options: CallersOptions) {
     this.#facts = facts;
-    this.#view = options.view;
+    this.#controlPlane = options.controlPlane;
+    this.#credentials = options.credentials;
     this.#clock = options.clock;
     this.#connections = new TokenConnections((token) => this.#roleOf(token) !== undefined, options.clock);
   }
@@ -88,11 +107,19 @@ export class Callers {
     return this.#facts.isLocked();
   }
 
-  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED. */
+  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot judge yet, as a read does. */
   async admit(request: IncomingMessage, access: Access): Promise<void> {
     if (access === 'public' || !this.isLocked) return;
-    const caller = await this.#identify(request);
-    if (caller === undefined) return this.#refuse(request, unauthenticated(request));
+    const credential = this.#credentials.find(request);
+    const caller = await (credential === undefined
+      ? this.#identify(request)
+      : this.#session(credential, request.socket));
+    if (caller === undefined) {
+      const error = credential === undefined ? unauthenticated(request) : invalidSession(credential.form);
+      // A page asks at its start whether it has a session: the login form must not wait.
+      if (isLogin(request) && request.headers.authorization === undefined) throw error;
+      return this.#refuse(request, error);
+    }
     callers.set(request, caller);
     if (!may(caller, access)) throw forbidden(caller, access);
   }
@@ -113,12 +140,30 @@ export class Callers {
     const role = token && this.#roleOf(token);
     if (token === undefined || role === undefined) return undefined;
     this.#connections.onRequest(socket, token); // L5
-    return { kind: 'person', name: token.name, role };
+    return { kind: 'person', name: token.name, role, token };
   }
 
-  /** Undefined for a token that has expired, or was revoked. */
-  #roleOf({ name, uid }: TokenSubject): Role | undefined {
-    const object = this.#view.table('token').get(name);
+  /** L6. */
+  async #session(credential: Credential, socket: IncomingMessage['socket']): Promise<Caller | undefined> {
+    const token = this.#credentials.open(credential);
+    if (token === undefined) return undefined;
+    // A peer that has just restarted may not know the token yet, and its refusal would log the user out.
+    if (this.#controlPlane.view.table('token').get(token.name) === undefined)
+      await this.#controlPlane.readBarrier();
+    const role = this.#roleOf(token);
+    if (role === undefined) return undefined;
+    if (credential.form !== 'link') this.#connections.onRequest(socket, token); // L5
+    return { kind: 'person', name: token.name, role, token };
+  }
+
+  /** Undefined for a token that has expired or was revoked, and for a session that has ended. */
+  #roleOf({ name, uid, session }: TokenSubject): Role | undefined {
+    const { view } = this.#controlPlane;
+    if (session !== undefined) {
+      const isOver = session.endsMs <= this.#clock.wallMs();
+      if (isOver || hasEnded(session, view.security.endedSessions(name))) return undefined;
+    }
+    const object = view.table('token').get(name);
     if (object?.metadata.uid !== uid) return undefined;
     const { role, expiresAt } = object.spec;
     const isExpired = expiresAt !== undefined && Date.parse(expiresAt) <= this.#clock.wallMs();
@@ -177,6 +222,14 @@ function unauthenticated({ headers }: IncomingMessage): OrionError {
       : 'The token is not valid: it is of another cluster, has expired, or was revoked';
   return new OrionError('UNAUTHENTICATED', `${why}. \`orion login URL\` uses another one.`);
 }
+
+export const invalidSession = (form: CredentialForm): OrionError =>
+  new OrionError(
+    'UNAUTHENTICATED',
+    form === 'link'
+      ? 'This link was used already, or has expired. `orion ui` makes another one.'
+      : 'This session has ended: log in again.',
+  );
 
 function forbidden(caller: Caller, access: Access): OrionError {
   if (caller.kind === 'machine') {

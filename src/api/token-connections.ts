@@ -2,12 +2,15 @@
 
 import type { Clock } from '../lib/clock.ts';
 import { limits } from '../lib/limits.ts';
+import type { Session } from '../protocol/sessions.ts';
 import { cut } from './cuts.ts';
 
 /** What names a token (security/tokens.ts). */
 export interface TokenSubject {
   readonly name: string;
   readonly uid: string;
+  /** The session of the dashboard that acts for the token. */
+  readonly session?: Session;
 }
 
 interface Socket {

@@ -180,6 +180,10 @@ export const commands: readonly CommandEntry[] = [
     words: ['kind'],
   },
   {
+    path: 'ui',
+    load: async () => (await import('./ui.ts')).UiCommand,
+  },
+  {
     path: 'tui',
     load: async () => (await import('./tui.ts')).TuiCommand,
   },

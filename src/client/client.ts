@@ -28,7 +28,7 @@ import type { SealSecret } from '../protocol/secrets.ts';
 import { keepsNoSecrets } from '../protocol/security.ts';
 import type { LeaderStats } from '../protocol/watch.ts';
 import type { RebalanceAnswer } from '../protocol/rebalance.ts';
-import type { AskedToken, NewToken, WhoAmI } from '../protocol/tokens.ts';
+import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/tokens.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../protocol/usage.ts';
 import type { ArchiveStatus } from '../protocol/archives.ts';
 import { ArchiveClient, type ArchiveUpload } from './archives.ts';
@@ -410,6 +410,11 @@ export class OrionClient {
   /** The answer is the only one that has the token itself. Throws CONFLICT in an open cluster, or when the name is taken. */
   async createToken(token: AskedToken): Promise<NewToken> {
     return this.#json({ method: 'POST', path: '/api/tokens', ...jsonBody(token), key: 'new' });
+  }
+
+  /** A single-use link that logs a browser in to the dashboard, with the role of the caller. */
+  async loginLink(): Promise<LoginLink> {
+    return this.#json({ method: 'POST', path: '/api/session/links' });
   }
 
   /** The name and role that the cluster knows the caller by. */

@@ -26,7 +26,15 @@ export const copyFolder = '/opt/orion';
 const markOf = (folder: string): string => join(folder, 'copied-by-orion');
 
 /** What the program needs of its folder: the rest is for those who work on it. */
-const parts = ['package.json', 'dist/agent', 'dist/raft', 'dist/src', 'dist/tui', 'examples/systemd'];
+const parts = [
+  'package.json',
+  'dist/agent',
+  'dist/raft',
+  'dist/src',
+  'dist/tui',
+  'dist/web',
+  'examples/systemd',
+];
 
 /** The folder of package.json. */
 export const packageFolder = (mainFile: string): string => join(mainFile, '../../..');

@@ -65,6 +65,14 @@ export const limits = {
   tokensMax: 1_000,
   /** Between two looks whether the tokens of open connections are still valid, in milliseconds. */
   tokenLookMs: 1_000,
+  /** Life of the cookie and the ticket of a dashboard session, unless the page renews them, in milliseconds. */
+  sessionIdleMs: 900_000,
+  /** Life of such a session with renewals, in milliseconds. */
+  sessionLifeMs: 86_400_000,
+  /** Life of a login link, in milliseconds. */
+  loginLinkMs: 300_000,
+  /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */
+  endedSessionsMax: 100,
   /** Refused callers that wait for their answer at once; others get it without a wait, as RATE_LIMITED. */
   refusedWaitingMax: 100,
   /** Manifests in one request. */

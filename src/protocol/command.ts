@@ -35,6 +35,7 @@ import type {
   SecretRecord,
   SecurityRow,
 } from './security.ts';
+import type { Session } from './sessions.ts';
 import type { Role } from './roles.ts';
 import type { RouteSpec } from './route-schema.ts';
 
@@ -176,6 +177,8 @@ export type CommandBody =
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Changes messages of queues, for many clients at once. */
   | { readonly kind: 'queue.batch'; readonly steps: readonly QueueStep[] }
+  /** Refused if this session of the dashboard has ended already. */
+  | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
   /** Only a node that is down; its lost assignments go with it. */
   | ({ readonly kind: 'node.delete'; readonly name: string } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
@@ -480,6 +483,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'certificate.report': 2,
   'certificate.forget': 2,
   'queue.batch': 2,
+  'session.end': 2,
   'token.create': 2,
   'token.delete': 2,
   'node.delete': 1,

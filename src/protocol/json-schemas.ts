@@ -44,7 +44,13 @@ import { objectSchemas } from './objects.ts';
 import { runBodySchema } from './run-body.ts';
 import { nodeHistorySchema, serviceUsageSchema, usageSchema } from './usage.ts';
 import { secretBodySchema } from './secrets.ts';
-import { newTokenSchema, tokenBodySchema, whoAmISchema } from './tokens.ts';
+import {
+  loginLinkSchema,
+  newTokenSchema,
+  sessionAnswerSchema,
+  tokenBodySchema,
+  whoAmISchema,
+} from './tokens.ts';
 
 type ListName = `${keyof typeof objectSchemas}List`;
 
@@ -84,6 +90,8 @@ const given = {
   Problem: problemSchema,
   NewToken: newTokenSchema,
   WhoAmI: whoAmISchema,
+  SessionAnswer: sessionAnswerSchema,
+  LoginLink: loginLinkSchema,
 };
 
 /** What a peer takes, as it is sent: before defaults are filled in. */

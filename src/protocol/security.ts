@@ -3,6 +3,8 @@
 // Private keys stand here only sealed (security/sealing.ts). So a backup contains everything, and opens only with the credentials of a
 // peer, or with the recovery key.
 
+import type { EndedSessionsRow } from './sessions.ts';
+
 /** Text that only its recipients can open. */
 type Sealed = string;
 
@@ -114,7 +116,7 @@ export interface SealedSecret {
 
 export type SealedSecretRow = SealedSecret & { readonly kind: 'SealedSecret' };
 
-export type SecurityRecord = SecurityRow | CredentialRow | InviteRow | SealedSecretRow;
+export type SecurityRecord = SecurityRow | CredentialRow | InviteRow | SealedSecretRow | EndedSessionsRow;
 
 /** What a machine says of itself, and the certificate that it got. */
 export type JoinedMachine = Omit<CredentialRow, 'kind' | 'since'> & {

@@ -6,6 +6,8 @@ import { type BoxKeys, derivedKey } from './sealing.ts';
 export interface ClusterKeys {
   /** For {@link seal}: of what peers alone may read, as the private key of the authority. */
   readonly sealing: Buffer;
+  /** Seals the credentials of dashboard sessions. */
+  readonly session: Buffer;
   /** People seal their secrets for the cluster to its public key. */
   readonly box: BoxKeys;
   /** Ed25519: signs and verifies access tokens. */
@@ -16,6 +18,7 @@ export function clusterKeysOf(secret: Uint8Array): ClusterKeys {
   const token = privateKeyOf('ed25519', derivedKey(secret, 'token'));
   return {
     sealing: derivedKey(secret, 'sealing'),
+    session: derivedKey(secret, 'session'),
     box: boxKeysOf(derivedKey(secret, 'box')),
     token: { privateKey: token, publicKey: createPublicKey(token) },
   };

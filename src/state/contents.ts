@@ -84,6 +84,7 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
         break;
       case 'Security':
       case 'Credential':
+      case 'EndedSessions':
       case 'Invite':
       case 'SealedSecret':
         security.push(row);

@@ -61,6 +61,7 @@ type RecordTable =
   | 'security'
   | 'credential'
   | 'invite'
+  | 'sessions'
   | 'message'
   | 'sealed';
 
@@ -97,6 +98,8 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
       return securityKey;
     case 'Credential':
       return rowKey('credential', `${row.role}/${row.name}`);
+    case 'EndedSessions':
+      return rowKey('sessions', row.token);
     case 'Invite':
       return rowKey('invite', row.id);
     case 'Message':

@@ -8,6 +8,7 @@ import type {
   SecurityRecord,
   SecurityRow,
 } from '../protocol/security.ts';
+import type { EndedSessionsRow } from '../protocol/sessions.ts';
 import { byCodeUnits, keyOf, type RowKey, rowKey, type RowWrite, securityKey } from './row.ts';
 import { same } from './same.ts';
 import type { SecurityView } from './view.ts';
@@ -37,6 +38,10 @@ export class SecurityRecords implements SecurityView {
 
   invites(): readonly InviteRow[] {
     return this.values().filter((row) => row.kind === 'Invite');
+  }
+
+  endedSessions(token: string): EndedSessionsRow | undefined {
+    return this.#rows.get(rowKey('sessions', token)) as EndedSessionsRow | undefined;
   }
 
   secret(name: string): SealedSecretRow | undefined {

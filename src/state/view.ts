@@ -12,6 +12,7 @@ import type {
   SealedSecretRow,
   SecurityRow,
 } from '../protocol/security.ts';
+import type { EndedSessionsRow } from '../protocol/sessions.ts';
 import type { ObjectRow } from './row.ts';
 
 /** One table, readable. Iteration is in the order of names by code units. */
@@ -30,6 +31,7 @@ export interface SecurityView {
   credentials(): readonly CredentialRow[];
   /** `id`: SHA-256 of its secret, in hex. */
   invite(id: string): InviteRow | undefined;
+  endedSessions(token: string): EndedSessionsRow | undefined;
   /** What a secret of a service says. */
   secret(name: string): SealedSecretRow | undefined;
   secrets(): readonly SealedSecretRow[];

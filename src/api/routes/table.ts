@@ -9,6 +9,7 @@ import { routesOfJobs } from './jobs.ts';
 import type { Route } from './route.ts';
 import { routesOfSecrets } from './secrets.ts';
 import { routesOfSecurity } from './security.ts';
+import { routesOfSessions } from './sessions.ts';
 import { routesOfUsage } from './usage.ts';
 import { routesOfTokens } from './tokens.ts';
 import { routesOfWatches } from './watch.ts';
@@ -20,6 +21,7 @@ export const routes: readonly Route[] = [
   ...routesOfUsage,
   ...routesOfSecrets,
   ...routesOfTokens,
+  ...routesOfSessions,
   ...routesOfWatches,
   ...routesOfArchives,
   ...routesOfCluster,

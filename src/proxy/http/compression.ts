@@ -1,6 +1,7 @@
 // Text for clients that accept gzip.
 
 import { constants, createGzip, type Gzip } from 'node:zlib';
+import { acceptsGzip } from '../../lib/accept-encoding.ts';
 import type { AnswerHead } from './answer-head.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
@@ -19,9 +20,6 @@ const valueOf = (headers: readonly string[], name: string): string | undefined =
     if (headers[at]?.toLowerCase() === name) return headers[at + 1];
   return undefined;
 };
-
-const acceptsGzip = (accepted: string | undefined): boolean =>
-  accepted !== undefined && /(?:^|[, ])gzip(?! *; *q=0(?:\.0*)?(?:$|[, ]))/i.test(accepted);
 
 /** Headers for the client if this answer is compressed; undefined: it goes as it is. */
 export function compressedHeaders(exchange: Exchange, head: AnswerHead): string[] | undefined {

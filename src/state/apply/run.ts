@@ -46,6 +46,7 @@ import {
 } from './security.ts';
 import { autoscaleService } from './scaling.ts';
 import { deleteService, restartService, scaleService, setServiceConditions, undoService } from './service.ts';
+import { endSession } from './session.ts';
 import { startService, stopService } from './stopping.ts';
 import { deleteSetting, putSetting } from './setting.ts';
 import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
@@ -123,6 +124,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return forgetCertificate(overlay, command);
     case 'queue.batch':
       return applyQueueBatch(overlay, command);
+    case 'session.end':
+      return endSession(overlay, command);
     case 'token.create':
       return createToken(overlay, command);
     case 'token.delete':

@@ -35,5 +35,7 @@ export function deleteToken(overlay: Overlay, command: CommandOf<'token.delete'>
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
   overlay.delete(existing);
+  const ended = overlay.security.endedSessions(command.name);
+  if (ended !== undefined) overlay.security.delete(ended);
   return { kind: 'deleted' };
 }

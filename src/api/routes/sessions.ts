@@ -1,0 +1,34 @@
+// The routes of dashboard sessions.
+
+import { jsonAnswer, nothing, type Route, writing } from './route.ts';
+
+const common = { access: 'readonly', tag: 'tokens' } as const;
+
+export const routesOfSessions: readonly Route[] = [
+  {
+    ...common,
+    method: 'post',
+    path: '/api/session',
+    summary: 'Start or renew a session of the dashboard',
+    description:
+      'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The answer sets the cookie.',
+    answers: { 200: jsonAnswer('SessionAnswer', 'the session') },
+    errors: writing,
+  },
+  {
+    ...common,
+    method: 'delete',
+    path: '/api/session',
+    summary: 'Log out',
+    answers: { 204: nothing('no connected peer accepts the session any more') },
+    errors: writing,
+  },
+  {
+    ...common,
+    method: 'post',
+    path: '/api/session/links',
+    summary: 'Make a single-use login link for the token of the caller',
+    answers: { 200: jsonAnswer('LoginLink', 'the link') },
+    errors: [],
+  },
+];
