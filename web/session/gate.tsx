@@ -1,6 +1,38 @@
-// Shows its children once the user may read the cluster.
+// Shows its children while the user has a session, and the login view otherwise.
 
 import type { ComponentChildren } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { loginFragment } from '../../src/protocol/sessions.ts';
+import { navigate } from '../router.ts';
+import { useSignal } from '../signal.ts';
+import { Login } from './login.tsx';
+import { logInWithLink, resume, state } from './session.ts';
 
-export const SessionGate = ({ children }: { readonly children: ComponentChildren }): ComponentChildren =>
-  children;
+export function SessionGate({ children }: { readonly children: ComponentChildren }): ComponentChildren {
+  const now = useSignal(state);
+  useLayoutEffect(() => {
+    if (!takeLink()) void resume();
+    addEventListener('hashchange', takeLink); // A link that is pasted into an open tab loads no page.
+    return () => removeEventListener('hashchange', takeLink);
+  }, []);
+  if (now.kind === 'in') return children;
+  if (now.kind === 'out') return <Login notice={now.problem} />;
+  return (
+    <main class="login" aria-busy="true">
+      {now.problem !== undefined && (
+        <p class="notice warn" role="status">
+          Connecting… {now.problem}
+        </p>
+      )}
+    </main>
+  );
+}
+
+/** Logs in with the code in the URL, if there is one, and removes it from the address bar. */
+function takeLink(): boolean {
+  const { hash, pathname, search } = location;
+  if (!hash.startsWith(loginFragment)) return false;
+  navigate(pathname + search, { replace: true });
+  void logInWithLink(hash.slice(loginFragment.length));
+  return true;
+}

@@ -1,13 +1,134 @@
-// The connection of the page to its cluster, and the role of its user.
+// The connection of the page to its cluster, and the session of its user (docs/security.md).
+//
+// The page keeps no token. Its ticket stays in memory; after a reload, the HttpOnly cookie gets it another one.
 
 import { OrionClient } from '../../src/client/client.ts';
-import type { Role } from '../../src/protocol/roles.ts';
+import { Connection } from '../../src/client/connection.ts';
+import { problemError } from '../../src/client/problem.ts';
+import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { fetchHttp } from '../../src/lib/http.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { includes, type Role } from '../../src/protocol/roles.ts';
+import { ticketProtocol } from '../../src/protocol/sessions.ts';
+import type { SessionAnswer } from '../../src/protocol/tokens.ts';
+import { Signal, useSignal } from '../signal.ts';
+import { originOf, Transport } from './transport.ts';
 
-export const client = new OrionClient({ peers: [location.origin] });
-export const useSession = (): { name: string; role: Role; isLocked: boolean } => ({
-  name: '',
-  role: 'admin',
-  isLocked: false,
+type SessionState =
+  | { readonly kind: 'starting'; readonly problem?: string }
+  | { readonly kind: 'out'; readonly problem: string | undefined }
+  | ({ readonly kind: 'in' } & SessionAnswer);
+
+const path = '/api/session';
+const renewEveryMs = limits.sessionIdleMs / 3;
+const renewAgainMs = 15_000;
+const startAgainMs = 1_000;
+/** Above the longest delay with which a peer answers wrong tokens. */
+const loginMs = 10_000;
+
+export const state = new Signal<SessionState>({ kind: 'starting' });
+let timer: ReturnType<typeof setTimeout> | undefined;
+
+const ticket = (): string | undefined => (state.value.kind === 'in' ? state.value.ticket : undefined);
+
+const transport: Transport = new Transport({
+  peers: () => client.peers,
+  ticket,
+  onRefused: () => {
+    if (state.value.kind === 'in') leave('Your session has ended. Log in again to continue here.');
+  },
 });
-export const may = (_role: Role): boolean => true;
-export const logOut = (): Promise<void> => Promise.resolve();
+
+/** A client that asks `peers` in this order. */
+export const openClient = (peers: readonly string[]): OrionClient => new OrionClient({ peers }, transport);
+
+export const client = openClient([location.origin]);
+
+/** For routes that the client library does not have. It prefers the page's own peer, which alone can set the cookie. */
+export const request = (method: 'GET' | 'POST' | 'DELETE', to: string): Promise<string> =>
+  new Connection({ peers: [location.origin, ...client.peers] }, transport).text({ method, path: to });
+
+/** A WebSocket to a peer that is up. */
+export async function openSocket(to: string): Promise<WebSocket> {
+  await client.cluster();
+  const [peer = location.origin] = client.peers;
+  const current = ticket();
+  // The peer repeats the first subprotocol in its answer.
+  const protocols = current === undefined ? [] : ['orion', ticketProtocol + current];
+  return new WebSocket(originOf(peer).replace('http', 'ws') + to, protocols);
+}
+
+export function useSession(): { readonly name: string; readonly role: Role; readonly isLocked: boolean } {
+  const now = useSignal(state);
+  if (now.kind !== 'in') return { name: '', role: 'readonly', isLocked: true };
+  return { name: now.name, role: now.role, isLocked: now.ticket !== undefined };
+}
+
+/** Whether the user has at least this role. It only hides actions: the peers enforce roles. */
+export const may = (role: Role): boolean => state.value.kind === 'in' && includes(state.value.role, role);
+
+/** Continues the session of the cookie. Without one, the login view shows `problem`. */
+export async function resume(problem?: string): Promise<void> {
+  try {
+    await start({});
+  } catch (error) {
+    if (isOrionError(error, 'UNAUTHENTICATED')) return leave(problem);
+    state.set({ kind: 'starting', problem: messageOf(error) });
+    schedule(() => resume(problem), startAgainMs);
+  }
+}
+
+export async function logInWithLink(code: string): Promise<void> {
+  state.set({ kind: 'starting' });
+  await start({ authorization: `Link ${code}` }).catch((error: unknown) => resume(messageOf(error)));
+}
+
+/** Rejects with UNAUTHENTICATED for a token that is not valid. */
+export const logInWithToken = (token: string): Promise<void> => start({ authorization: `Bearer ${token}` });
+
+export async function logOut(): Promise<void> {
+  clearTimeout(timer);
+  try {
+    await request('DELETE', path);
+    leave(undefined);
+  } catch (error) {
+    if (isOrionError(error, 'UNAUTHENTICATED')) return leave(undefined);
+    const minutes = limits.sessionIdleMs / 60_000;
+    leave(
+      `The cluster could not record the logout. Close its other tabs: the session then ends within ${minutes} minutes.`,
+    );
+  }
+}
+
+async function start(headers: Readonly<Record<string, string>>): Promise<void> {
+  const sent = { method: 'POST', path, headers, signal: AbortSignal.timeout(loginMs) };
+  const { status, body } = await fetchHttp.text({ target: location.origin }, sent).catch((cause: unknown) => {
+    throw new Error(`${location.host} does not answer. Open the dashboard on another peer.`, { cause });
+  });
+  if (status !== 200) throw problemError(status, body);
+  enter(body);
+  client.cluster().catch(() => undefined); // Learns of the other peers, as every later request does.
+}
+
+async function renew(): Promise<void> {
+  const before = state.value;
+  const answer = await request('POST', path).catch(() => undefined);
+  if (state.value !== before) return;
+  if (answer === undefined) schedule(renew, renewAgainMs);
+  else enter(answer);
+}
+
+function enter(answer: string): void {
+  state.set({ kind: 'in', ...(JSON.parse(answer) as SessionAnswer) });
+  if (ticket() !== undefined) schedule(renew, renewEveryMs);
+}
+
+function leave(problem: string | undefined): void {
+  clearTimeout(timer);
+  state.set({ kind: 'out', problem });
+}
+
+function schedule(step: () => Promise<void>, afterMs: number): void {
+  clearTimeout(timer);
+  timer = setTimeout(() => void step(), afterMs);
+}

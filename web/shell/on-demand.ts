@@ -1,10 +1,7 @@
 // The large parts of the dashboard, which are loaded on demand.
 
-import type { FunctionComponent } from 'preact';
+import { lazy } from '../ui/lazy.tsx';
 
-export const Editor: FunctionComponent<{ readonly initial?: string }> = () => null;
-export const Logs: FunctionComponent<{ readonly service: string } | { readonly run: string }> = () => null;
-export const Terminal: FunctionComponent<{
-  readonly service: string;
-  readonly replicas: readonly number[];
-}> = () => null;
+export const Editor = lazy(async () => (await import('../editor/editor.tsx')).Editor);
+export const Logs = lazy(async () => (await import('../logs/logs.tsx')).Logs);
+export const Terminal = lazy(async () => (await import('../terminal/terminal.tsx')).Terminal);

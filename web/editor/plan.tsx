@@ -1,0 +1,63 @@
+// The answer to an apply or its dry run: the objects that change, field by field, and where their replicas go.
+
+import type { VNode } from 'preact';
+import { printable } from '../../src/cli/text.ts';
+import type { ApplyAnswer } from '../../src/protocol/api.ts';
+import type { ObjectDiff, PlannedReplica } from '../../src/protocol/dry-run.ts';
+import { collectionOf } from '../../src/protocol/kinds.ts';
+
+const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
+
+export function Plan({ answer }: { readonly answer: ApplyAnswer }): VNode {
+  const { status, changes, diff = [], placement = [], warnings = [] } = answer;
+  return (
+    <>
+      {warnings.map((warning) => (
+        <p key={warning} class="notice warn">
+          {printable(warning)}
+        </p>
+      ))}
+      {changes.map(({ kind, name, action }) => {
+        const title = `${kind.toLowerCase()}/${name}`;
+        const isLinked = status === 'accepted' && action !== 'deleted';
+        const fields =
+          action === 'deleted' ? [] : diff.filter((one) => one.kind === kind && one.name === name);
+        const replicas = placement.filter(({ service }) => kind === 'Service' && service === name);
+        return (
+          <div key={title} class="plan-object">
+            <div class="row spread">
+              <h3>{isLinked ? <a href={`/${collectionOf(kind)}/${name}`}>{title}</a> : title}</h3>
+              <span class={`badge ${tones[action]}`}>
+                {status === 'dryRun' && action !== 'unchanged' ? `will be ${action}` : action}
+              </span>
+            </div>
+            {fields.map((field) => (
+              <Field key={field.path} {...field} />
+            ))}
+            {replicas.length > 0 && <p class="dim small">Replicas: {placesOf(replicas)}</p>}
+          </div>
+        );
+      })}
+    </>
+  );
+}
+
+function Field({ path, before, after }: ObjectDiff): VNode {
+  const text = (value: unknown): string => printable(`${path}: ${JSON.stringify(value)}`);
+  return (
+    <>
+      {before !== undefined && <del class="mono bad">- {text(before)}</del>}
+      {after !== undefined && <ins class="mono good">+ {text(after)}</ins>}
+    </>
+  );
+}
+
+/** `2 on pi-1, 1 on pi-2`. */
+function placesOf(replicas: readonly PlannedReplica[]): string {
+  const counts = new Map<string, number>();
+  for (const { node, reason = 'no node fits' } of replicas) {
+    const place = node === null ? `unplaced (${reason})` : `on ${node}`;
+    counts.set(place, (counts.get(place) ?? 0) + 1);
+  }
+  return [...counts].map(([place, count]) => `${count} ${place}`).join(', ');
+}

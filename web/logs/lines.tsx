@@ -1,0 +1,100 @@
+// The scrolling list of a log. Rows have one height, and only those near the viewport are in the document.
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { printable } from '../../src/cli/text.ts';
+import { levelOf, type LogLevel } from '../../src/protocol/log-level.ts';
+import type { LogLine } from '../../src/protocol/logs.ts';
+import type { LogBuffer } from './buffer.ts';
+
+const rowPx = 20;
+const spareRows = 15;
+const replicaTones = ['accent', 'good', 'warn', 'dim'];
+const levelTones: Partial<Record<LogLevel, string>> = { warn: 'warn', error: 'bad', fatal: 'bad' };
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
+
+/** Escape sequences stay readable, and have no effect. */
+export const asText = (line: string): string =>
+  printable(line.replaceAll('\x1b', '\\e').replaceAll('\t', '    '));
+
+interface LinesProps {
+  readonly buffer: LogBuffer;
+  readonly isFollowing: boolean;
+  /** The user scrolled away from the end, or back to it. */
+  readonly onFollow: (isFollowing: boolean) => void;
+  readonly emptyText: string;
+}
+
+export function Lines({ buffer, isFollowing, onFollow, emptyText }: LinesProps): VNode {
+  const { shown, dropped } = buffer;
+  const box = useRef<HTMLDivElement>(null);
+  /** As of the last render or scroll event. */
+  const last = useRef({ top: 0, dropped }).current;
+  const [top, setTop] = useState(0);
+
+  const onScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): boolean => {
+    const isAtEnd = scrollHeight - clientHeight - scrollTop < 2;
+    const hasLeft = scrollTop < last.top && !isAtEnd;
+    if (hasLeft || (scrollTop > last.top && isAtEnd)) onFollow(isAtEnd);
+    last.top = scrollTop;
+    setTop(scrollTop);
+    return hasLeft;
+  };
+
+  useLayoutEffect(() => {
+    const element = box.current;
+    if (element === null) return;
+    if (!isFollowing && dropped > last.dropped)
+      element.scrollTop = last.top - (dropped - last.dropped) * rowPx;
+    // New lines may be drawn between the user's scrolling and its event.
+    else if (isFollowing && !onScroll(element)) element.scrollTop = element.scrollHeight;
+    Object.assign(last, { top: element.scrollTop, dropped });
+    setTop(element.scrollTop);
+  }, [shown, shown.length, dropped, isFollowing]);
+
+  const rows = Math.ceil(innerHeight / rowPx) + 2 * spareRows;
+  const first = Math.max(0, Math.min(Math.floor(top / rowPx) - spareRows, shown.length - rows));
+  return (
+    <div
+      ref={box}
+      class="log mono"
+      role="log"
+      aria-live="off"
+      aria-label="Log lines"
+      tabIndex={0}
+      onScroll={(event) => onScroll(event.currentTarget)}
+    >
+      {shown.length === 0 && <p class="dim">{emptyText}</p>}
+      <div
+        style={{
+          height: `${shown.length * rowPx}px`,
+          paddingTop: `${first * rowPx}px`,
+          '--row': `${rowPx}px`,
+        }}
+      >
+        {shown.slice(first, first + rows).map((line, at) => (
+          <Line key={dropped + first + at} line={line} buffer={buffer} />
+        ))}
+      </div>
+    </div>
+  );
+}
+
+function Line({ line, buffer }: { readonly line: LogLine; readonly buffer: LogBuffer }): VNode {
+  const { index, time, skipped, missing } = line;
+  const date = new Date(time);
+  const tone = (skipped ?? missing) === undefined ? levelTones[levelOf(line.line) ?? 'info'] : 'warn';
+  return (
+    <div class="log-line">
+      <time class="dim" dateTime={time} title={date.toString()}>
+        {Number.isNaN(date.getTime()) ? time : clock.format(date)}
+      </time>{' '}
+      <span class={`log-replica ${replicaTones[index % replicaTones.length]}`}>{index}</span>{' '}
+      <span class={tone}>
+        {buffer
+          .split(line.line)
+          .map((part, at) => (at % 2 === 0 ? asText(part) : <mark key={at}>{asText(part)}</mark>))}
+      </span>
+    </div>
+  );
+}

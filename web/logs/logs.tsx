@@ -1,0 +1,104 @@
+// The merged logs of a service's replicas, or the log of a run.
+
+import './logs.css';
+import type { VNode } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { limits } from '../../src/lib/limits.ts';
+import type { LogLine } from '../../src/protocol/logs.ts';
+import { useParam } from '../router.ts';
+import { asText, Lines } from './lines.tsx';
+import { useLogStream } from './stream.ts';
+
+const tailDefault = 1_000;
+const tails = [limits.logTailLines, tailDefault, limits.logTailLinesMax];
+
+export function Logs(props: { readonly service: string } | { readonly run: string }): VNode {
+  const source = 'service' in props ? props.service : `run/${props.run}`;
+  const [search, setSearch] = useParam('search');
+  const [replica, setReplica] = useParam('replica');
+  const [kind, setKind] = useParam('log');
+  const [tailText, setTail] = useParam('tail');
+  const [isFollowing, setFollowing] = useState(true);
+  const tail = tails.find((one) => String(one) === tailText) ?? tailDefault;
+  const { buffer, problem, isComplete } = useLogStream({
+    source,
+    replica: replica === '' ? undefined : Number(replica),
+    tail,
+    previous: kind === 'previous',
+    access: kind === 'access',
+  });
+  useMemo(() => buffer.search(search), [buffer, search]);
+  const { all, shown } = buffer;
+  const noLines = isComplete ? 'This log is empty.' : 'No lines yet. New ones appear here.';
+
+  return (
+    <section class="logs stack" aria-label="Logs">
+      <div class="row">
+        <input
+          type="search"
+          aria-label="Search logs"
+          placeholder="Search logs"
+          maxLength={limits.logGrepChars}
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        {replica !== '' && (
+          <button type="button" title="Show all replicas" onClick={() => setReplica('')}>
+            Replica {replica} ×
+          </button>
+        )}
+        {'service' in props && (
+          <select
+            aria-label="Kind of log"
+            value={kind}
+            onChange={(event) => setKind(event.currentTarget.value)}
+          >
+            <option value="">Output</option>
+            <option value="previous">Earlier runs</option>
+            <option value="access">Requests</option>
+          </select>
+        )}
+        <select
+          aria-label="Lines of each replica to start with"
+          value={tail}
+          onChange={(event) => setTail(event.currentTarget.value)}
+        >
+          {tails.map((one) => (
+            <option key={one} value={one}>
+              Last {one.toLocaleString()}
+            </option>
+          ))}
+        </select>
+        <button type="button" aria-pressed={isFollowing} onClick={() => setFollowing(!isFollowing)}>
+          Follow
+        </button>
+        <button type="button" disabled={shown.length === 0} onClick={() => download(source, shown)}>
+          Download
+        </button>
+      </div>
+      {problem !== undefined && (
+        <p class="notice warn" role="alert">
+          {problem}
+        </p>
+      )}
+      <Lines
+        buffer={buffer}
+        isFollowing={isFollowing}
+        onFollow={setFollowing}
+        emptyText={all.length === 0 ? noLines : 'No line matches the search.'}
+      />
+      <p class="dim small">
+        {search !== '' && `${shown.length.toLocaleString()} of `}
+        {all.length.toLocaleString()} {all.length === 1 ? 'line' : 'lines'}
+        {buffer.dropped > 0 && ', older ones were dropped'}
+      </p>
+    </section>
+  );
+}
+
+function download(source: string, lines: readonly LogLine[]): void {
+  const text = lines.map(({ index, time, line }) => `${index} ${time} ${asText(line)}\n`).join('');
+  const href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
+  Object.assign(document.createElement('a'), { href, download: `${source}.log` }).click();
+  URL.revokeObjectURL(href);
+}

@@ -1,0 +1,87 @@
+// Reads a log into a buffer while the tab is visible, and renders at most once per frame.
+
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { pause } from '../../src/client/pause.ts';
+import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { SeenLines } from '../../src/protocol/seen-lines.ts';
+import { client } from '../session/session.ts';
+import { LogBuffer } from './buffer.ts';
+
+const retryMs = 2_000;
+
+interface LogQuery {
+  /** The name of a service, or `run/NAME`. */
+  readonly source: string;
+  readonly replica: number | undefined;
+  readonly tail: number;
+  readonly previous: boolean;
+  readonly access: boolean;
+}
+
+class LogStream {
+  readonly buffer = new LogBuffer();
+  problem: string | undefined;
+  isComplete = false;
+  readonly #seen = new SeenLines();
+  readonly #query: LogQuery;
+
+  constructor(query: LogQuery) {
+    this.#query = query;
+  }
+
+  /** Continues after the last line of an earlier call. */
+  async read(signal: AbortSignal, onChange: () => void): Promise<void> {
+    const { source, ...options } = this.#query;
+    while (!signal.aborted && !this.isComplete) {
+      const tail = this.#seen.isEmpty ? options.tail : limits.logTailLinesMax;
+      this.#seen.resume();
+      try {
+        await client.cluster(); // A quiet log gives no other sign that the peers are back.
+        this.problem = undefined;
+        onChange();
+        for await (const line of client.logs(source, {
+          ...options,
+          tail,
+          follow: !options.previous,
+          signal,
+        })) {
+          if (signal.aborted) return;
+          if (this.#seen.isNew(line)) this.buffer.add(line);
+          onChange();
+        }
+        if (!signal.aborted) this.isComplete = true;
+      } catch (error) {
+        this.problem = messageOf(error);
+        this.isComplete = isOrionError(error, 'NOT_FOUND', 'MALFORMED', 'FORBIDDEN');
+      }
+      onChange();
+      await pause(retryMs);
+    }
+  }
+}
+
+export function useLogStream(query: LogQuery): LogStream {
+  const stream = useMemo(() => new LogStream(query), [JSON.stringify(query)]);
+  const [, setDrawnMs] = useState(0);
+  useEffect(() => {
+    let reading: AbortController | undefined;
+    let frame: number | undefined;
+    const draw = (nowMs: number): void => {
+      frame = undefined;
+      setDrawnMs(nowMs);
+    };
+    const onVisibility = (): void => {
+      reading?.abort();
+      reading = new AbortController();
+      if (!document.hidden) void stream.read(reading.signal, () => (frame ??= requestAnimationFrame(draw)));
+    };
+    onVisibility();
+    document.addEventListener('visibilitychange', onVisibility);
+    return () => {
+      document.removeEventListener('visibilitychange', onVisibility);
+      reading?.abort();
+    };
+  }, [stream]);
+  return stream;
+}

@@ -1,0 +1,68 @@
+// The login view of a locked cluster.
+
+import './login.css';
+import type { VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import logo from '../logo.svg';
+import { logInWithToken } from './session.ts';
+
+const invalidToken =
+  'This token is not valid. It is incomplete, has expired, was revoked, or is of another cluster.';
+
+export function Login({ notice }: { readonly notice: string | undefined }): VNode {
+  const field = useRef<HTMLInputElement>(null);
+  const [problem, setProblem] = useState<string>();
+  const [isBusy, setBusy] = useState(false);
+  useEffect(() => {
+    document.title = 'Log in · orion';
+    field.current?.focus();
+  }, []);
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    const token = field.current?.value.replaceAll(/\s/g, '') ?? ''; // Terminals wrap long tokens.
+    if (!/^[\w.-]+$/.test(token)) return setProblem(invalidToken);
+    setBusy(true);
+    logInWithToken(token).catch((error: unknown) => {
+      setProblem(isOrionError(error, 'UNAUTHENTICATED') ? invalidToken : messageOf(error));
+      setBusy(false);
+      field.current?.select();
+    });
+  };
+
+  return (
+    <main class="login">
+      <form class="card stack" onSubmit={submit}>
+        <header>
+          <img src={logo} alt="" width={44} height={44} />
+          <h1>Log in to orion</h1>
+          <p class="dim">{location.host}</p>
+        </header>
+        {(problem ?? notice) !== undefined && (
+          <p class={`notice ${problem === undefined ? 'warn' : 'bad'}`} role="alert">
+            {problem ?? notice}
+          </p>
+        )}
+        <label class="field strong">
+          Access token
+          <input
+            ref={field}
+            type="password"
+            name="token"
+            autocomplete="current-password"
+            required
+            aria-invalid={problem !== undefined}
+          />
+        </label>
+        <button class="primary" type="submit" disabled={isBusy}>
+          Log in
+        </button>
+        <p class="dim small">
+          Or run <code>orion ui</code>, which opens this page logged in. Administrators make tokens with{' '}
+          <code>orion token create</code>.
+        </p>
+      </form>
+    </main>
+  );
+}

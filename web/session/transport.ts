@@ -1,0 +1,104 @@
+// How the page sends requests to peers: with the ticket of its session, and away from a peer that has gone silent.
+//
+// A killed peer closes its connections, and the client library moves on at once. A peer that lost power or its network closes nothing,
+// and the library would wait for seconds. So the page pings the peers of its open streams, and leaves one that another peer outruns.
+
+import { pause } from '../../src/client/pause.ts';
+import { firstAnswer } from '../../src/client/race.ts';
+import { withinMs } from '../../src/client/time-limit.ts';
+import { fetchHttp, type Http, type HttpRequest } from '../../src/lib/http.ts';
+
+const pingEveryMs = 400;
+const pingMs = 3_000;
+/** Requests to a silent peer fail at once for this long, so that clients choose another one. */
+const avoidMs = 1_500;
+
+/** With the scheme of the page: the members of a cluster that was locked later keep their `http:` URLs. */
+export const originOf = (peer: string): string => peer.replace(/^https?:/, location.protocol);
+
+/** Rejects unless this page can use the peer. */
+export async function ping(peer: string, stop?: AbortSignal): Promise<void> {
+  await withinMs(
+    pingMs,
+    (signal) => fetchHttp.text({ target: originOf(peer) }, { path: '/livez', signal }),
+    stop,
+  );
+}
+
+interface TransportOptions {
+  readonly peers: () => readonly string[];
+  readonly ticket: () => string | undefined;
+  /** A peer answered 401 to the current ticket. */
+  readonly onRefused: () => void;
+}
+
+export class Transport implements Http {
+  readonly #options: TransportOptions;
+  /** By peer: ends its reads. It stays aborted while the peer is avoided. */
+  readonly #reads = new Map<string, AbortController>();
+  readonly #streams = new Set<{ readonly peer: string }>();
+  #isPinging = false;
+
+  constructor(options: TransportOptions) {
+    this.#options = options;
+  }
+
+  readonly text: Http['text'] = ({ target }, request) =>
+    this.#send(target, request, (sent) => fetchHttp.text({ target: originOf(target) }, sent));
+
+  readonly stream: Http['stream'] = async ({ target }, request) => {
+    const { status, body } = await this.#send(target, request, (sent) =>
+      fetchHttp.stream({ target: originOf(target) }, sent),
+    );
+    return { status, body: this.#watched(target, body) };
+  };
+
+  async #send<T extends { readonly status: number }>(
+    peer: string,
+    request: HttpRequest,
+    send: (request: HttpRequest) => Promise<T>,
+  ): Promise<T> {
+    const { method = 'GET', headers, signal } = request;
+    const ticket = this.#options.ticket();
+    const reads = this.#reads.get(peer) ?? new AbortController();
+    this.#reads.set(peer, reads);
+    const answer = await send({
+      ...request,
+      headers: { ...headers, ...(ticket !== undefined && { authorization: `Ticket ${ticket}` }) },
+      signal: method === 'GET' ? AbortSignal.any([signal, reads.signal]) : signal,
+    });
+    if (answer.status === 401 && ticket === this.#options.ticket()) this.#options.onRefused();
+    return answer;
+  }
+
+  async *#watched(peer: string, body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const stream = { peer };
+    this.#streams.add(stream);
+    if (!this.#isPinging) void this.#keepPinging();
+    try {
+      yield* body;
+    } finally {
+      this.#streams.delete(stream);
+    }
+  }
+
+  async #keepPinging(): Promise<void> {
+    this.#isPinging = true;
+    while (this.#streams.size > 0) {
+      await pause(pingEveryMs);
+      const peers = new Set([...this.#streams].map(({ peer }) => peer));
+      await Promise.all([...peers].map((peer) => this.#leaveIfSilent(peer)));
+    }
+    this.#isPinging = false;
+  }
+
+  async #leaveIfSilent(peer: string): Promise<void> {
+    const others = this.#options.peers().filter((other) => originOf(other) !== originOf(peer));
+    if (others.length === 0) return;
+    const first = await firstAnswer([peer, ...others], ping, () => {});
+    if (first === undefined || first.peer === peer) return;
+    const reads = this.#reads.get(peer);
+    reads?.abort(new DOMException(`${peer} does not answer`, 'TimeoutError'));
+    setTimeout(() => this.#reads.get(peer) === reads && this.#reads.delete(peer), avoidMs);
+  }
+}
