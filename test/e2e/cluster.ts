@@ -24,6 +24,8 @@ import { until } from './until.ts';
 export interface ClusterOptions {
   /** Default 3. */
   readonly peers?: number;
+  /** Loopback addresses of the peers. Default: 127.0.0.1 for all. */
+  readonly hosts?: readonly string[];
   /** Default 1. */
   readonly agents?: number;
   /** Further arguments of `orion agent start`. */
@@ -96,7 +98,13 @@ export class Cluster {
     const count = options.peers ?? 3;
     const ports = await freePorts(count * 2);
     const peers = Array.from({ length: count }, (_, i) =>
-      makePeer({ folder, id: `peer-${i + 1}`, ports: [ports[i * 2], ports[i * 2 + 1]], join: [] }),
+      makePeer({
+        folder,
+        id: `peer-${i + 1}`,
+        ports: [ports[i * 2], ports[i * 2 + 1]],
+        join: [],
+        host: options.hosts?.[i] ?? '127.0.0.1',
+      }),
     );
     const cluster = new Cluster(folder, peers);
     writeFileSync(cluster.configFile, configOf(peers));

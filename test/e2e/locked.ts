@@ -50,7 +50,10 @@ async function equip(cluster: Cluster): Promise<Signer> {
     ...cluster.peers.map(({ id }) => ({ role: 'peer', name: id }) as const),
     ...cluster.agents.map(({ id }) => ({ role: 'agent', name: id }) as const),
   ];
-  const machines = await Promise.all(identities.map((identity) => machineOf(signer, identity, nowMs)));
+  const addresses = [...new Set(cluster.peers.map(({ api }) => new URL(api).hostname))];
+  const machines = await Promise.all(
+    identities.map((identity) => machineOf(signer, identity, addresses, nowMs)),
+  );
   const secret = newSecret(1);
   const recovery = newRecoveryKey().publicKey;
   const boxes = [
@@ -79,9 +82,9 @@ async function equip(cluster: Cluster): Promise<Signer> {
   return signer;
 }
 
-async function machineOf(signer: Signer, identity: Identity, nowMs: number) {
+async function machineOf(signer: Signer, identity: Identity, addresses: readonly string[], nowMs: number) {
   const { publicKey, privateKey, box } = newMachineKeys();
-  const subject = { identity, publicKey, addresses: ['127.0.0.1'] };
+  const subject = { identity, publicKey, addresses };
   const { certificate, issued } = await certify(signer, subject, { nowMs, issue: issueHere });
   const credentials: Credentials = {
     certificates: [certificate],
