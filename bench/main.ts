@@ -20,6 +20,7 @@ import { benchTui } from './tui.ts';
 import { benchTuiHeap } from './tui-heap.ts';
 import { benchWake } from './wake.ts';
 import { benchWear } from './wear.ts';
+import { benchWeb } from './web.ts';
 
 const count = (byDefault: number, at = 3): number => Number(process.argv[at] ?? byDefault);
 
@@ -52,6 +53,7 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
   wake: { usage: 'wake [PAIRS] [START DELAY MS]', run: () => benchWake(count(10), count(0, 4)) },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
+  web: { usage: 'web [SECONDS]', run: () => benchWeb(count(20)) },
 };
 
 const bench = benches[process.argv[2] ?? ''];

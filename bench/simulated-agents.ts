@@ -1,5 +1,6 @@
 // Simulated agents, to be run as a process of its own: `simulated-agents.js COUNT URL…`. Each holds a real session with the
 // leader and reports every replica that it is told of as running, or as stopped, without starting anything.
+// A number on standard input makes them report that many restarts a second from then on.
 
 import { WebSocket } from 'ws';
 import { agentProtocolVersion, type AgentDown, type AgentUp, type Assigned } from '../src/protocol/agent.ts';
@@ -16,6 +17,8 @@ class SimulatedAgent {
   #sequence = 0;
   #next: number;
   #beat: NodeJS.Timeout | undefined;
+  #send: ((message: AgentUp) => void) | undefined;
+  #restarts = 0;
 
   constructor(number: number, peers: readonly string[]) {
     this.#node = `node-${String(number).padStart(4, '0')}`;
@@ -37,7 +40,25 @@ class SimulatedAgent {
     socket.on('error', () => undefined); // 'close' follows
     socket.on('close', () => {
       clearInterval(this.#beat);
+      this.#send = undefined;
       setTimeout(() => this.connect(leader ?? undefined), leader === null ? retryMs : 0);
+    });
+  }
+
+  /** Reports a restart of its replicas in turn. */
+  restartOne(): void {
+    const assignmentId = [...this.#running][this.#restarts % this.#running.size];
+    if (assignmentId === undefined) return;
+    this.#restarts += 1;
+    this.#sequence += 1;
+    const restarts = Math.ceil(this.#restarts / this.#running.size);
+    this.#send?.({
+      type: 'status',
+      assignmentId,
+      sequence: this.#sequence,
+      state: 'running',
+      ports: {},
+      restarts,
     });
   }
 
@@ -58,6 +79,7 @@ class SimulatedAgent {
 
   #onMessage(message: AgentDown, send: (message: AgentUp) => void): void {
     if (message.type === 'welcome') {
+      this.#send = send;
       this.#beat = setInterval(() => {
         send({ type: 'heartbeat', timestamp: Date.now(), metrics: { cpu: 0, memory: 0 } });
       }, message.heartbeatMs);
@@ -88,4 +110,14 @@ class SimulatedAgent {
 }
 
 const [count, ...peers] = process.argv.slice(2);
-for (let number = 0; number < Number(count); number += 1) new SimulatedAgent(number, peers).connect();
+const agents = Array.from({ length: Number(count) }, (_, number) => new SimulatedAgent(number, peers));
+for (const agent of agents) agent.connect();
+
+process.stdin.once('data', (perSecond: Buffer) => {
+  const startMs = performance.now();
+  let sent = 0;
+  setInterval(() => {
+    const due = (Number(perSecond.toString()) * (performance.now() - startMs)) / 1_000;
+    for (; sent < due; sent += 1) agents[sent % agents.length]?.restartOne();
+  }, 5);
+});

@@ -62,3 +62,9 @@ export async function violations(page: Page): Promise<readonly string[]> {
   );
   return found.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
 }
+
+/** Tells the page that its tab is hidden or shown: a headless browser never hides one. */
+export async function setHidden(page: Page, isHidden: boolean): Promise<void> {
+  await page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'))`);
+}

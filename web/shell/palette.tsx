@@ -82,10 +82,9 @@ function choose(entry: Entry | undefined): void {
 function Palette(): VNode {
   const [{ text, index }, setState] = useState({ text: '', index: 0 });
   const entries = useMemo(() => search(text), [text]); // the list must not move under the user's hand
-  useLayoutEffect(
-    () => void document.querySelector(`#entry-${index}`)?.scrollIntoView({ block: 'nearest' }),
-    [index],
-  );
+  useLayoutEffect(() => {
+    document.querySelector(`#entry-${index}`)?.scrollIntoView({ block: 'nearest' });
+  }, [index]);
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: entries.length - 1 }[event.key];
     if (event.key === 'Enter') choose(entries[index]);

@@ -2,7 +2,7 @@
 
 import 'uplot/dist/uPlot.min.css';
 import type { VNode } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
 import { newestOf, peakOf, type Series } from '../../tui/model/graph.ts';
 import { minuteText, timeText } from './text.tsx';
@@ -39,7 +39,7 @@ export function Chart(props: ChartProps): VNode {
   const startMs = endMs - Math.max(3 * minuteMs, (series.length - 1) * stepMs);
   const marks = props.marks.filter(({ wallMs }) => wallMs >= startMs && wallMs <= endMs);
   const scheme = `${document.documentElement.dataset.theme} ${matchMedia('(prefers-color-scheme: dark)').matches}`;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const target = element.current;
     if (target === null) return undefined;
     const hooks = {
@@ -58,7 +58,7 @@ export function Chart(props: ChartProps): VNode {
   const value = time === undefined ? newestOf(series) : series[hovered];
   const deployments = marks.map(({ label, wallMs }) => `; deployed ${label} at ${timeText(wallMs)}`).join('');
   return (
-    <figure class="card tile chart">
+    <figure>
       <figcaption>
         <h2>{title}</h2>
         <strong>{typeof value === 'number' ? format(value) : '–'}</strong>{' '}

@@ -35,19 +35,21 @@ export function Regarding({ event }: { readonly event: Event }): VNode {
   );
 }
 
+const cell =
+  (show: (event: Event) => VNode) =>
+  (name: string): VNode | undefined => {
+    const event = store.world.events.get(name);
+    return event && show(event);
+  };
+
+const cells = {
+  LAST: cell((event) => <Link to={refOf(event)} text={timeText(event.status.lastSeen)} />),
+  OBJECT: cell((event) => <Regarding event={event} />),
+  FIRST: null,
+};
+
 export function Events({ subject }: Partial<About>): VNode {
   const context = store.context(subject);
-  const cell =
-    (show: (event: Event) => VNode) =>
-    (name: string): VNode | undefined => {
-      const event = store.world.events.get(name);
-      return event && show(event);
-    };
-  const cells = {
-    LAST: cell((event) => <Link to={refOf(event)} text={timeText(event.status.lastSeen)} />),
-    OBJECT: cell((event) => <Regarding event={event} />),
-    FIRST: null,
-  };
   return (
     <>
       <Timeline events={eventsOf(context).toSorted(latestFirst)} />

@@ -9,7 +9,8 @@ import { duration } from '../../tui/model/wording.ts';
 import { useAnswer } from '../live/answers.ts';
 import { store } from '../live/store.ts';
 import { client } from '../session/session.ts';
-import { Chart, type Graph, type Mark } from '../ui/chart.tsx';
+import type { Graph, Mark } from '../ui/chart.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { isDeployment } from './events.tsx';
 import type { About } from './lists.tsx';
 
@@ -19,6 +20,8 @@ interface Usage {
   readonly stepSeconds: number;
   readonly endMs: number;
 }
+
+const Chart = lazy(async () => (await import('../ui/chart.tsx')).Chart);
 
 const sum = (a: number, b: number): number => a + b;
 
@@ -92,7 +95,9 @@ export function Graphs({ subject }: About): VNode {
   return (
     <div class="cards">
       {graphs.map((graph) => (
-        <Chart key={graph.title} {...graph} {...shared} stepMs={stepSeconds * 1_000} />
+        <div key={graph.title} class="card tile chart">
+          <Chart {...graph} {...shared} stepMs={stepSeconds * 1_000} />
+        </div>
       ))}
     </div>
   );
