@@ -61,6 +61,31 @@ test('an expression that takes other engines years is answered', () => {
   expect(matches('(((((){9999}){9999}){9999}){9999}){9999}b', 'ab')).toBe(true);
 });
 
+const randomLine = (prng: Prng, length: number): string =>
+  Array.from({ length }, () => 'aac '.charAt(prng.fraction() * 4)).join('');
+
+// With a remembered state for each unit, these lines take minutes.
+test('long lines are answered although each unit leads to a new state', () => {
+  const prng = new Prng(1);
+  const pattern = new LinePattern('a.{900}b', { ignoreCase: false });
+  for (let i = 0; i < 60; i += 1) {
+    const line = `${randomLine(prng, 16_384)}b`;
+    expect(pattern.matches(line)).toBe(line.at(-902) === 'a');
+  }
+});
+
+test.each([String.raw`\ba.{70}\Bb$`, 'a(a|c| ){40}b', 'c.{50,51}(ac)*b'])(
+  '/%s/ finds what JavaScript finds where states are not remembered',
+  (source) => {
+    const prng = new Prng(2);
+    const pattern = new LinePattern(source, { ignoreCase: false });
+    const lines = Array.from({ length: 100 }, () => `${randomLine(prng, 500)}b`);
+    const expected = lines.map((line) => new RegExp(source).test(line));
+    expect(lines.map((line) => pattern.matches(line))).toEqual(expected);
+    expect(new Set(expected).size).toBe(2);
+  },
+);
+
 test.each([
   ['a(b', 'a "(" without its ")" at character 4'],
   ['a)', 'a ")" without its "("'],
@@ -71,6 +96,7 @@ test.each([
   ['a(?=b)', 'a condition on what stands before or after'],
   [String.raw`\q`, String.raw`"\q", which means nothing here at character 1`],
   ['(a{1000}){1000}', 'too large'],
+  ['a(.|.){330}b', 'too large'],
 ])('%s is refused: %s', (source, message) => {
   expect(() => matches(source, '')).toThrow(message);
 });
