@@ -7,6 +7,7 @@ import { isOrionError, OrionError } from '../lib/errors.ts';
 import { namePattern, nameRule } from '../protocol/names.ts';
 import type { Service } from '../protocol/objects.ts';
 import { imageProgram } from '../starting/images.ts';
+import { hasSameOrigin } from '../starting/origin.ts';
 import { programAt } from '../starting/paths.ts';
 import type { Program } from '../starting/program.ts';
 import { type PublishedPort, startedService } from '../starting/service.ts';
@@ -25,7 +26,7 @@ export class StartCommand extends FollowCommand {
     category: 'Services',
     description: 'Run a stopped service again, or a program, folder or image without a manifest.',
     details:
-      'NAME is a service if there is one of that name, otherwise a file or folder, otherwise a container image. The files of a folder are sent to the nodes, where its packages are installed. Started again, a path brings the changed files; replicas, variables and ports stay as they are. `orion export` prints the manifest.',
+      'NAME is a service if there is one of that name, otherwise a file or folder, otherwise a container image. The files of a folder are sent to the nodes, where its packages are installed. Started again, a path brings the changed files; replicas, variables and ports stay as they are. A service that came from another folder or image is replaced only if `--name` names it. `orion export` prints the manifest.',
     examples: [
       ['An app, at port 3000 of every node', '$0 start app.js --port 3000'],
       ['The project in this folder, twice', '$0 start . --replicas 2'],
@@ -91,6 +92,10 @@ export class StartCommand extends FollowCommand {
     const { owner = name } = existing?.metadata ?? {};
     if (owner !== name) {
       const message = `${objectName('service', name)} belongs to the manifest "${owner}": apply that, or choose another name with --name`;
+      throw new OrionError('CONFLICT', message);
+    }
+    if (existing !== undefined && this.name === undefined && !hasSameOrigin(existing, program)) {
+      const message = `${objectName('service', name)} exists, and was not started from "${given}": choose another name with --name, or replace it with --name ${name}`;
       throw new OrionError('CONFLICT', message);
     }
     if (program.fields['image'] !== undefined) await assertContainers(client, given);

@@ -5,6 +5,7 @@
 import { isHttpPort } from '../importing/image-ports.ts';
 import { askedIn } from '../protocol/manifest.ts';
 import type { Service } from '../protocol/objects.ts';
+import { withOrigin } from './origin.ts';
 import type { Program } from './program.ts';
 
 /** `--port 8080:80`. */
@@ -38,7 +39,7 @@ export function startedService(
   const { ports, notes } = portsOf(program, publish);
   const service = {
     name,
-    ...(existing !== undefined && { labels: existing.metadata.labels }),
+    labels: withOrigin(existing?.metadata.labels ?? {}, program),
     ...kept,
     ...program.fields,
     ...((existing === undefined || publish !== undefined) && ports.length > 0 && { ports }),

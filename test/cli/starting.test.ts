@@ -1,7 +1,14 @@
 // `orion start` of something new: what the cluster is asked for, and what is refused before.
 
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { parseManifests } from '../../src/protocol/manifest.ts';
+import { present } from '../../src/lib/assert.ts';
+import { hasSameOrigin } from '../../src/starting/origin.ts';
+import { programAt } from '../../src/starting/paths.ts';
+import { startedService } from '../../src/starting/service.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -65,7 +72,7 @@ test('an image runs under its name, at the port that is asked for', async () => 
 
 test('started again, it keeps what is not said anew, and runs even if it was stopped', async () => {
   const web = service('web');
-  const spec = { ...web.spec, replicas: 5, env: { A: '1', B: '1' }, stopped: true };
+  const spec = { ...web.spec, image: 'me/web:3', replicas: 5, env: { A: '1', B: '1' }, stopped: true };
   const existing = { body: { ...web, spec } };
   const answers = { 'GET /api/services/web': existing, 'POST /api/services/web/start': existing };
   const { exitCode, specs } = await started(['me/web:4', '-e', 'B=2'], answers);
@@ -74,6 +81,30 @@ test('started again, it keeps what is not said anew, and runs even if it was sto
     { image: 'me/web:4', runtime: 'container', replicas: 5, env: { A: '1', B: '2' } },
   ]);
   expect(apis[0]?.asked.at(-1)?.url).toBe('/api/services/web/start');
+});
+
+test('a folder updates the service that was started from it, and no other of the same name', async () => {
+  const [own, other] = [join(await tempDirectory(), 'web'), join(await tempDirectory(), 'web')];
+  for (const folder of [own, other]) {
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'index.html'), 'hello');
+  }
+  const program = present(programAt(own, {}, '/'), 'it is a site');
+  const wishes = { name: 'web', publish: undefined, replicas: undefined, env: {} };
+  const manifest = startedService(program, wishes, undefined).manifest as {
+    spec: { services: [{ labels: Record<string, string> }] };
+  };
+  const web = service('web');
+  web.metadata.labels = manifest.spec.services[0].labels;
+  expect(hasSameOrigin(web, program)).toBe(true);
+  const { stderr, specs } = await started([other], { 'GET /api/services/web': { body: web } });
+  expect([stderr, specs]).toEqual([expect.stringContaining('or replace it with --name web'), []]);
+});
+
+test('an unrelated service is replaced only if --name names it', async () => {
+  const answers = { 'GET /api/services/web': { body: service('web') } };
+  expect((await started(['me/web'], answers)).specs).toEqual([]);
+  expect((await started(['me/web', '--name', 'web'], answers)).specs).toHaveLength(1);
 });
 
 test.each([
