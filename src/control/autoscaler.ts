@@ -11,7 +11,7 @@ import { LeaderSteps } from '../lib/leader-steps.ts';
 import { isOrionError, passingCodes } from '../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
 import type { Service } from '../protocol/objects.ts';
-import { downSecondsDefault, type Scale } from '../protocol/scaling.ts';
+import { scaleDefaults, type Scale } from '../protocol/scaling.ts';
 import type { View } from '../state/view.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
 
@@ -72,7 +72,7 @@ export class Autoscaler extends LeaderSteps {
       this.#samples.delete(name); // A3
       return undefined;
     }
-    const { upSeconds = 0, downSeconds = downSecondsDefault } = scale;
+    const { upSeconds = 0, downSeconds = scaleDefaults.downSeconds } = scale;
     const samples = [...(this.#samples.get(name) ?? []), { ...need, atMs }];
     const windowOf = (seconds: number): readonly Sample[] | undefined => {
       const first = samples.findLastIndex((one) => atMs - one.atMs >= seconds * 1_000);

@@ -6,7 +6,7 @@
 //     too. Warm replicas do not count for these two, or the reserve would ask for a reserve of its own.
 
 import type { Service } from '../protocol/objects.ts';
-import { queueLengthDefault, type Scale, withinScale } from '../protocol/scaling.ts';
+import { scaleDefaults, type Scale, withinScale } from '../protocol/scaling.ts';
 
 /** What a service does now. An absent figure is not known. */
 export interface Load {
@@ -65,7 +65,7 @@ const isNear = (exact: number, replicas: number): boolean =>
   Math.abs(exact - replicas) <= tolerance * Math.max(1, replicas);
 
 function metricsOf({ spec, status: { ready } }: Service, scale: Scale, load: Load): readonly Metric[] {
-  const { cpu, memory, eventLoopLagMs, requestsPerSecond, queueLength = queueLengthDefault } = scale;
+  const { cpu, memory, eventLoopLagMs, requestsPerSecond, queueLength = scaleDefaults.queueLength } = scale;
   const working = Math.max(1, ready - (scale.warm ?? 0)); // N3
   return [
     {

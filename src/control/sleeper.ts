@@ -12,7 +12,7 @@ import { isOrionError, passingCodes } from '../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
 import type { Service } from '../protocol/objects.ts';
 import { resultOf } from '../protocol/progress.ts';
-import { downSecondsDefault } from '../protocol/scaling.ts';
+import { scaleDefaults } from '../protocol/scaling.ts';
 import { isOnDemand } from '../protocol/sleep.ts';
 import type { ServiceDemand } from '../protocol/traffic.ts';
 import type { View } from '../state/view.ts';
@@ -93,7 +93,7 @@ export class Sleeper {
     const use = this.#useOf(service, demand);
     const isIdle = use === undefined && demand.kind !== 'unknown' && isRolledOut(service);
     if (spec.replicas > 0 && isIdle) {
-      const { downSeconds = downSecondsDefault } = spec.scale ?? {};
+      const { downSeconds = scaleDefaults.downSeconds } = spec.scale ?? {};
       const sinceMs = this.#idleSinceMs.get(metadata.uid) ?? nowMs();
       this.#idleSinceMs.set(metadata.uid, sinceMs);
       if (nowMs() - sinceMs < downSeconds * 1_000) return []; // Z2

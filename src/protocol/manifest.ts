@@ -31,6 +31,7 @@ import {
 import { storedPlacement } from './placement.ts';
 import { storedPorts, writtenPorts } from './published-ports.ts';
 import { rolloutDefaults } from './rollout-policy.ts';
+import { scaleDefaults } from './scaling.ts';
 import { storedFields, writtenFields } from './secret-references.ts';
 import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
@@ -231,6 +232,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     onIsolation,
     dependsOn = [],
     rollout,
+    scale,
     priority,
     everyNode,
     replicas,
@@ -260,6 +262,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...(dependsOn.length > 0 && { dependsOn: [...new Set(dependsOn)] }),
       ...(onIsolation === 'stop' && { onIsolation }),
       ...ownPart('rollout', rollout && withoutDefaults(rollout, rolloutDefaults)),
+      ...ownPart('scale', scale && withoutDefaults(scale, scaleDefaults)),
       replicas: everyNode === true ? 0 : replicas,
       ...ownPart('everyNode', everyNode === true ? everyNode : undefined),
       ...ownPart('priority', priority === 0 ? undefined : priority),

@@ -57,8 +57,7 @@ export const scaleSchema = z.strictObject({
 
 export type Scale = z.infer<typeof scaleSchema>;
 
-export const downSecondsDefault = 300;
-export const queueLengthDefault = 10;
+export const scaleDefaults = { warm: 0, queueLength: 10, upSeconds: 0, downSeconds: 300 } as const;
 
 const targets = ['cpu', 'memory', 'eventLoopLagMs', 'requestsPerSecond', 'queue'] as const;
 

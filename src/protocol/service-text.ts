@@ -9,14 +9,21 @@ interface TitledText {
   readonly text: string;
 }
 
-/** Rollout policy, priority, dependencies and isolation; what is at its default is left out. */
-export function requestsOf({ rollout, priority, dependsOn, onIsolation }: ServiceSpec): TitledText[] {
+/** Scaling, rollout policy, priority, dependencies and isolation; what is at its default is left out. */
+export function requestsOf({ scale, rollout, priority, dependsOn, onIsolation }: ServiceSpec): TitledText[] {
   return [
+    { title: 'Scale', text: scale === undefined ? '' : scaleText(scale) },
     { title: 'Rollout', text: rollout === undefined ? '' : policyText(rollout) },
     { title: 'Priority', text: priority === undefined ? '' : String(priority) },
     { title: 'Depends on', text: dependsOn?.join(', ') ?? '' },
     { title: 'Isolation', text: onIsolation === 'stop' ? 'stops on a node that lost contact' : '' },
   ].filter(({ text }) => text !== '');
+}
+
+/** `0 to 4 replicas, cpu 70, downSeconds 60` */
+function scaleText({ min, max, ...others }: NonNullable<ServiceSpec['scale']>): string {
+  const fields = Object.entries(others).map(([field, value]) => `${field} ${value}`);
+  return [`${min} to ${max} replicas`, ...fields].join(', ');
 }
 
 function policyText(policy: NonNullable<ServiceSpec['rollout']>): string {
