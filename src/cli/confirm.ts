@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { OrionError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 import { isTerminal } from './is-terminal.ts';
+import { escaped } from './text.ts';
 
 /**
  * Resolves when somebody at the terminal says so. Throws `USAGE` otherwise, with nothing done: a script has to say that it
@@ -18,7 +19,7 @@ export async function confirm(
   }
   const terminal = createInterface({ input: stdin, output: stderr });
   try {
-    const answer = await terminal.question(`${consequence}. Go on? [y/N] `);
+    const answer = await terminal.question(`${escaped(consequence)}. Go on? [y/N] `);
     if (/^y(es)?$/i.test(answer.trim())) return;
   } catch (error) {
     if (!(error instanceof Error && error.name === 'AbortError')) throw error;

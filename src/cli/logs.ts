@@ -1,7 +1,7 @@
 // `orion logs SERVICE [-f] [--previous] [--since 10m] [--grep TEXT] ...`: what the replicas of a service write.
 //
 // L1. Standard output holds what the replicas wrote, and nothing else: what is missing of it is told on standard error. Only a terminal
-//     shows the level of a JSON line in front of it.
+//     shows the level of a JSON line in front of it, and control characters as text.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
@@ -9,10 +9,11 @@ import { limits } from '../lib/limits.ts';
 import { withZone } from '../lib/moment.ts';
 import { type LogLevel, levelOf, logLevels } from '../protocol/log-level.ts';
 import { parseCount } from './arguments.ts';
-import type { Tone } from './colour.ts';
+import { type Tone, withoutColours } from './colour.ts';
 import { exitFailed } from './exit.ts';
 import { isTerminal } from './is-terminal.ts';
 import { ClientCommand } from './orion-command.ts';
+import { escaped } from './text.ts';
 
 const tones: Readonly<Record<LogLevel, Tone | undefined>> = {
   trace: 'faint',
@@ -92,14 +93,13 @@ Ends with 1 if the log of a replica is missing because its node is disconnected;
       ...(this.level === undefined ? {} : { level: levelNamed(this.level) }),
       ...(this.replica === undefined ? {} : { replica: parseCount(this.replica, '--replica') }),
     });
-    const showsLevels = !access && isTerminal(this.context.stdout);
+    const shown = (line: string): string =>
+      isTerminal(this.context.stdout) ? this.#levelOf(line) + escaped(withoutColours(line)) : line;
     let isEmpty = true;
     for await (const { index, time, line, skipped, missing } of lines) {
       isEmpty = false;
       if (skipped === undefined && missing === undefined)
-        this.print(
-          access ? `${line}\n` : `${index} ${time} ${showsLevels ? this.#levelOf(line) : ''}${line}\n`,
-        );
+        this.print(access ? `${shown(line)}\n` : `${index} ${time} ${shown(line)}\n`);
       else this.say(`warning: ${line.replace(/^\[orion\] /, '')}`); // L1
       if (missing?.isReplaced === false) this.exitCode = exitFailed;
     }

@@ -5,10 +5,11 @@ import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
 import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import { ClusterAccess } from './cluster-access.ts';
-import { type Paint, paintFor } from './colour.ts';
+import { escapedAroundPaint, type Paint, paintFor } from './colour.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
 import { terminalSize } from './fit.ts';
+import { isTerminal } from './is-terminal.ts';
 import { objectName } from './kinds.ts';
 import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output.ts';
 import { describeError } from './report.ts';
@@ -50,12 +51,13 @@ export abstract class OrionCommand extends Command<Context> {
 
   /** One line of talk, for people: standard error. */
   protected say(text: string): void {
-    this.context.stderr.write(`${text}\n`);
+    this.context.stderr.write(`${escapedAroundPaint(text)}\n`);
   }
 
-  /** Data: standard output. */
+  /** Data: standard output. A file or a pipe gets it unchanged. */
   protected print(text: string): void {
-    this.context.stdout.write(text);
+    const { stdout } = this.context;
+    stdout.write(isTerminal(stdout) ? escapedAroundPaint(text) : text);
   }
 
   /** Colours for standard output, where a person reads it. */

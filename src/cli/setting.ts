@@ -8,6 +8,7 @@ import { isTerminal } from './is-terminal.ts';
 import { KindCommand, oneViews } from './kind-command.ts';
 import { objectName } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
+import { escaped } from './text.ts';
 
 const category = 'Settings';
 const settingViews = oneViews({ name: 'Setting', singular: 'setting' });
@@ -91,8 +92,8 @@ export class SettingGetCommand extends OutputCommand {
 
   /** Without an end of its own, the next prompt would stand behind it. */
   #text(data: string): string {
-    const { stdout } = this.context;
-    return isTerminal(stdout) && !data.endsWith('\n') ? `${data}\n` : data;
+    if (!isTerminal(this.context.stdout)) return data;
+    return escaped(data.endsWith('\n') ? data : `${data}\n`);
   }
 }
 

@@ -16,6 +16,15 @@ export function printable(text: string): string {
   return text.replace(unprintable, ' ');
 }
 
+/** `text` with the same characters written as in JSON, `\u001b`. Tabs and line ends stay. */
+export function escaped(text: string): string {
+  return text
+    .replaceAll('\r\n', '\n')
+    .replace(unprintable, (one) =>
+      one === '\n' || one === '\t' ? one : `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
+}
+
 /** How many terminal cells `text` takes. */
 export function widthOf(text: string): number {
   let width = 0;
