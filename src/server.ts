@@ -21,6 +21,7 @@ import { LevelRaise } from './control/level-raise.ts';
 import { EventRecorder } from './control/events.ts';
 import { planDryRun } from './control/dry-run.ts';
 import { planLoss } from './control/loss.ts';
+import { QueueConsumers } from './control/queue-consumers.ts';
 import { QueueTimers } from './control/queue-timers.ts';
 import { planRebalance } from './control/rebalance.ts';
 import { metricsOf } from './metrics.ts';
@@ -281,10 +282,11 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     const queueOptions = {
       view: peer.view,
       propose: peer.proposeAsLeader.bind(peer),
+      soon: (callback: () => void) => systemClock.soon(callback),
       nowMs: () => systemClock.monotonicMs(),
       onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
     };
-    closers.push(followLeadership(peer, [new QueueTimers(queueOptions)]));
+    closers.push(followLeadership(peer, [new QueueTimers(queueOptions), new QueueConsumers(queueOptions)]));
     const archives = await PeerArchives.open({
       directory: join(options.dataDir, 'archives'),
       controlPlane: peer,
@@ -331,6 +333,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       access,
       registrar,
       locking,
+      openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
       allowedHosts: config.peers.map((one) => one.api),
       ownApi: () => place.api,
       dashboardFolder: join(import.meta.dirname, '../web'),

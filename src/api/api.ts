@@ -3,6 +3,7 @@
 //
 // H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.
 // H2. In an open cluster no request is served that calls this peer by a name it does not have, or that comes from a foreign page.
+//     Webhooks are exempt: they bring their own proof, and often arrive through a reverse proxy.
 // H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
 
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
@@ -27,6 +28,7 @@ import { deleteRoutes } from './deleting.ts';
 import { documentRoutes } from './documents.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import { hookRoute, hookRoutes } from './hooks.ts';
 import { jobRoutes } from './jobs.ts';
 import { lockingRoutes } from './locking.ts';
 import { logRoutes } from './logs.ts';
@@ -149,6 +151,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   deleteRoutes(app, context);
   serviceRoutes(app, context);
   jobRoutes(app, context);
+  hookRoutes(app, context);
   settingRoutes(app, context);
   secretRoutes(app, context);
   certificateRoutes(app, context);
@@ -206,7 +209,7 @@ function guardRoutes(
     clients.take(socket);
     const mayCompress = request.routeOptions.url === archiveContentRoute;
     assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
-    if (!permitted(request.raw)) return done(unknownHere()); // H2
+    if (request.routeOptions.url !== hookRoute && !permitted(request.raw)) return done(unknownHere()); // H2
     if (origins.share(request, reply)) return;
     if (!request.is404) return done();
     const methods = methodsOf(request.url);

@@ -11,7 +11,7 @@ import { limits } from '../lib/limits.ts';
 import type { ArchiveName } from '../protocol/archives.ts';
 import { archiveDigestSchema } from '../protocol/source-schema.ts';
 import { type ApiContext, sendJson } from './context.ts';
-import { type Query, queryOf } from './request.ts';
+import { alwaysContinue, type Query, queryOf } from './request.ts';
 
 /** Its body is the archive, and not text. */
 export const archiveContentRoute = '/api/archives/:digest/content';
@@ -57,13 +57,7 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiCo
 
   app.register(async (scope) => {
     scope.addContentTypeParser('application/octet-stream', (_request, body, done) => done(null, body));
-    scope.addHook('preParsing', ({ headers, raw: { httpVersion } }, reply, payload, done) => {
-      if (headers.expect !== undefined && httpVersion === '1.1') {
-        reply.removeHeader('connection');
-        reply.raw.writeContinue();
-      }
-      done(null, payload);
-    });
+    alwaysContinue(scope);
     scope.put<WithDigest>(archiveContentRoute, async (request, reply) => {
       const query = queryOf(request, ['offset', 'bytes']);
       const archive = archiveOf(request, query);

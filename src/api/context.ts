@@ -43,6 +43,8 @@ export interface ApiContext {
   readonly log: Log;
   /** How this peer and another one prove to each other who they are. Default: not at all. */
   readonly securityToPeers?: () => Security | undefined;
+  /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
+  readonly openSecret?: (name: string) => string | undefined;
   readonly bodies: Bodies;
   readonly metrics: MetricSink;
   readonly clients: Clients;

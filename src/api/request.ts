@@ -147,6 +147,17 @@ export function acceptBodies(app: FastifyInstance): void {
   }
 }
 
+/** For routes that take other types of bodies: answers `Expect: 100-continue` whatever the type. */
+export function alwaysContinue(scope: FastifyInstance): void {
+  scope.addHook('preParsing', ({ headers, raw: { httpVersion } }, reply, payload, done) => {
+    if (headers.expect !== undefined && httpVersion === '1.1') {
+      reply.removeHeader('connection');
+      reply.raw.writeContinue();
+    }
+    done(null, payload);
+  });
+}
+
 /** Whether a body with these headers will be read. */
 function isTaken({
   'content-type': type = '',

@@ -1,8 +1,8 @@
 // The loop of a worker: takes messages, keeps each hidden while its handler runs, and then deletes it. If the handler throws, the
 // message returns after a delay that doubles with each attempt.
 
-import { backoffMs } from '../lib/backoff.ts';
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
+import { retryDelaySeconds } from '../protocol/queue-records.ts';
 import type { Delivery } from '../protocol/queues.ts';
 import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';
@@ -24,7 +24,6 @@ export interface ConsumeOptions {
 const waitSeconds = 20;
 /** After a request that no peer served. */
 const outagePauseMs = 1_000;
-const retryDelay = { baseMs: 1_000, maxMs: 60_000 };
 
 /** Throws the errors that waiting does not cure, such as a revoked token. */
 export async function consume(queue: QueueClient, handler: Handler, options: ConsumeOptions): Promise<void> {
@@ -66,8 +65,7 @@ async function handle(
     await handler(message);
   } catch (error) {
     onError(error);
-    const delaySeconds = Math.ceil(backoffMs(attempts - 1, 1, retryDelay) / 1_000);
-    await queue.release(message, { delaySeconds, reason: messageOf(error) });
+    await queue.release(message, { delaySeconds: retryDelaySeconds(attempts), reason: messageOf(error) });
     return;
   } finally {
     clearInterval(renewal);

@@ -1,6 +1,14 @@
 // Hashes and random identities, in hex.
 
-import { createHash, hash, type Hash, randomBytes, randomUUID } from 'node:crypto';
+import {
+  createHash,
+  createHmac,
+  hash,
+  type Hash,
+  randomBytes,
+  randomUUID,
+  timingSafeEqual,
+} from 'node:crypto';
 
 /** The first 128 bits of SHA-256 of a text: 32 hex digits. */
 export function hash128(text: string): string {
@@ -10,6 +18,15 @@ export function hash128(text: string): string {
 /** The first 128 bits of SHA-256 of a text, as a number. */
 export function digest128(text: string): bigint {
   return BigInt(`0x${hash('sha256', text, 'hex').slice(0, 32)}`);
+}
+
+export function hmacSha256(key: string | Uint8Array, data: Uint8Array): Buffer {
+  return createHmac('sha256', key).update(data).digest();
+}
+
+/** Compares in a time that does not tell where the texts differ. */
+export function isSameSecret(a: string, b: string): boolean {
+  return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }
 
 /** `bytes` random bytes from the system's generator, in hex. */

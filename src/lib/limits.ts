@@ -755,6 +755,8 @@ export const queueLimits = {
   /** Steps that wait for their batch on one peer, and their data. */
   waitingStepsMax: 4_096,
   waitingBytesMax: 8 * MiB,
+  /** Runs that one log entry creates from messages. */
+  runsPerEntryMax: 8,
   /** For purging or requeueing a whole queue. */
   bulkMs: 60_000,
 } as const;
@@ -864,6 +866,8 @@ assert(
 
 /** Jobs and runs. Apply reads most of them, so a change needs a new level (protocol/level.ts, L3). */
 export const jobLimits = {
+  /** Of the delivery id and the event name that a run keeps from its webhook. */
+  hookLabelCharsMax: 128,
   /** Leaves room for the number of a run within a name. */
   nameCharsMax: 52,
   expressionsMax: 16,

@@ -175,6 +175,15 @@ export type CommandBody =
       readonly ttlSeconds?: number | undefined;
     }
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
+  /** Starts a run for a webhook. `secret`: the name of the secret that its sender has proved. */
+  | {
+      readonly kind: 'job.hook';
+      readonly hook: string;
+      readonly secret: string;
+      readonly delivery: string | undefined;
+      readonly event: string | undefined;
+      readonly input: { readonly data: string; readonly encoding?: 'base64' };
+    }
   /** Changes messages of queues, for many clients at once. */
   | { readonly kind: 'queue.batch'; readonly steps: readonly QueueStep[] }
   /** Refused if this session of the dashboard has ended already. */
@@ -325,6 +334,8 @@ export type CommandBody =
   | (Fenced &
       Rollout & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
   | (Fenced & JobControlCommand)
+  /** Starts runs for the first messages of a job's queues. Refused when it has no message, or no room. */
+  | (Fenced & { readonly kind: 'job.consume'; readonly job: string })
   /** Gives a run of a hook to the agent of this replica. Refused when it has a node already. */
   | (Fenced & {
       readonly kind: 'hook.give';
@@ -482,6 +493,8 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'certificate.want': 2,
   'certificate.report': 2,
   'certificate.forget': 2,
+  'job.hook': 2,
+  'job.consume': 2,
   'queue.batch': 2,
   'session.end': 2,
   'token.create': 2,

@@ -78,5 +78,8 @@ export const timerOf = ({ status }: MessageRow): MessageTimer | undefined =>
 export const receiptOf = ({ status }: MessageRow): string | undefined =>
   status.state === 'hidden' ? status.receipt : undefined;
 
+/** The delay after the failure of delivery number `attempts`: 1, 2, 4 seconds and so on, up to a minute. */
+export const retryDelaySeconds = (attempts: number): number => Math.min(2 ** (attempts - 1), 60);
+
 /** The data of a message as a program reads it: a string as it is, any other value as JSON. */
 export const dataText = (data: unknown): string => (typeof data === 'string' ? data : JSON.stringify(data));

@@ -11,6 +11,15 @@ const integer = (min: number, max: number): z.ZodInt => {
   return z.int(rule).min(min, rule).max(max, rule);
 };
 
+const depthMax = 64;
+
+/** Whether a consumer would get `value` back as it was sent: parsing rounds large integers. */
+function isPortable(value: unknown, depth: number): boolean {
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+  if (typeof value !== 'object' || value === null) return true;
+  return depth < depthMax && Object.values(value).every((member) => isPortable(member, depth + 1));
+}
+
 const data = z
   .unknown()
   .describe(`a string or any other JSON value; at most ${messageBytesMax} bytes as JSON`);
@@ -18,7 +27,12 @@ const receipt = z.string().min(1).max(64).describe('identifies one delivery of t
 const delaySeconds = integer(0, timerSecondsMax).default(0).describe('time until the message becomes ready');
 
 export const pushBodySchema = z.strictObject({
-  data: data.nonoptional('it is required'),
+  data: data
+    .nonoptional('it is required')
+    .refine(
+      (value) => isPortable(value, 0),
+      `has a number above 2^53 or more than ${depthMax} levels of nesting: send it as a string`,
+    ),
   priority: integer(-priorityMax, priorityMax).default(0).describe('higher priorities are delivered first'),
   retries: integer(0, retriesMax)
     .default(queueLimits.retries)

@@ -2,6 +2,7 @@
 
 import { routesOfArchives } from './archives.ts';
 import { routesOfCluster } from './cluster.ts';
+import { routesOfHooks } from './hooks.ts';
 import { routesOfObjects } from './objects.ts';
 import { routesOfQueues } from './queues.ts';
 import type { Access } from '../../protocol/roles.ts';
@@ -16,6 +17,7 @@ import { routesOfWatches } from './watch.ts';
 
 export const routes: readonly Route[] = [
   ...routesOfObjects,
+  ...routesOfHooks,
   ...routesOfQueues,
   ...routesOfJobs,
   ...routesOfUsage,

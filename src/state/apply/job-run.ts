@@ -12,6 +12,7 @@ import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { recordEvent } from './event.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { settleMessage } from './run-message.ts';
 
 /** `tasks` and `retries` default to the job's `parallel` and `retries`. */
 type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input'> &
@@ -134,6 +135,7 @@ export function putRun(overlay: Overlay, run: Run): void {
 
 /** Called again if the node of an `unknown` run returns with its result. */
 function onRunEnded(overlay: Overlay, run: Run): void {
+  settleMessage(overlay, run);
   if (run.status.state === 'succeeded') startFollowers(overlay, run);
 }
 

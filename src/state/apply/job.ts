@@ -15,6 +15,7 @@ import type { Job } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { neverStarting } from './dependencies.ts';
+import { hookIssues } from './hook-secrets.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
 import { prunedBy, rootOf } from './outcome.ts';
@@ -60,6 +61,7 @@ export function refusedJobs(
     if (seen.has(name)) add('name', `this request lists "${name}" twice`);
     seen.add(name);
     for (const issue of issuesOf(serviceSpecOf(spec))) add(issue.path, issue.message);
+    for (const issue of hookIssues(overlay, specs, spec)) add(issue.path, issue.message);
     for (const [at, other] of (spec.after ?? []).entries()) {
       if (!specs.has(other))
         add(`after[${at}]`, `there is no job "${other}": apply it before, or with this one`);

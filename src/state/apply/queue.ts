@@ -99,7 +99,7 @@ export function failed(row: MessageRow, reason: string, retry: MessageStatus = r
 
 const ready: MessageStatus = { state: 'ready' };
 
-function readyAfter({ index }: Overlay, seconds: number): MessageStatus {
+export function readyAfter({ index }: Overlay, seconds: number): MessageStatus {
   return seconds === 0 ? ready : { state: 'delayed', timer: { index, seconds } };
 }
 

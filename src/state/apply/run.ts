@@ -51,6 +51,7 @@ import { startService, stopService } from './stopping.ts';
 import { deleteSetting, putSetting } from './setting.ts';
 import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
 import { createToken, deleteToken } from './token.ts';
+import { consumeMessages, runHook } from './trigger.ts';
 
 /** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
 export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {
@@ -122,6 +123,10 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return reportCertificate(overlay, command);
     case 'certificate.forget':
       return forgetCertificate(overlay, command);
+    case 'job.hook':
+      return runHook(overlay, command);
+    case 'job.consume':
+      return consumeMessages(overlay, command);
     case 'queue.batch':
       return applyQueueBatch(overlay, command);
     case 'session.end':

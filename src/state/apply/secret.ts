@@ -10,6 +10,7 @@ import type { Job, Secret } from '../../protocol/objects.ts';
 import { secretsOf } from '../../protocol/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../protocol/security.ts';
 import type { Overlay } from '../overlay.ts';
+import { neededByHook } from './hook-secrets.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './judge.ts';
 import { repeatRevision } from './revision.ts';
 import { routesNeeding } from './route.ts';
@@ -83,6 +84,8 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   if (routes !== undefined) {
     return refused('CONFLICT', `The secret "${name}" is used by ${routes}: take it out of there first.`); // E1
   }
+  const needed = neededByHook(overlay, existing);
+  if (needed !== undefined) return needed;
   overlay.delete(existing);
   const sealed = overlay.security.secret(name);
   if (sealed !== undefined) overlay.security.delete(sealed);

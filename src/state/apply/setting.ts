@@ -7,6 +7,7 @@ import type { CommandResult } from '../../protocol/command.ts';
 import type { Job, Service, Setting } from '../../protocol/objects.ts';
 import { settingsOf } from '../../protocol/references.ts';
 import type { Overlay } from '../overlay.ts';
+import { neededByHook } from './hook-secrets.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './judge.ts';
 import { repeatRevision } from './revision.ts';
 import { userIssues } from './uses.ts';
@@ -49,6 +50,8 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
       'CONFLICT',
       `The setting "${command.name}" is used by ${namesOf(users)}: take it out of there first.`,
     ); // T1
+  const needed = neededByHook(overlay, existing);
+  if (needed !== undefined) return needed;
   overlay.delete(existing);
   return { kind: 'deleted' };
 }

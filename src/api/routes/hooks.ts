@@ -1,0 +1,47 @@
+// The route of webhooks.
+
+import { type Answer, idempotencyKey, type Parameter, type Route, writing } from './route.ts';
+
+const header = (name: string, description: string): Parameter => ({
+  name,
+  description,
+  schema: { type: 'string' },
+});
+
+const names = (description: string, required: readonly string[]): Answer => ({
+  description,
+  content: {
+    type: 'application/json',
+    schema: {
+      type: 'object',
+      required,
+      properties: Object.fromEntries(required.map((name) => [name, { type: 'string' }])),
+    },
+  },
+});
+
+export const routesOfHooks: readonly Route[] = [
+  {
+    method: 'post',
+    path: '/hooks/{name}',
+    access: 'public',
+    tag: 'hooks',
+    summary: 'Start the job that has this hook',
+    description:
+      'The caller proves the secret of the hook. The body becomes the standard input of the run. A replay answers 409.',
+    headers: [
+      header('X-Orion-Secret', 'the secret; `Authorization: Bearer SECRET` works too'),
+      header('X-Hub-Signature-256', 'GitHub: `sha256=` and the HMAC of the body, in hex'),
+      header('X-Gitea-Signature', 'Gitea: the HMAC of the body, in hex'),
+      header('X-Gitlab-Token', 'GitLab: the secret'),
+      header('Webhook-Signature', 'Standard Webhooks, with Webhook-Id and Webhook-Timestamp'),
+      { ...idempotencyKey, description: 'identifies a delivery that has no signature' },
+    ],
+    binaryBody: '*/*',
+    answers: {
+      200: names('the event `ping`: the secret is right, and nothing runs', ['job']),
+      201: names('the run was created', ['job', 'run']),
+    },
+    errors: ['UNAUTHENTICATED', 'NOT_FOUND', 'CONFLICT', ...writing],
+  },
+];

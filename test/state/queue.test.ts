@@ -1,0 +1,134 @@
+// Queues in the state: against a simple model, across restarts, and at their bounds.
+
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { queueLimits } from '../../src/lib/limits.ts';
+import { messageStates, type QueueStep, type StepOutcome } from '../../src/protocol/queue-records.ts';
+import { State } from '../../src/state/state.ts';
+import { hashOfRows, Lab, rowsOf } from './lab.ts';
+
+function apply(lab: Lab, steps: readonly QueueStep[]): readonly StepOutcome[] | undefined {
+  const result = lab.run({ kind: 'queue.batch', steps });
+  return result.kind === 'done' ? result.outcomes : undefined;
+}
+
+const pushing = (queue: string, ids: readonly string[], more: object = {}): QueueStep => ({
+  kind: 'push',
+  queue,
+  messages: ids.map((id) => ({ id, json: '1', priority: 0, retries: 1, delaySeconds: 0, ...more })),
+});
+
+const ids = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at));
+
+/** One queue as a plain list, sorted after each push. */
+class Model {
+  messages: { id: string; priority: number; attempts: number; state: string; receipt?: string }[] = [];
+
+  apply(step: QueueStep): void {
+    const held = this.messages.find(
+      (one) => 'receipt' in step && one.state === 'hidden' && one.receipt === step.receipt,
+    );
+    if (step.kind === 'push') {
+      const { id, priority } = step.messages[0]!;
+      if (this.messages.every((one) => one.id !== id))
+        this.messages.push({ id, priority, attempts: 0, state: 'ready' });
+      this.messages.sort((a, b) => b.priority - a.priority);
+    } else if (step.kind === 'take') {
+      const first = this.messages.find(({ state }) => state === 'ready');
+      if (first && !held)
+        Object.assign(first, { state: 'hidden', receipt: step.receipt, attempts: first.attempts + 1 });
+    } else if (step.kind === 'release' && held?.id === step.id) {
+      held.state = held.attempts > 1 ? 'dead' : 'ready';
+    } else if (step.kind === 'delete') {
+      this.messages = this.messages.filter(({ id }) => id !== step.id);
+    }
+  }
+}
+
+test('any steps in any batches agree with the model, also after a restart from the flushed rows', () => {
+  const id = fc.constantFrom(...ids(4));
+  const receipt = fc.constantFrom('a', 'b');
+  const queue = 'mail';
+  const step = fc
+    .tuple(id, receipt, fc.nat(2))
+    .chain(([id, receipt, priority]) =>
+      fc.constantFrom<QueueStep>(
+        pushing(queue, [id], { priority }),
+        { kind: 'take', queue, receipt, hideSeconds: 1 },
+        { kind: 'release', queue, id, receipt, delaySeconds: 0, reason: '' },
+        { kind: 'delete', queue, id },
+      ),
+    );
+  const batches = fc.array(fc.tuple(fc.array(step), fc.boolean()), { minLength: 20 });
+  fc.assert(
+    fc.property(batches, (all) => {
+      let lab = new Lab();
+      const model = new Model();
+      const disk = rowsOf(lab.state);
+      for (const [steps, restarts] of all) {
+        apply(lab, steps);
+        for (const one of steps) model.apply(one);
+        for (const [key, row] of lab.state.takeDirty()) {
+          if (row === undefined) disk.delete(key);
+          else disk.set(key, row);
+        }
+        const hash = hashOfRows(disk);
+        expect(lab.state.hash()).toBe(hash);
+        const { appliedIndex: applied, clusterId } = lab.state;
+        if (restarts)
+          lab = new Lab(new State({ applied, clusterId, rows: new Map([...disk].toReversed()), hash }));
+        expect(
+          messageStates.map((state) =>
+            lab.state.queues.messages(queue, state).map((one) => [one.id, one.attempts]),
+          ),
+        ).toEqual(
+          messageStates.map((state) =>
+            model.messages.filter((one) => one.state === state).map((one) => [one.id, one.attempts]),
+          ),
+        );
+      }
+    }),
+  );
+});
+
+test('the expiry of an old timer leaves an extended message hidden', () => {
+  const lab = new Lab();
+  const delivery = { queue: 'mail', id: '0', receipt: 'a', hideSeconds: 1 };
+  apply(lab, [pushing('mail', ['0']), { kind: 'take', ...delivery }]);
+  const started = lab.state.appliedIndex;
+  expect(
+    apply(lab, [
+      { kind: 'extend', ...delivery },
+      { kind: 'expire', queue: 'mail', id: '0', started },
+    ]),
+  ).toEqual(['done', 'skipped']);
+});
+
+test('a full queue refuses a whole push, and the other steps of the batch go on', () => {
+  const json = `"${'x'.repeat(queueLimits.messageBytesMax - 2)}"`;
+  const full = ids(queueLimits.queueMax.bytes / json.length);
+  const outcomes = apply(new Lab(), [
+    pushing('a', [...full, 'more'], { json }),
+    pushing('a', full, { json }),
+    pushing('b', ids(queueLimits.queueMax.messages + 1)),
+    pushing('b', full, { json }),
+    pushing('c', ['0']),
+    { kind: 'delete', queue: 'a', id: '0' },
+    pushing('c', ['0']),
+  ]);
+  expect(outcomes).toEqual(['queueFull', 'done', 'queueFull', 'done', 'clusterFull', 'done', 'done']);
+});
+
+test('an emptied queue makes room for another', () => {
+  const lab = new Lab();
+  apply(
+    lab,
+    ids(queueLimits.queuesMax).map((queue) => pushing(queue, ['0'])),
+  );
+  const more = pushing('more', ['0']);
+  expect(apply(lab, [more, { kind: 'delete', queue: '0', id: '0' }, more])).toEqual([
+    'clusterFull',
+    'done',
+    'done',
+  ]);
+});
