@@ -149,3 +149,16 @@ test('a replica is told where the services are on which it depends', async () =>
   const set = agent.received.find((message) => message.type === 'assignments');
   expect(set?.set?.[0]?.urls).toEqual({ hello: expect.stringMatching(/^http:\/\/127\.[\d.]+:3000$/) });
 });
+
+test('proxies hear at once that a sleeping service wakes', () => {
+  const { peer, clock, feed: network } = feed();
+  const asleep = serviceWith('hello', { ...hello.spec, replicas: 0, scale: { min: 0, max: 1 } });
+  peer.write({ after: asleep });
+  const agent = new Told();
+  network.begin(agent);
+  clock.advance(collected);
+  expect(agent.take()).toMatchObject([{ rows: { 'service/hello': { onDemand: 'asleep' } } }]);
+  peer.write({ before: asleep, after: { ...asleep, spec: { ...asleep.spec, replicas: 1 } } });
+  clock.advance(1);
+  expect(agent.take()).toHaveLength(1);
+});

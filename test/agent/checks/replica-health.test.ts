@@ -10,7 +10,13 @@ const fresh: KnownHealth = { ready: false, hasLived: false };
 
 function rig(
   health: Health | undefined,
-  options: { known?: KnownHealth; ageMs?: number; ports?: boolean; canAsk?: boolean } = {},
+  options: {
+    known?: KnownHealth;
+    ageMs?: number;
+    ports?: boolean;
+    canAsk?: boolean;
+    isAwaited?: boolean;
+  } = {},
   clock = new FakeClock(),
 ) {
   const startMs = clock.monotonicMs();
@@ -23,6 +29,7 @@ function rig(
   const replica = new ReplicaHealth(health, {
     clock,
     fraction: () => 0,
+    isAwaited: () => options.isAwaited === true,
     probeOf: () => (options.canAsk === false ? undefined : probe),
     portProbe: options.ports === false ? undefined : port,
     ageMs: options.ageMs ?? 0,
@@ -57,6 +64,18 @@ test('without a ready check, a replica whose port stays closed is ready 10 s aft
   expect(reports).toEqual([[6, true, undefined, false]]);
   expect(clock.timers).toBe(0);
 });
+
+test.each([undefined, { ready: http }])(
+  'a replica that requests wait for is found ready at once: %j',
+  (health) => {
+    const { clock, probe, port, replica } = rig(health, { isAwaited: true });
+    clock.advance(3_000);
+    probe.answer = ok;
+    port.answer = ok;
+    clock.advance(20);
+    expect(replica.report.ready).toBe(true);
+  },
+);
 
 test('a replica without ports and checks is ready from the start, and is asked nothing', () => {
   const { clock, replica, known } = rig(undefined, { ports: false });
