@@ -14,7 +14,7 @@ import type { Ref } from '../../tui/model/refs.ts';
 import type { ViewContext } from '../../tui/model/view.ts';
 import { World } from '../../tui/model/world.ts';
 import { describeWrite } from '../../tui/model/writes.ts';
-import { client, may } from '../session/session.ts';
+import { client, may, openClient } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 
 const renderMs = 500;
@@ -83,7 +83,7 @@ class Store {
   #resume(): void {
     this.feed = new Feed({
       peers: client.peers,
-      openClient: () => client,
+      openClient,
       kinds: objectKinds.filter(mayRead),
       onInput: (input) => {
         this.outcome.set(this.#take(input));

@@ -15,6 +15,7 @@ import { Toast } from '../ui/toast.tsx';
 import { Heading } from '../views/heading.tsx';
 import { ObjectPage } from '../views/object-page.tsx';
 import { openPalette } from './palette.tsx';
+import { schedulePreload } from './preload.ts';
 import { commandsOf, mayOpen, sections } from './sections.ts';
 import { startShortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar.tsx';
@@ -25,6 +26,7 @@ export function App(): VNode {
   useLayoutEffect(() => store.outcome.subscribe(settle), []);
   useLayoutEffect(() => store.start(), []);
   useLayoutEffect(startShortcuts, []);
+  useLayoutEffect(schedulePreload, []);
   const url = useUrl();
   const place = parsePath(url.pathname);
   const page = `${place.section}/${place.subject?.name}`;
@@ -47,10 +49,9 @@ export function App(): VNode {
         >
           <Icon name="menu" />
         </button>
-        <button class="search" aria-label="Search or run a command" onClick={openPalette}>
+        <button class="search" aria-label="Search or run a command Ctrl K" onClick={openPalette}>
           <Icon name="search" />
-          <span>Search or run a command</span>
-          <kbd aria-hidden="true">Ctrl K</kbd>
+          <span>Search or run a command</span> <kbd>Ctrl K</kbd>
         </button>
         <Liveness />
         {may('developer') && (

@@ -6,6 +6,7 @@ import { quorumSpans } from '../../tui/model/views/pulse.ts';
 import { raftView } from '../../tui/model/views/raft.ts';
 import { grouped } from '../../tui/model/wording.ts';
 import { store } from '../live/store.ts';
+import { StandbyPeers } from '../session/standby.tsx';
 import { Empty, Panel, Tile } from '../ui/parts.tsx';
 import { Table } from '../ui/table.tsx';
 import { Badge, spans, timeText } from '../ui/text.tsx';
@@ -39,6 +40,7 @@ export function Cluster(): VNode {
             : 'the highest of this version'}
         </Tile>
       </div>
+      <StandbyPeers />
       <Table label="Peers" body={raftView.body(store.context())} />
       <Panel title="Alarms">
         {alarms.length === 0 && <p class="dim">No peer reports an alarm.</p>}
