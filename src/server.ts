@@ -6,7 +6,7 @@
 // S2. A peer that cannot go on closes its sockets before it tells anybody else.
 
 import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { raftDefaults } from '../raft/config.ts';
 import { asPeerId } from '../raft/types.ts';
 import { buildApi } from './api/api.ts';
@@ -23,6 +23,7 @@ import { planDryRun } from './control/dry-run.ts';
 import { planLoss } from './control/loss.ts';
 import { QueueConsumers } from './control/queue-consumers.ts';
 import { QueueTimers } from './control/queue-timers.ts';
+import { PluginScores } from './control/plugin-scores.ts';
 import { planRebalance } from './control/rebalance.ts';
 import { metricsOf } from './metrics.ts';
 import { proxyMetrics } from './proxy-metrics.ts';
@@ -46,6 +47,7 @@ import { Metrics } from './observe/metrics.ts';
 import { compactionDefaults } from './peer/compactor.ts';
 import { Peer } from './peer/peer.ts';
 import { createPeerSecurity } from './peer-security.ts';
+import { Plugins } from './plugins/plugins.ts';
 import { supportedLevel } from './protocol/level.ts';
 import { version as release } from './protocol/version.ts';
 import { createCertificateKeeper } from './route-certificates.ts';
@@ -200,7 +202,27 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
         options.onFatal(error);
       },
     });
+    const plugins: Plugins = new Plugins({
+      configs: config.plugins,
+      cluster: config.name,
+      peer: listed.id,
+      directory: dirname(options.configFile),
+      view: peer.view,
+      lookUp: (kind, name) => (kind === 'secret' ? secret(name) : peer.view.settings.get(name)?.spec.data),
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      serve: (plugin, request) => pluginApi.serve(plugin, request),
+      clock: systemClock,
+      log,
+    });
+    closers.push(() => plugins.close(), followLeadership(peer, [plugins]));
+    const scores = new PluginScores({
+      view: peer.view,
+      ask: (plugin, question) => plugins.score(plugin, question),
+      onEvent: (event) => recorder.record(event),
+      nowMs: () => systemClock.monotonicMs(),
+    });
     const control = new Control({
+      scores,
       view: peer.view,
       propose: (term, body) => peer.proposeAsLeader(term, body),
       nowMs: () => systemClock.monotonicMs(),
@@ -248,11 +270,9 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       log,
     });
     mode = () => security.mode;
-    const dnsZones = new DnsZones({
-      view: peer.view,
-      secret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
-      clock: systemClock,
-    });
+    const secret = (name: string): string | undefined =>
+      openOwnSecret(name, { view: peer.view, security })?.toString();
+    const dnsZones = new DnsZones({ view: peer.view, secret, clock: systemClock });
     const records = new RecordKeeper({
       view: peer.view,
       zones: dnsZones,
@@ -312,7 +332,11 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       const mayControl = peer.controlTerm() !== undefined; // elsewhere nobody knows of sessions
       return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs() };
     };
-    const { app: api, drain } = buildApi({
+    const {
+      app: api,
+      plugins: pluginApi,
+      drain,
+    } = buildApi({
       controlPlane: peer,
       bodies,
       metrics: new Metrics({

@@ -228,6 +228,23 @@ const rules: readonly Rule[] = [
     packages: ['clipanion', 'node:*'],
   },
   {
+    from: 'src/plugins/notify/',
+    may: ['src/lib/', 'src/protocol/', 'src/config/plugins.ts', 'src/plugins/notify/'],
+    packages: ['nodemailer', 'node:*'],
+  },
+  {
+    from: 'src/plugins/',
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/config/plugins.ts',
+      'src/state/view.ts',
+      'src/state/row.ts',
+      'src/plugins/',
+    ],
+    packages: ['node:*'],
+  },
+  {
     from: 'src/records/',
     may: ['src/lib/', 'src/protocol/', 'src/state/view.ts', 'src/peer/control-plane.ts', 'src/records/'],
     packages: ['zod', 'node:*'],
@@ -471,11 +488,11 @@ const bans: readonly Ban[] = [
   },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
-    // Health checks, hooks and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
+    // Health checks, hooks, webhooks and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
     // has nothing yet to prove who it is.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/(http|node-http|sockets)|src\/security\/(peer-call|dialling)|src\/proxy\/dialler|agent\/(checks\/loopback-probes|containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
+      !/^(src\/lib\/(http|node-http|sockets)|src\/security\/(peer-call|dialling)|src\/proxy\/dialler|src\/plugins\/notify\/webhook|agent\/(checks\/loopback-probes|containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
         file,
       ),
     pattern:

@@ -37,6 +37,7 @@ import { nodeRoutes } from './nodes.ts';
 import { rebalanceRoutes } from './rebalance.ts';
 import { operationRoutes } from './operations.ts';
 import { queueRoutes } from './queues/queues.ts';
+import { PluginRequests } from './plugin-requests.ts';
 import { readRoutes } from './reading.ts';
 import { acceptBodies } from './request.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
@@ -80,6 +81,7 @@ type EndingOf = (socket: ClientSocket) => OrionError | undefined;
 
 export interface Api {
   readonly app: FastifyInstance;
+  readonly plugins: Pick<PluginRequests, 'serve'>;
   /** Answers what was asked, refuses what comes, and ends streams, as a peer does that is about to stop. */
   readonly drain: () => Promise<void>;
 }
@@ -92,9 +94,12 @@ export function buildApi(options: ApiOptions): Api {
   });
   const clients = new Clients(() => performance.now(), bounds);
   const drain = new Drain(app.server);
+  const plugins = new PluginRequests(app);
   /** Why a request ends its connection, or undefined. */
   const endingOf: EndingOf = (socket) =>
-    drain.refusal ?? clients.refusalOf(socket) ?? options.refusalOf?.(socket);
+    drain.refusal ??
+    clients.refusalOf(socket) ??
+    (plugins.isPlugin(socket) ? undefined : options.refusalOf?.(socket));
   boundServer(app.server, clients, bounds);
 
   acceptBodies(app);
@@ -106,7 +111,7 @@ export function buildApi(options: ApiOptions): Api {
   guardRoutes(app, { permitted, clients, endingOf, origins, servePage });
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
-  guardAccess(app, callers);
+  guardAccess(app, callers, plugins);
   const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
   addRoutes(app, context);
@@ -137,6 +142,7 @@ export function buildApi(options: ApiOptions): Api {
   });
   return {
     app,
+    plugins,
     drain: () => {
       const error = new OrionError('NO_LEADER', 'this peer is stopping: ask another one');
       clients.stop(error);
@@ -223,9 +229,13 @@ function guardRoutes(
   });
 }
 
-/** In a locked cluster, the table of routes decides who may call each of them. */
-function guardAccess(app: FastifyInstance, callers: Callers): void {
+/** In a locked cluster, and for plugins, the table of routes decides who may call each of them. */
+function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequests): void {
   app.addHook('onRequest', (request, _reply, done) => {
+    if (plugins.isPlugin(request.raw.socket)) {
+      plugins.admit(request);
+      return done();
+    }
     if (!callers.isLocked) return done();
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const access = accessTo(method, request.routeOptions.url ?? '');

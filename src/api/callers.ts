@@ -27,7 +27,12 @@ import { TokenConnections, type TokenSubject } from './token-connections.ts';
 type IncomingMessage = FastifyRequest['raw'];
 
 export type Caller =
-  | { readonly kind: 'person'; readonly name: string; readonly role: Role; readonly token?: TokenSubject }
+  | {
+      readonly kind: 'person' | 'plugin';
+      readonly name: string;
+      readonly role: Role;
+      readonly token?: TokenSubject;
+    }
   | { readonly kind: 'machine'; readonly role: 'peer' | 'agent'; readonly name: string };
 
 /** What a peer knows of its cluster's security. */
@@ -60,12 +65,18 @@ const callers = new WeakMap<IncomingMessage, Caller>();
 /** Whose request it is. */
 export const callerOf = (request: IncomingMessage): Caller => callers.get(request) ?? anonymous;
 
+/** For a caller that is identified. Throws FORBIDDEN. */
+export function admitAs(request: IncomingMessage, caller: Caller, access: Access): void {
+  callers.set(request, caller);
+  if (access !== 'public' && !may(caller, access)) throw forbidden(caller, access);
+}
+
 /** Of a request that a peer passes on for somebody (L3). */
 const callerHeader = 'orion-caller';
 
 export function callerHeaders(request: IncomingMessage): Record<string, string> {
   const { kind, role, name } = callerOf(request);
-  return kind === 'person' ? { [callerHeader]: `${role} ${name}` } : {};
+  return kind !== 'machine' ? { [callerHeader]: `${role} ${name}` } : {};
 }
 
 /** Refusals in a row that are answered at once. */
@@ -120,8 +131,7 @@ export class Callers {
       if (isLogin(request) && request.headers.authorization === undefined) throw error;
       return this.#refuse(request, error);
     }
-    callers.set(request, caller);
-    if (!may(caller, access)) throw forbidden(caller, access);
+    admitAs(request, caller, access);
   }
 
   async #identify(request: IncomingMessage): Promise<Caller | undefined> {
@@ -238,10 +248,8 @@ function forbidden(caller: Caller, access: Access): OrionError {
       `The certificate of the ${caller.role} ${caller.name} does not permit this.`,
     );
   }
+  const subject = caller.kind === 'plugin' ? caller.name : `The token "${caller.name}"`;
   const role = access === 'developerOrAgent' ? 'developer' : access;
   const needed = role === 'agent' || role === 'peer' ? `a certificate of ${role}s` : `the role ${role}`;
-  return new OrionError(
-    'FORBIDDEN',
-    `The token "${caller.name}" has the role ${caller.role}. This needs ${needed}.`,
-  );
+  return new OrionError('FORBIDDEN', `${subject} has the role ${caller.role}. This needs ${needed}.`);
 }

@@ -15,6 +15,7 @@ const commands = {
   Secret: 'secret.delete',
   Certificate: 'certificate.delete',
   Token: 'token.delete',
+  Plugin: 'plugin.delete',
 } as const satisfies Partial<Record<ObjectKind, string>>;
 
 export function deleteRoutes(app: FastifyInstance, context: ApiContext): void {

@@ -9,6 +9,7 @@ import type {
   Event,
   Node,
   OrionObject,
+  Plugin,
   Service,
   Secret,
   Setting,
@@ -53,6 +54,8 @@ function columnsFor(kind: KindName, nowMs: () => number): readonly unknown[] {
       return secretColumns(nowMs);
     case 'Certificate':
       return certificateColumns(nowMs);
+    case 'Plugin':
+      return pluginColumns(nowMs);
     case 'Event':
       return eventColumns(nowMs);
     case 'Peer':
@@ -197,6 +200,16 @@ const secretColumns = (nowMs: () => number): readonly Column<Secret>[] => [
   { title: 'BYTES', cell: (one) => String(one.spec.bytes), leaves: 1 },
   { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 2 },
   { title: 'CHANGED', cell: (one) => ageOf(one.metadata.updatedAt, nowMs()) },
+];
+
+const pluginColumns = (nowMs: () => number): readonly Column<Plugin>[] => [
+  { title: 'NAME', cell: (one) => one.metadata.name },
+  { title: 'STATE', cell: ({ status }) => status.state, tone: ({ status }) => toneOf(status.state) ?? 'bad' },
+  { title: 'PEER', cell: ({ status }) => status.peer, leaves: 1 },
+  { title: 'ROLE', cell: ({ spec }) => spec.role ?? '', leaves: 2 },
+  { title: 'SCHEDULING', cell: ({ spec }) => (spec.scheduling ? 'yes' : 'no'), isWide: true },
+  { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 3 },
+  { title: 'REASON', cell: ({ status }) => status.message ?? '', tone: () => 'bad', isCut: true },
 ];
 
 const eventColumns = (nowMs: () => number): readonly Column<Event>[] => [

@@ -17,6 +17,7 @@ import {
 import { messageOf, OrionError, type Issue } from '../lib/errors.ts';
 import { decodeText, withLineFeeds } from '../lib/text-encoding.ts';
 import { nameSchema } from '../protocol/name-schema.ts';
+import { type PluginConfig, pluginsSchema } from './plugins.ts';
 import { tomlLines } from './toml-lines.ts';
 import { parseToml } from './toml.ts';
 
@@ -52,6 +53,7 @@ const clusterSchema = z.strictObject({
     discovery: z.boolean().default(true),
   }),
   peer: z.array(peerSchema),
+  plugin: pluginsSchema,
 });
 
 type PeerConfig = z.infer<typeof peerSchema>;
@@ -62,6 +64,7 @@ export interface ClusterConfig {
   readonly discovery: boolean;
   /** In the order of the file: the founders, 1, 3 or 5; any number for a peer that joins. */
   readonly peers: readonly PeerConfig[];
+  readonly plugins: readonly PluginConfig[];
 }
 
 export interface ClusterOptions {
@@ -111,13 +114,18 @@ export function parseCluster(
       problems.map((problem) => placed(problem, lines)),
     );
   }
-  return { ...parsed.data.cluster, peers: parsed.data.peer };
+  return { ...parsed.data.cluster, peers: parsed.data.peer, plugins: parsed.data.plugin };
 }
 
-/** The problem with its line, or with that of its table when the key is missing. */
+/** The problem with its line, or with that of the nearest key or table around it. */
 function placed({ path, message }: Issue, lines: ReadonlyMap<string, number>): Issue {
-  const line = lines.get(path) ?? lines.get(path.replace(/\.[^.]*$/, ''));
+  const line = lineNear(path, lines);
   return line === undefined ? { path, message } : { path, line, message };
+}
+
+function lineNear(path: string, lines: ReadonlyMap<string, number>): number | undefined {
+  const outer = path.replace(/[.[][^.[]*$/, '');
+  return lines.get(path) ?? (outer === path ? undefined : lineNear(outer, lines));
 }
 
 function invalid(fileName: string, issues: readonly Issue[]): OrionError {

@@ -10,7 +10,11 @@ export function tomlLines(text: string): ReadonlyMap<string, number> {
     const header = /^\s*(\[\[?)\s*([A-Za-z0-9_.-]+)\s*\]/.exec(line);
     const key = /^\s*"?([A-Za-z0-9_-]+)"?\s*=/.exec(line);
     if (header !== null) {
-      prefix = header[2] ?? '';
+      // [plugin.email] belongs to the last [[plugin]].
+      prefix = (header[2] ?? '').replace(/^[^.]+(?=\.)/, (outer) => {
+        const count = tables.get(outer);
+        return count === undefined ? outer : `${outer}[${count - 1}]`;
+      });
       if (header[1] === '[[') {
         const count = tables.get(prefix) ?? 0;
         tables.set(prefix, count + 1);

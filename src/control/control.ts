@@ -29,6 +29,7 @@ import { stepOfDrain } from './drains.ts';
 import { JobReconciler } from './job-reconciler.ts';
 import { Liveness } from './liveness.ts';
 import type { ControlCommand } from './plan.ts';
+import type { PluginScores } from './plugin-scores.ts';
 import { type Claim, type Reservation, SchedulingPass, type SchedulingView, Standings } from './scheduler.ts';
 import { reconcileService } from './service-reconciler.ts';
 
@@ -44,6 +45,8 @@ export interface ControlOptions {
   readonly soon: (callback: () => void) => void;
   /** A bug of a controller, or of apply: the service concerned is tried again, later and later. */
   readonly onError: (error: unknown) => void;
+  /** Default: `placement.plugin` has no effect. */
+  readonly scores?: PluginScores;
 }
 
 /** All that one term of control remembers: a new one starts from nothing (K1). */
@@ -139,6 +142,7 @@ export class Control {
 
   stop(): void {
     this.#run = undefined;
+    this.#options.scores?.clear();
   }
 
   /** Names of the nodes with a live session. */
@@ -149,6 +153,7 @@ export class Control {
   onChanges(changes: readonly RowChange[]): void {
     const run = this.#run;
     if (run === undefined) return;
+    this.#options.scores?.onChanges(changes);
     for (const { before, after } of changes) {
       const row = after ?? before;
       if (row?.kind === 'Service') this.#enqueue(run, [row.metadata.name]);
@@ -302,10 +307,16 @@ export class Control {
       wallMs: this.#options.wallMs(),
       claims: run.claims,
       standings: run.standings,
+      scores: this.#options.scores,
     });
   }
 
   #plan(run: Run, name: string, pass: SchedulingPass): readonly ControlCommand[] {
+    const service = this.#options.view.services.get(name);
+    if (service !== undefined && this.#options.scores?.prepare(service) === false) {
+      run.dueMs.set(name, 0); // with the next tick
+      return [];
+    }
     try {
       const job = jobNameOf(name);
       const { commands, unplaced, claim, lookAgainMs } =

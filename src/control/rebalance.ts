@@ -73,6 +73,7 @@ function mayMove(service: Service, view: View): boolean {
   const { spec, status, metadata } = service;
   if (spec.everyNode === true || spec.restart === 'never' || spec.placement.strategy !== 'spread')
     return false;
+  if (spec.placement.plugin !== undefined) return false;
   if (isRecreated(service) || spec.rollout?.surge === 0) return false;
   if (resultOf(status.conditions) !== 'complete') return false;
   const rows = view.assignmentsOfService(metadata.name);

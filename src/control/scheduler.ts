@@ -15,6 +15,7 @@
 // D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
 // D9. A replica waits for a node whose agent may return any moment, if it would be spread better there: the first agents that find a new
 //     leader do not take everything. The wait ends when the node is connected, or is not ready any more. Rollouts do not wait.
+// D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
 
 import { unreachable } from '../lib/assert.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../protocol/avoidance.ts';
@@ -35,6 +36,7 @@ import {
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isLive, priorityOf } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
+import type { PluginScores, Score } from './plugin-scores.ts';
 import { isLeaving } from './slots.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
@@ -188,6 +190,8 @@ export interface SchedulingOptions {
   readonly wallMs: number;
   /** Of earlier passes over the same view. */
   readonly standings?: Standings;
+  /** D10. Default: the strategy decides alone. */
+  readonly scores?: Pick<PluginScores, 'of'> | undefined;
 }
 
 export class SchedulingPass {
@@ -289,9 +293,12 @@ export class SchedulingPass {
 
   /** D9. */
   #isBetterSoon({ awaited }: Search, chosen: Place, service: Service, { index, replaced }: Wanted): boolean {
-    if (awaited.length === 0 || replaced.length > 0 || service.spec.placement.strategy !== 'spread')
-      return false;
-    return permitted(awaited, service, index).some((place) => isOpen(place) && bySpread(place, chosen) < 0);
+    if (awaited.length === 0 || replaced.length > 0) return false;
+    const score = this.#options.scores?.of(service);
+    const spreads = service.spec.placement.strategy === 'spread';
+    const order = (place: Place): number =>
+      (score === undefined ? 0 : byScore(score)(place, chosen)) || (spreads ? bySpread(place, chosen) : 0);
+    return permitted(awaited, service, index).some((place) => isOpen(place) && order(place) < 0);
   }
 
   /** Of the places `fitting`. Replicas that are to be replaced do not count (D4). */
@@ -306,7 +313,8 @@ export class SchedulingPass {
       return (isOwn && this.#placeOn(search, row.spec.node)) || [];
     });
     for (const place of left) count(place, -1);
-    const best = choose(permitted(fitting, service, index), service, index);
+    const highest = highestScored(permitted(fitting, service, index), this.#options.scores?.of(service));
+    const best = choose(highest, service, index);
     for (const place of left) count(place, 1);
     return best;
   }
@@ -562,6 +570,19 @@ function choose(fitting: readonly Place[], service: Service, index: number): Pla
       return unreachable(strategy);
   }
 }
+
+/** D10. */
+function highestScored(places: readonly Place[], score: Score | undefined): readonly Place[] {
+  if (score === undefined) return places;
+  const order = byScore(score);
+  const best = first(places, order);
+  return best === undefined ? [] : places.filter((place) => order(place, best) === 0);
+}
+
+const byScore =
+  (score: Score) =>
+  (a: Place, b: Place): number =>
+    a.value.own - b.value.own || score(nameOf(b), b.own) - score(nameOf(a), a.own);
 
 /** The first by `order`. Sorting all of them for one costs several times as much. */
 function first(places: readonly Place[], order: (a: Place, b: Place) => number): Place | undefined {

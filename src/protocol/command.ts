@@ -19,6 +19,7 @@ import type {
   JobSpec,
   NodeState,
   OrionObject,
+  Plugin,
   ReplicaReport,
   Resources,
   Runtime,
@@ -174,6 +175,7 @@ export type CommandBody =
       readonly role: Role;
       readonly ttlSeconds?: number | undefined;
     }
+  | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Starts a run for a webhook. `secret`: the name of the secret that its sender has proved. */
   | {
@@ -405,6 +407,11 @@ export type CommandBody =
   | (Fenced & { readonly kind: 'secret.keep'; readonly sealed: SealedSecret })
   /** What happened to objects, for people: counted by what it says. At most `limits.eventsMax` are kept. */
   | (Fenced & { readonly kind: 'event.record'; readonly events: readonly SeenEvent[] })
+  /** The state and the cursor of a plugin. Without `uid` it creates the object; refused for another uid. */
+  | (Fenced & { readonly kind: 'plugin.report'; readonly name: string; readonly uid?: string } & Pick<
+        Plugin,
+        'spec' | 'status'
+      >)
   // The agents' gateway. --------------------------------------------------------------------------------------
   /**
    * A node opened a session: it is ready, with these properties. Its lost assignments that it still runs come back if
@@ -499,6 +506,8 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'session.end': 2,
   'token.create': 2,
   'token.delete': 2,
+  'plugin.report': 2,
+  'plugin.delete': 2,
   'node.delete': 1,
   'node.schedule': 2,
   'node.drain': 2,

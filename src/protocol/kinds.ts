@@ -25,6 +25,7 @@ export const kinds = {
   Certificate: { table: 'certificate', plural: 'certificates', short: ['cert'] },
   Job: { table: 'job', plural: 'jobs', short: [] },
   Run: { table: 'run', plural: 'runs', short: [] },
+  Plugin: { table: 'plugin', plural: 'plugins', short: [] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;

@@ -18,6 +18,7 @@ import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './machine-fact
 import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network.ts';
 import { placementSchema } from './placement-schema.ts';
+import { pluginSpecSchema, pluginStatusSchema } from './plugin-schema.ts';
 import { publishedPortSchema } from './published-port-schema.ts';
 import { roles } from './roles.ts';
 import { routeSpecSchema } from './route-schema.ts';
@@ -533,6 +534,13 @@ const secretSchema = z.strictObject({
   status: z.strictObject({}).describe('Nothing is observed of it.'),
 });
 
+const pluginSchema = z.strictObject({
+  kind: z.literal('Plugin').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
+  spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
+  status: pluginStatusSchema.describe('Its state on the leader.'),
+});
+
 const routeSchema = z.strictObject({
   kind: z.literal('Route').describe('What sort of object it is.'),
   metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
@@ -606,6 +614,7 @@ export type ReplicaReport = Readonly<z.infer<z.ZodObject<typeof replicaReportSha
 export type Setting = z.infer<typeof settingSchema>;
 export type Event = z.infer<typeof eventSchema>;
 export type Token = z.infer<typeof tokenSchema>;
+export type Plugin = z.infer<typeof pluginSchema>;
 export type Secret = z.infer<typeof secretSchema>;
 export type Route = z.infer<typeof routeSchema>;
 export type Certificate = z.infer<typeof certificateSchema>;
@@ -626,6 +635,7 @@ export const objectSchemas = {
   Certificate: certificateSchema,
   Job: jobSchema,
   Run: runSchema,
+  Plugin: pluginSchema,
 };
 
 export type ObjectOf = {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { isOrionError } from '../lib/errors.ts';
 import { labelKeyPattern, parseLabelSelector } from './label-selector.ts';
 import { describedAs } from './manifest-values.ts';
+import { nameSchema } from './name-schema.ts';
 
 export const placementSchema = z.strictObject({
   labels: z
@@ -27,6 +28,11 @@ export const placementSchema = z.strictObject({
     .describe(
       'A label of nodes, as `zone`: replicas are spread over its values first, then over nodes by `strategy`.',
     ),
+  plugin: nameSchema
+    .optional()
+    .describe(
+      'A scheduling plugin of cluster.toml. The node with its highest score is chosen; `strategy` breaks ties.',
+    ),
   apart: z.boolean().optional().describe('Never two replicas of the service on one node.'),
   gpus: z
     .int()
@@ -48,6 +54,7 @@ export const manifestPlacementShape = {
     (label) => label === undefined || labelKeyPattern.test(label),
     { message: 'the key of one label, as zone' },
   ),
+  plugin: placementSchema.shape.plugin,
   apart: placementSchema.shape.apart,
   gpus: describedAs(placementSchema.shape.gpus, z.int().min(0).max(64).optional()),
 };

@@ -4,11 +4,12 @@ import { type LabelTerm, parseLabelSelector } from './label-selector.ts';
 import type { Placement } from './placement-schema.ts';
 
 /** As it is stored: without what applies anyway. */
-export function storedPlacement({ where, spreadBy, apart, gpus = 0, ...rest }: Placement): Placement {
+export function storedPlacement({ where, spreadBy, plugin, apart, gpus = 0, ...rest }: Placement): Placement {
   return {
     ...rest,
     ...(where !== undefined && { where }),
     ...(spreadBy !== undefined && { spreadBy }),
+    ...(plugin !== undefined && { plugin }),
     ...(apart === true && { apart }),
     ...(gpus > 0 && { gpus }),
   };
@@ -41,8 +42,9 @@ export function unmetTerms(placement: Placement, labels: Labels): readonly strin
 }
 
 /** Its fields beside `labels`, for people: `spread by zone, apart, where disk=ssd`. */
-export function placementText({ strategy, where, spreadBy, apart, gpus }: Placement): string {
+export function placementText({ strategy, where, spreadBy, plugin, apart, gpus }: Placement): string {
   return [
+    plugin === undefined ? '' : `plugin ${plugin}`,
     spreadBy === undefined ? strategy : `${strategy} by ${spreadBy}`,
     apart === true ? 'apart' : '',
     where === undefined ? '' : `where ${where}`,

@@ -34,7 +34,7 @@ const runtimesLevel = 2;
 /** Of `spec.routes` and `spec.jobs`. */
 const listsLevel = 2;
 
-const placementLevels = { where: 2, spreadBy: 2, apart: 2, gpus: 2 } as const satisfies Partial<
+const placementLevels = { where: 2, spreadBy: 2, plugin: 2, apart: 2, gpus: 2 } as const satisfies Partial<
   Record<keyof Placement, number>
 >;
 

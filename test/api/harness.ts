@@ -2,7 +2,7 @@
 
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach } from 'vitest';
-import { buildApi } from '../../src/api/api.ts';
+import { type Api, buildApi } from '../../src/api/api.ts';
 import { createBodies } from '../../src/api/bodies.ts';
 import { errorMeanings } from '../../src/protocol/error-meanings.ts';
 import type { MetricSink } from '../../src/api/context.ts';
@@ -16,6 +16,7 @@ import { noLocking, openRegistrar } from './open-registrar.ts';
 
 export let peer: FakeControlPlane;
 export let app: FastifyInstance;
+export let plugins: Api['plugins'];
 export let logged: string[];
 /** Requests that ended. */
 export let ended: string[];
@@ -29,7 +30,7 @@ beforeEach(() => {
     text: async () => 'orion_info 1\n',
     onRequest: ({ method, route, status }) => ended.push(`${method} ${route} ${status}`),
   };
-  ({ app } = buildApi({
+  ({ app, plugins } = buildApi({
     controlPlane: peer,
     bodies: createBodies(),
     metrics,

@@ -37,6 +37,7 @@ test('the least that works gives names, addresses and the defaults', () => {
     insecure: false,
     discovery: true,
     peers: [{ id: 'pi-1', api: 'http://127.0.0.1:6061', raft: '127.0.0.1:7061', priority: 'normal' }],
+    plugins: [],
   });
 });
 

@@ -19,8 +19,8 @@ export interface Ask extends Omit<WireRequest, 'method' | 'target' | 'body'> {
   readonly body?: unknown;
 }
 
-/** Tags of the operations that only a locked cluster carries out (locked.test.ts). */
-export const lockedTags: readonly string[] = ['certificates', 'secrets', 'security', 'tokens'];
+/** Tags of the operations that need the cluster of locked.test.ts: it is locked, and has a plugin. */
+export const lockedTags: readonly string[] = ['certificates', 'plugins', 'secrets', 'security', 'tokens'];
 
 /** `put /api/settings/{name}`, and a status. */
 type Place = `${string} ${string} ${number}`;

@@ -19,7 +19,8 @@ let cluster: Cluster;
 const contract = new Contract(openApiDocument(), (tag) => lockedTags.includes(tag));
 
 beforeAll(async () => {
-  ({ cluster } = await startLocked({ peers: 1, agents: 0 }));
+  const moreConfig = '\n[[plugin]]\nname = "one"\ncommand = ["cat"]\nevents = []\n';
+  ({ cluster } = await startLocked({ peers: 1, agents: 0, moreConfig }));
   const { security } = cluster;
   await cluster.until('the state has the certificates', async () => {
     const { status } = await request(`${cluster.peerUrls()[0]}/api/whoami`, { security });
@@ -52,7 +53,8 @@ test('every operation of a locked cluster answers what the document says', async
     const { chain, privateKey } = selfSigned(host);
     await ask('put /api/certificates/{name}', { chain, key: privateKey });
   }
-  for (const kind of ['tokens', 'secrets', 'certificates']) {
+  await cluster.until('the plugin has its object', () => cluster.get('/api/plugins/one'));
+  for (const kind of ['tokens', 'plugins', 'secrets', 'certificates']) {
     await ask(`get /api/${kind}`);
     await ask(`get /api/${kind}/{name}`);
     await ask(`delete /api/${kind}/{name}`);

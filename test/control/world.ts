@@ -7,6 +7,7 @@ import type { CommandBody, CommandResult } from '../../src/protocol/command.ts';
 import type { Assignment } from '../../src/protocol/objects.ts';
 import { isLive } from '../../src/protocol/replica.ts';
 import { Control } from '../../src/control/control.ts';
+import { PluginScores, type PluginScoresOptions } from '../../src/control/plugin-scores.ts';
 import type { RowChange } from '../../src/state/view.ts';
 import { Lab, ownCapabilities } from '../state/lab.ts';
 
@@ -35,6 +36,8 @@ export class World {
   onChanges: (changes: readonly RowChange[]) => void = () => {};
   /** Monotonic milliseconds. */
   now = 1_000;
+  askPlugin: PluginScoresOptions['ask'] = async () => ({});
+  readonly pluginEvents: string[] = [];
 
   constructor() {
     this.control = new Control({
@@ -44,6 +47,12 @@ export class World {
       wallMs: () => this.lab.time,
       soon: (callback) => void setImmediate(callback),
       onError: (error) => this.errors.push(error),
+      scores: new PluginScores({
+        view: this.lab.state,
+        ask: (plugin, question) => this.askPlugin(plugin, question),
+        onEvent: ({ message }) => this.pluginEvents.push(message),
+        nowMs: () => this.now,
+      }),
     });
   }
 

@@ -32,6 +32,8 @@ export interface ClusterOptions {
   readonly agentArgs?: readonly string[];
   /** The `orion` that its peers and agents run. Default: the one built from this repository. */
   readonly mainFile?: string;
+  /** Further tables of cluster.toml. */
+  readonly moreConfig?: string;
 }
 
 /** A service's manifest entry that runs `script` (an ES module given as text) under node. */
@@ -107,7 +109,7 @@ export class Cluster {
       }),
     );
     const cluster = new Cluster(folder, peers);
-    writeFileSync(cluster.configFile, configOf(peers));
+    writeFileSync(cluster.configFile, configOf(peers) + (options.moreConfig ?? ''));
     for (let i = 0; i < (options.agents ?? 1); i += 1) cluster.addAgent({}, options.agentArgs);
     for (const program of [...peers, ...cluster.agents]) program.mainFile = options.mainFile ?? mainFile;
     return cluster;

@@ -5,6 +5,7 @@ import { routesOfCluster } from './cluster.ts';
 import { routesOfHooks } from './hooks.ts';
 import { routesOfObjects } from './objects.ts';
 import { routesOfQueues } from './queues.ts';
+import { routesOfPlugins } from './plugins.ts';
 import type { Access } from '../../protocol/roles.ts';
 import { routesOfJobs } from './jobs.ts';
 import type { Route } from './route.ts';
@@ -23,6 +24,7 @@ export const routes: readonly Route[] = [
   ...routesOfUsage,
   ...routesOfSecrets,
   ...routesOfTokens,
+  ...routesOfPlugins,
   ...routesOfSessions,
   ...routesOfWatches,
   ...routesOfArchives,
@@ -30,13 +32,22 @@ export const routes: readonly Route[] = [
   ...routesOfSecurity,
 ];
 
-const accesses = new Map(
-  routes.map(({ method, path, access }) => [
-    `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
-    access,
+const byPath = new Map(
+  routes.map((route) => [
+    `${route.method.toUpperCase()} ${route.path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
+    route,
   ]),
 );
 
 /** Who may call a route; `path` as the server writes it, with `:name`. Only admins may call a route that is not in the table. */
 export const accessTo = (method: string, path: string): Access =>
-  accesses.get(`${method} ${path}`) ?? 'admin';
+  byPath.get(`${method} ${path}`)?.access ?? 'admin';
+
+/** Whether each answer of a route is one JSON document, or empty. */
+export function answersJson(method: string, path: string): boolean {
+  const answers = byPath.get(`${method} ${path}`)?.answers;
+  if (answers === undefined) return false;
+  return Object.values(answers).every(
+    ({ content }) => content === undefined || content.type === 'application/json',
+  );
+}

@@ -25,6 +25,7 @@ import { deleteJob, tickJob } from './job.ts';
 import { stale } from './judge.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
+import { deletePlugin, reportPlugin } from './plugin.ts';
 import { setProxy } from './proxy.ts';
 import { applyQueueBatch } from './queue.ts';
 import { applyManifests } from './manifest.ts';
@@ -135,6 +136,10 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return createToken(overlay, command);
     case 'token.delete':
       return deleteToken(overlay, command);
+    case 'plugin.report':
+      return reportPlugin(overlay, command);
+    case 'plugin.delete':
+      return deletePlugin(overlay, command);
     case 'event.record':
       return recordEvents(overlay, command);
     case 'level.raise':
