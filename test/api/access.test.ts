@@ -119,7 +119,7 @@ test('each route is served to the callers that the table of routes names, and to
 test('without a token there is nothing but health, and what has a proof of its own', () => {
   const open = routes.filter(({ access }) => access === 'public').map(({ path }) => path);
   const proving = ['/api/certificates/renew', '/api/join', '/api/security/offer'];
-  expect(open.toSorted()).toEqual([...proving, '/health', '/livez', '/ready', '/readyz']);
+  expect(open.toSorted()).toEqual([...proving, '/health', '/hooks/{name}', '/livez', '/ready', '/readyz']);
 });
 
 test('a token that is altered, unsigned, foreign, expired or revoked is refused', async () => {
