@@ -18,7 +18,9 @@ export function isPassing(error: unknown, canRepeat: boolean): boolean {
   return isTimeout(error);
 }
 
-const isTimeout = (error: unknown): boolean => error instanceof Error && error.name === 'TimeoutError';
+/** `node:http`, which carries the requests to a locked cluster, wraps the time-out in an AbortError. */
+const isTimeout = (error: unknown): boolean =>
+  error instanceof Error && (error.name === 'TimeoutError' || isTimeout(error.cause));
 
 /** What the peers that answered said, the weightiest of it; those that did not have nothing to add. */
 export function lastWord(failures: ReadonlyMap<string, unknown>): OrionError {
