@@ -12,6 +12,7 @@
 import { present } from '../lib/assert.ts';
 import type { Issue } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
+import { utf8Bytes } from '../lib/utf8.ts';
 import { firstLevel } from './level.ts';
 import { namePattern, nameRule } from './names.ts';
 import type { ServiceSpec, Workload } from './objects.ts';
@@ -52,7 +53,7 @@ export interface SettingFacts {
 }
 
 export function factsOf(data: string): SettingFacts {
-  return { bytes: Buffer.byteLength(data), jsonBytes: jsonBytesOf(data), hasNul: data.includes('\0') };
+  return { bytes: utf8Bytes(data), jsonBytes: jsonBytesOf(data), hasNul: data.includes('\0') };
 }
 
 /**
@@ -75,11 +76,11 @@ export function settingIssues(
   for (const [name, value] of [...Object.entries(spec.env), ...Object.entries(secretEnv)]) {
     if (!value.includes(opening)) continue;
     const path = `env.${name}`;
-    let bytes = Buffer.byteLength(name) + 1;
+    let bytes = utf8Bytes(name) + 1;
     for (const part of partsOf(value, Object.hasOwn(secretEnv, name))) {
       if (part.kind === 'secret') continue;
       if (part.kind === 'text') {
-        bytes += Buffer.byteLength(part.text);
+        bytes += utf8Bytes(part.text);
         continue;
       }
       const known = use(path, part.name);
@@ -159,5 +160,5 @@ export function specBytesOf(spec: ServiceSpec | Workload): number {
 }
 
 function jsonBytesOf(value: unknown): number {
-  return Buffer.byteLength(JSON.stringify(value));
+  return utf8Bytes(JSON.stringify(value));
 }

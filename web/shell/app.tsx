@@ -14,6 +14,7 @@ import { Empty } from '../ui/parts.tsx';
 import { Toast } from '../ui/toast.tsx';
 import { Heading } from '../views/heading.tsx';
 import { ObjectPage } from '../views/object-page.tsx';
+import { Boundary } from './boundary.tsx';
 import { openPalette } from './palette.tsx';
 import { schedulePreload } from './preload.ts';
 import { commandsOf, mayOpen, sections } from './sections.ts';
@@ -63,7 +64,9 @@ export function App(): VNode {
       <Sidebar current={place.section} isOpen={isMenuOpen} />
       <main ref={main} class="stack" tabIndex={-1}>
         <Banners />
-        <Page key={page} {...place} />
+        <Boundary key={page}>
+          <Page {...place} />
+        </Boundary>
       </main>
       <Toast />
       <Modal />

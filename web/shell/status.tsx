@@ -6,8 +6,11 @@ import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { capitalized } from '../ui/text.tsx';
 
+/** The member list may name a peer with another scheme than the page uses. */
+const hostOf = (url: string): string => url.split('/')[2] ?? url;
+
 const peerName = (url: string): string =>
-  store.world.cluster?.peers.find(({ api }) => api === url)?.id ?? url.replace(/^.*\/\//, '');
+  store.world.cluster?.peers.find(({ api }) => hostOf(api) === hostOf(url))?.id ?? hostOf(url);
 
 export function Liveness(): VNode {
   const { freshness, world } = store;

@@ -13,8 +13,14 @@ import { Badge, spans, timeText } from '../ui/text.tsx';
 
 export function QuorumTile(): VNode {
   const { world } = store;
+  if (world.cluster === undefined)
+    return (
+      <Tile title="Quorum" value="–">
+        not known yet
+      </Tile>
+    );
   return (
-    <Tile title="Leader" value={world.cluster?.leader ?? '–'}>
+    <Tile title="Quorum" value={world.cluster.leader ?? 'No peer'} unit="leads">
       {spans(quorumSpans(world).slice(0, 1))}
     </Tile>
   );
