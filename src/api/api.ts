@@ -105,7 +105,7 @@ export function buildApi(options: ApiOptions): Api {
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
   const { access = everyone, controlPlane, dashboardFolder } = options;
-  const origins = new PageOrigins(() => controlPlane.cluster().peers.map(({ api }) => api), access.isLocked);
+  const origins = new PageOrigins(() => controlPlane.peerApis(), access.isLocked);
   const permitted = originGuard(options, origins);
   const servePage = dashboardFolder === undefined ? undefined : dashboardPages(dashboardFolder, origins);
   guardRoutes(app, { permitted, clients, endingOf, origins, servePage });

@@ -46,6 +46,9 @@ async function ask(name: string, body?: object): Promise<unknown> {
 
 test('every operation of a locked cluster answers what the document says', async () => {
   await ask('get /api/whoami');
+  await ask('post /api/session');
+  await ask('post /api/session/links');
+  await ask('delete /api/session');
   await ask('post /api/tokens', { name: 'one', role: 'readonly' });
   await ask('put /api/secrets/{name}', { data: 'first' });
   await ask('put /api/secrets/{name}', { data: 'second' });

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
+import type { CommandBody } from '../../src/protocol/command.ts';
+import { contentsOf } from '../../src/state/contents.ts';
+import { Lab, rowsOf } from './lab.ts';
+
+const end = (n: number, endsMs = Number.MAX_SAFE_INTEGER): CommandBody => ({
+  kind: 'session.end',
+  token: 'ann',
+  session: { id: `s${n}`, startedMs: n, endsMs },
+});
+
+function withToken(): Lab {
+  const lab = new Lab();
+  lab.raiseLevel(2);
+  lab.run({ kind: 'token.create', name: 'ann', role: 'admin' });
+  return lab;
+}
+
+test('a session ends once, and its record is stored until its token is revoked', () => {
+  const lab = withToken();
+  expect(lab.run(end(1))).toEqual({ kind: 'done' });
+  expect([lab.refusal(end(1)), lab.refusal(end(2, 0))]).toEqual(['CONFLICT', 'CONFLICT']);
+  expect(contentsOf(rowsOf(lab.state).values()).security.endedSessions('ann')?.sessions).toHaveLength(1);
+  lab.run({ kind: 'token.delete', name: 'ann' });
+  expect(lab.refusal(end(3))).toBe('CONFLICT');
+  expect(lab.state.security.endedSessions('ann')).toBeUndefined();
+});
+
+test('the record is bounded, and a session that falls out of it stays ended', () => {
+  const lab = withToken();
+  for (let n = 1; n <= limits.endedSessionsMax + 2; n += 1) expect(lab.run(end(n))).toEqual({ kind: 'done' });
+  expect(lab.state.security.endedSessions('ann')?.sessions).toHaveLength(limits.endedSessionsMax);
+  expect([lab.refusal(end(1)), lab.refusal(end(2))]).toEqual(['CONFLICT', 'CONFLICT']);
+});
