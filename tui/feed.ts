@@ -261,6 +261,11 @@ export class Feed {
       case 'delete':
         await client.delete(write.collection, write.name);
         return 'done';
+      case 'run':
+        return `run/${(await client.runJob(write.job)).metadata.name} created`;
+      case 'cancel':
+        await client.cancelRun(write.run);
+        return 'accepted';
       case 'cordon':
       case 'uncordon':
         await client[write.kind](write.node);

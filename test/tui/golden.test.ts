@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import type { Route } from '../../src/protocol/objects.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
+import { demoJobs } from './demo-jobs.ts';
 import { metadata, node } from './demo.ts';
 import { Driver } from './driver.ts';
 
@@ -65,6 +66,18 @@ function showRoutes(driver: Driver): void {
   driver.take({ kind: 'changes', changes, resourceVersion: '18234' });
 }
 
+/** Adds jobs to the demo, types `command`, and presses `keys`. */
+const withJobs = (name: string, command: string, ...keys: readonly string[]): Screen => ({
+  name,
+  keys: '',
+  after: (driver) => {
+    const changes = demoJobs.map((object) => ({ type: 'ADDED', object }) as const);
+    driver.take({ kind: 'changes', changes, resourceVersion: '18234' });
+    driver.type(command);
+    driver.press(...keys);
+  },
+});
+
 const screens: readonly Screen[] = [
   // Each view
   { name: 'pulse', keys: '0' },
@@ -77,6 +90,13 @@ const screens: readonly Screen[] = [
   { name: 'settings', keys: '7' },
   { name: 'xray', keys: '8' },
   { name: 'routes', keys: ': r o u t e s enter', after: showRoutes },
+  withJobs('jobs', ':jobs'),
+  withJobs('runs', ':runs'),
+  withJobs('schedule', ':schedule', 'down', 'enter'),
+  withJobs('plugins', ':plugins'),
+  withJobs('describe-job', ':describe sync'),
+  withJobs('describe-run', ':jobs', 'enter', 'enter'),
+  withJobs('why-job', ':jobs', 'w'),
   { name: 'help', keys: '?' },
   { name: 'describe', keys: '2 down down down down d' },
   { name: 'yaml', keys: '7 y' },

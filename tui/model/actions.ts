@@ -1,11 +1,13 @@
 // What a key does to the rows that are marked, or to the selected one: one table for the keys, the hints and the help.
 
+import { isAttempt } from '../../src/protocol/jobs.ts';
 import type { Condition } from '../../src/protocol/objects.ts';
 import { progressingType } from '../../src/protocol/progress.ts';
+import * as jobs from './job-questions.ts';
 import * as maintenance from './node-questions.ts';
 import { type Outcome, say } from './outcome.ts';
 import * as questions from './questions.ts';
-import { type Ref, serviceOf } from './refs.ts';
+import { jobOf, jobOrRunOf, type Ref, refText, serviceOf } from './refs.ts';
 import type { World } from './world.ts';
 
 export interface Action {
@@ -40,13 +42,28 @@ const writing = (key: string, hint: string, description: string, run: Action['ru
 export const actions: readonly Action[] = [
   reading('d', 'describe', 'describe: it in words, with what belongs to it', ([one]) => go('describe', one)),
   reading('y', 'yaml', 'YAML: it as the API answers it', ([one]) => go('yaml', one)),
-  reading('l', 'logs', 'logs of a service or of one replica', ([one], world) => logs(one, world, false)),
+  reading('l', 'logs', 'logs of a service, a replica, a job or a run', ([one], world) =>
+    logs(one, world, false),
+  ),
   reading('p', 'previous', 'previous: what a replica wrote before its last start', ([one], world) =>
     logs(one, world, true),
   ),
-  reading('w', 'why', 'why it is placed where it is, or nowhere', ([one]) =>
-    one?.kind === 'Service' || one?.kind === 'Assignment' ? go('why', one) : undefined,
+  reading('w', 'why', 'why it is placed where it is, or nowhere; why a job does not run', ([one], world) =>
+    one?.kind === 'Service' || one?.kind === 'Assignment'
+      ? go('why', one)
+      : go('why', jobOrRunOf(world, one)),
   ),
+  {
+    ...writing('r', 'run', 'run jobs now', (targets, world) => {
+      const names = new Set(targets.flatMap((one) => jobOf(world, one) ?? []));
+      return names.size === 0 ? undefined : jobs.run(world, [...names]);
+    }),
+    urge: ({ kind }) => (kind === 'Job' ? 'run' : undefined),
+  },
+  {
+    ...writing('c', 'cancel', 'cancel runs, or the active runs of jobs', cancel),
+    urge: (one, world) => cancel([one], world) && 'cancel',
+  },
   reading('t', 'top', 'top: what the replicas of a service or a node use', ([one], world) => {
     const service = serviceOf(world, one);
     if (one?.kind === 'Node') return go('top', one);
@@ -64,7 +81,7 @@ export const actions: readonly Action[] = [
   }),
   writing('s', 'shell', 'shell: opens one in the selected replica', ([one], world) => {
     const replica = one?.kind === 'Assignment' ? world.assignments.get(one.name) : undefined;
-    if (replica === undefined) return undefined;
+    if (replica === undefined || isAttempt(replica)) return undefined;
     const { service, index } = replica.spec;
     return { kind: 'do', effects: [{ kind: 'shell', service, replica: index }] };
   }),
@@ -105,7 +122,7 @@ export const actions: readonly Action[] = [
   writing(
     'ctrl-d',
     'delete',
-    'delete services, routes, settings, nodes that are down; remove a peer',
+    'delete services, jobs, routes, settings, nodes that are down; remove a peer',
     remove,
   ),
   {
@@ -177,6 +194,9 @@ function ofService(one: Ref | undefined, world: World, view: 'revisions' | 'xray
 }
 
 function logs(one: Ref | undefined, world: World, previous: boolean): Outcome | undefined {
+  const ofJob = previous ? undefined : jobOrRunOf(world, one);
+  if (ofJob !== undefined)
+    return { kind: 'logs', service: refText(ofJob), replica: undefined, before: undefined };
   const service = serviceOf(world, one);
   if (one === undefined || service === undefined) return undefined;
   const replica = one.kind === 'Assignment' ? world.assignments.get(one.name) : undefined;
@@ -184,6 +204,12 @@ function logs(one: Ref | undefined, world: World, previous: boolean): Outcome | 
   if (replica === undefined) return say('select one replica: each has a last start of its own');
   if (replica.status.startedAt === undefined) return say('it has not started yet');
   return { kind: 'logs', service, replica: replica.spec.index, before: replica.status.startedAt };
+}
+
+function cancel(targets: readonly Ref[], world: World): Outcome | undefined {
+  const refs = targets.flatMap((one) => jobOrRunOf(world, one) ?? []);
+  const outcome = jobs.cancel(world, refs);
+  return outcome.kind === 'ask' ? outcome : undefined;
 }
 
 function scale(targets: readonly Ref[], world: World): Outcome | undefined {
@@ -222,6 +248,8 @@ function remove(targets: readonly Ref[], world: World): Outcome | undefined {
   switch (kind) {
     case 'Service':
       return questions.deleteServices(world, names);
+    case 'Job':
+      return jobs.remove(world, names);
     case 'Route':
       return questions.deleteRoutes(names);
     case 'Setting':

@@ -191,6 +191,8 @@ function open(state: State, shown: Shown | undefined): void {
   switch (ref.kind) {
     case 'Node':
       return state.go('assignments', ref);
+    case 'Job':
+      return state.go('runs', ref);
     case 'Setting':
     case 'Revision':
       return state.go('yaml', ref);
@@ -212,7 +214,7 @@ function regarding({ world }: State, ref: Ref): Ref | undefined {
   return objectOf(world, found) === undefined ? undefined : found;
 }
 
-const kinds = ['Service', 'Assignment', 'Node', 'Setting'] as const;
+const kinds = ['Service', 'Assignment', 'Node', 'Setting', 'Job', 'Plugin'] as const;
 
 /** The action of `key` on the marked rows, else on the selected one, else on what the view is about. */
 function act(state: State, key: string): void {

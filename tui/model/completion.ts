@@ -1,5 +1,6 @@
 // Completion of command lines: views and verbs first, then what the words of that verb stand for.
 
+import { isActive } from '../../src/protocol/jobs.ts';
 import { objectNames, verbs } from './verbs.ts';
 import type { View } from './view.ts';
 import type { World } from './world.ts';
@@ -34,6 +35,10 @@ function candidatesOf(
   switch (verb?.words[words.length - 2] ?? (words.length === 2 ? about : undefined)) {
     case 'service':
       return [...world.services.keys()];
+    case 'job':
+      return [...world.objects.Job.keys()];
+    case 'run':
+      return [...world.objects.Run.values()].filter(isActive).map(({ metadata }) => metadata.name);
     case 'node':
       return [...world.nodes.keys()];
     case 'object':

@@ -63,6 +63,8 @@ export type Write =
       readonly collection: Collection;
       readonly name: string;
     }
+  | { readonly kind: 'run'; readonly job: string }
+  | { readonly kind: 'cancel'; readonly run: string }
   | { readonly kind: 'cordon' | 'uncordon'; readonly node: string }
   /** `deadlineSeconds` undefined: what cannot move stays. */
   | { readonly kind: 'drain'; readonly node: string; readonly deadlineSeconds: number | undefined }

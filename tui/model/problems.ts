@@ -1,7 +1,9 @@
-// The peers, nodes and services that need attention, in that order.
+// The peers, nodes, services, jobs and plugins that need attention, in that order.
 
+import { runReason } from '../../src/protocol/job-text.ts';
 import { type Line, span } from './cells.ts';
 import { drainText } from './drain-text.ts';
+import { runSpan, troubledRun } from './job-state.ts';
 import { type Ref, refOf } from './refs.ts';
 import { serviceState, whyOfService } from './service-state.ts';
 import { age, duration, nodeSpan } from './wording.ts';
@@ -35,5 +37,18 @@ export function problemsOf(world: World, wallMs: number): readonly Problem[] {
     const state = [span(`${one.status.ready}/${one.status.desired} `), span(word, tone)];
     return [{ ref: refOf(one), tone, state, why: whyOfService(one, world) }];
   });
-  return [...peers, ...nodes, ...services];
+  const jobs = [...world.objects.Job.values()].flatMap((one): Problem[] => {
+    const run = troubledRun(one, world);
+    if (run === undefined) return [];
+    return [
+      { ref: refOf(one), tone: 'bad', state: [runSpan(run)], why: `${run.metadata.name}: ${runReason(run)}` },
+    ];
+  });
+  const plugins = [...world.objects.Plugin.values()].flatMap((one): Problem[] => {
+    const { state, message = '' } = one.status;
+    return state === 'running'
+      ? []
+      : [{ ref: refOf(one), tone: 'bad', state: [span(state, 'bad')], why: message }];
+  });
+  return [...peers, ...nodes, ...services, ...jobs, ...plugins];
 }

@@ -11,8 +11,8 @@ import type { World } from './world.ts';
 
 type Text = Question['lines'][number];
 
-const line = (text: string, tone: Tone = 'plain'): Text => ({ text, tone });
-const ask = (title: string, lines: readonly Text[], writes: readonly Write[]): Outcome => ({
+export const line = (text: string, tone: Tone = 'plain'): Text => ({ text, tone });
+export const ask = (title: string, lines: readonly Text[], writes: readonly Write[]): Outcome => ({
   kind: 'ask',
   question: { title, lines, writes },
 });

@@ -16,6 +16,7 @@ import { type Place, Places } from './places.ts';
 import type { Ref } from './refs.ts';
 import type { ViewId } from './view-ids.ts';
 import { unreachable } from '../../src/lib/assert.ts';
+import { logSubjectOf } from '../../src/protocol/logs.ts';
 import { World } from './world.ts';
 
 export interface ModelOptions {
@@ -189,7 +190,7 @@ export class State {
     this.#streams += 1;
     const stream = this.#streams;
     const session = newLogSession({ stream, service, replica, before, wrapped: this.wrapLogs });
-    for (const place of this.places.push('logs', { kind: 'Service', name: service }, session)) {
+    for (const place of this.places.push('logs', logSubjectOf(service), session)) {
       this.#close(place);
     }
     const isPrevious = before !== undefined;

@@ -1,14 +1,25 @@
 // Command mode: views by name, and verbs with what they act on. Completion knows the same tables.
 
+import * as jobs from './job-questions.ts';
 import * as maintenance from './node-questions.ts';
 import type { Outcome } from './outcome.ts';
 import { say } from './outcome.ts';
 import * as questions from './questions.ts';
-import type { Ref } from './refs.ts';
+import { jobOrRunOf, type Ref, refText } from './refs.ts';
 import type { View } from './view.ts';
 import { replicaName, type World } from './world.ts';
 
-type Word = 'service' | 'promotable' | 'node' | 'object' | 'peer' | 'column' | 'number' | 'text';
+type Word =
+  | 'service'
+  | 'job'
+  | 'run'
+  | 'promotable'
+  | 'node'
+  | 'object'
+  | 'peer'
+  | 'column'
+  | 'number'
+  | 'text';
 
 export interface Verb {
   readonly name: string;
@@ -92,9 +103,31 @@ export const verbs: readonly Verb[] = [
       onService(world, name, () => ({ kind: 'do', effects: [{ kind: 'edit', service: name }] })),
   },
   {
+    name: 'run',
+    usage: 'JOB',
+    description: 'starts a run of a job',
+    aliases: [],
+    words: ['job'],
+    writes: true,
+    run: ([name], world) =>
+      name === undefined ? say('name a job') : onObject(world, `job/${name}`, () => jobs.run(world, [name])),
+  },
+  {
+    name: 'cancel',
+    usage: 'RUN',
+    description: 'cancels a run',
+    aliases: [],
+    words: ['run'],
+    writes: true,
+    run: ([name], world) =>
+      name === undefined
+        ? say('name a run')
+        : onObject(world, `run/${name}`, (ref) => jobs.cancel(world, [ref])),
+  },
+  {
     name: 'delete',
     usage: 'KIND/NAME',
-    description: 'deletes a service, a setting, a node that is down; removes a peer',
+    description: 'deletes a service, a job, a setting, a node that is down; removes a peer',
     aliases: ['rm'],
     words: ['object'],
     writes: true,
@@ -242,8 +275,11 @@ function openView(view: View, words: readonly string[], world: World): Outcome {
 
 const subjects = { service: 'SERVICE', node: 'NODE', object: 'KIND/NAME' } as const;
 
-/** `hello`, or one replica: `hello/0`. */
+/** `hello`, one replica as `hello/0`, a job or a run. */
 function logsOf(world: World, text: string): Outcome {
+  const ref = jobOrRunOf(world, findObject(world, text));
+  if (ref !== undefined)
+    return { kind: 'logs', service: refText(ref), replica: undefined, before: undefined };
   const [, name = text, index] = /^(.*)\/(\d+)$/.exec(text) ?? [];
   return onService(world, name, () => ({
     kind: 'logs',
@@ -292,6 +328,8 @@ export function objectNames(world: World): readonly Named[] {
     })),
     ...plain('Node', world.nodes.keys()),
     ...plain('Setting', world.settings.keys()),
+    ...plain('Job', world.objects.Job.keys()),
+    ...plain('Run', world.objects.Run.keys()),
     ...plain(
       'Peer',
       (world.cluster?.peers ?? []).map((peer) => peer.id),
@@ -303,6 +341,8 @@ function deletion(world: World, ref: Ref): Outcome {
   switch (ref.kind) {
     case 'Service':
       return questions.deleteServices(world, [ref.name]);
+    case 'Job':
+      return jobs.remove(world, [ref.name]);
     case 'Setting':
       return questions.deleteSettings([ref.name]);
     case 'Node':

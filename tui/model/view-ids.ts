@@ -2,8 +2,8 @@
 
 import { type Collection, firstKinds, kinds, type ObjectKind } from '../../src/protocol/kinds.ts';
 
-/** What the screen hears of. Peers of the first release know no routes. */
-export const shownKinds: readonly ObjectKind[] = [...firstKinds, 'Route'];
+/** What the screen hears of. Peers of the first release know only the first kinds. */
+export const shownKinds: readonly ObjectKind[] = [...firstKinds, 'Route', 'Job', 'Run', 'Plugin'];
 
 /** Beside the lists, of which each kind of objects has one. */
 const otherIds = [
@@ -19,6 +19,7 @@ const otherIds = [
   'revisions',
   'plan',
   'top',
+  'schedule',
 ] as const;
 
 export type ViewId = (typeof otherIds)[number] | Collection;

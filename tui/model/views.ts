@@ -8,14 +8,18 @@ import { assignmentsView } from './views/assignments.ts';
 import { describeView } from './views/describe.ts';
 import { eventsView } from './views/events.ts';
 import { helpView } from './views/help.ts';
+import { jobsView } from './views/jobs.ts';
 import { logsView } from './views/logs.ts';
 import { nodesView } from './views/nodes.ts';
 import { plainView } from './views/plain.ts';
 import { planView } from './views/plan.ts';
+import { pluginsView } from './views/plugins.ts';
 import { pulseView } from './views/pulse.ts';
 import { raftView } from './views/raft.ts';
 import { revisionsView } from './views/revisions.ts';
 import { routesView } from './views/routes.ts';
+import { runsView } from './views/runs.ts';
+import { scheduleView } from './views/schedule.ts';
 import { servicesView } from './views/services.ts';
 import { settingsView } from './views/settings.ts';
 import { timelineView } from './views/timeline.ts';
@@ -43,6 +47,10 @@ const ownViews: readonly View[] = [
   planView,
   topView,
   routesView,
+  jobsView,
+  runsView,
+  scheduleView,
+  pluginsView,
 ];
 
 /** Each kind of objects that the watch tells of has a list, if not one of its own. */

@@ -5,7 +5,7 @@
 // W2. Figures are a ring: however long somebody watches, nothing grows but with the cluster.
 
 import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
-import type { Assignment, ObjectOf, OrionObject } from '../../src/protocol/objects.ts';
+import type { Assignment, ObjectOf, OrionObject, Run } from '../../src/protocol/objects.ts';
 import type { ClusterView } from '../../src/protocol/api.ts';
 import type { Stats } from '../../src/protocol/watch.ts';
 import { Plans } from './plans.ts';
@@ -38,6 +38,7 @@ export class World {
   readonly events = this.objects.Event;
   readonly #ofService = new Map<string, Set<string>>();
   readonly #ofNode = new Map<string, Set<string>>();
+  readonly #ofJob = new Map<string, Set<string>>();
   /** Undefined after a change. */
   #sorted: readonly Assignment[] | undefined;
   readonly #loads = new Map<string, Load>();
@@ -57,6 +58,7 @@ export class World {
     for (const kind of objectKinds) this.objects[kind].clear();
     this.#ofService.clear();
     this.#ofNode.clear();
+    this.#ofJob.clear();
     this.#sorted = undefined;
     for (const item of items) this.#put(item);
     this.version = version;
@@ -124,6 +126,12 @@ export class World {
     );
   }
 
+  /** The newest first. */
+  runsOfJob(job: string): readonly Run[] {
+    const runs = [...(this.#ofJob.get(job) ?? [])].flatMap((name) => this.objects.Run.get(name) ?? []);
+    return runs.sort((a, b) => b.spec.number - a.spec.number);
+  }
+
   #assignments(names: ReadonlySet<string> | undefined): Assignment[] {
     return [...(names ?? [])].flatMap((name) => this.assignments.get(name) ?? []);
   }
@@ -131,6 +139,7 @@ export class World {
   #put(object: OrionObject): void {
     const { name } = object.metadata;
     (this.objects[object.kind] as Map<string, OrionObject>).set(name, object);
+    if (object.kind === 'Run') addTo(this.#ofJob, object.spec.job, name);
     if (object.kind !== 'Assignment') return;
     this.#sorted = undefined;
     addTo(this.#ofService, object.spec.service, name);
@@ -140,6 +149,7 @@ export class World {
   #remove(object: OrionObject): void {
     const { name } = object.metadata;
     this.objects[object.kind].delete(name);
+    if (object.kind === 'Run') removeFrom(this.#ofJob, object.spec.job, name);
     if (object.kind !== 'Assignment') return;
     this.#sorted = undefined;
     removeFrom(this.#ofService, object.spec.service, name);

@@ -18,6 +18,10 @@ export function describeWrite(write: Write): string {
       return `${write.action} the rollout of service/${write.service}`;
     case 'delete':
       return `delete ${write.collection.replace(/s$/, '')}/${write.name}`;
+    case 'run':
+      return `run job/${write.job}`;
+    case 'cancel':
+      return `cancel run/${write.run}`;
     case 'move':
       return `move ${moveText(write.move)}`;
     case 'cordon':

@@ -2,12 +2,15 @@
 
 import { checkText } from '../../../src/protocol/check-text.ts';
 import type { Health } from '../../../src/protocol/health.ts';
+import { jobStatements, runStatements, type Statement } from '../../../src/protocol/job-text.ts';
 import type {
   Assignment,
   Condition,
   Event,
+  Job,
   Node,
   OrionObject,
+  Run,
   Service,
   Setting,
 } from '../../../src/protocol/objects.ts';
@@ -22,6 +25,7 @@ import type { PeerView } from '../../../src/protocol/api.ts';
 import { valueOf } from '../answer.ts';
 import { type Line, type Span, span, type Tone } from '../cells.ts';
 import { drainText } from '../drain-text.ts';
+import { jobSpan, runSpan } from '../job-state.ts';
 import { objectOf, type Ref, refText } from '../refs.ts';
 import { reasonText, serviceState } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
@@ -62,6 +66,12 @@ export function describeLines(ref: Ref, context: Context): readonly Line[] {
       return [...assignmentLines(object, context), ...happened(ref, context)];
     case 'Node':
       return [...nodeLines(object, context), ...happened(ref, context)];
+    case 'Job':
+      return [...jobLines(object, context), ...happened(ref, context)];
+    case 'Run':
+      return runLines(object, context);
+    case 'Plugin':
+      return [...yamlLines({ ...object.status, ...object.spec }), ...happened(ref, context)];
     case 'Setting':
       return settingLines(object, context);
     case 'Event':
@@ -94,6 +104,27 @@ function metadataLines({ metadata }: OrionObject, { now }: Context): readonly Li
     ),
   ];
 }
+
+const statementLines = ({ title, text }: Statement): readonly Line[] =>
+  text === '' ? [] : text.split('\n').map((line, at) => field(at === 0 ? title : '', line));
+
+function jobLines(job: Job, context: Context): readonly Line[] {
+  const { runtime, image, entry, command, args, placement } = job.spec;
+  const program = [image, ...(entry === undefined ? (command ?? []) : [runtime, entry]), ...args];
+  return [
+    field('Job', span(job.metadata.name, 'strong'), '  ', jobSpan(job)),
+    field('Command', program.filter(Boolean).join(' ')),
+    ...jobStatements(job).flatMap(statementLines),
+    field('Placement', `${placementText(placement)} ${pairs(placement.labels)}`),
+    ...metadataLines(job, context),
+  ];
+}
+
+const runLines = (run: Run, context: Context): readonly Line[] => [
+  field('Run', span(run.metadata.name, 'strong'), '  ', runSpan(run)),
+  ...runStatements(run, context.now.wallMs).flatMap(statementLines),
+  ...metadataLines(run, context),
+];
 
 function serviceLines(service: Service, context: Context): readonly Line[] {
   const { spec, status, metadata } = service;

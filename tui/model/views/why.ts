@@ -1,11 +1,14 @@
 // Why: what every node says to one more replica, filter by filter; for a replica, also why it is how it is.
+// For a job or a run: what starts the job, and what prevents that.
 
-import type { Assignment, Service } from '../../../src/protocol/objects.ts';
+import { asService } from '../../../src/protocol/jobs.ts';
+import type { Assignment, Job, Service } from '../../../src/protocol/objects.ts';
 import { messageOfReplica, shownState } from '../../../src/protocol/replica.ts';
 import { placementText } from '../../../src/protocol/placement.ts';
 import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/protocol/why.ts';
+import { whyJob } from '../../../src/protocol/why-job.ts';
 import { type Line, span } from '../cells.ts';
-import { objectOf, type Ref, refText } from '../refs.ts';
+import { jobOf, objectOf, type Ref, refText } from '../refs.ts';
 import { serviceState, whyOfService } from '../service-state.ts';
 import type { View, ViewContext } from '../view.ts';
 import { plural, stateSpan } from '../wording.ts';
@@ -24,10 +27,13 @@ export const whyView: View = {
 };
 
 function whyLines(subject: Ref, context: ViewContext): readonly Line[] {
+  const job = context.world.objects.Job.get(jobOf(context.world, subject) ?? '');
+  if (job !== undefined) return jobLines(job, context);
   const object = objectOf(context.world, subject);
   if (object?.kind === 'Service') return serviceLines(object, context);
   if (object?.kind === 'Assignment') return assignmentLines(object, context);
-  const what = object === undefined ? `${refText(subject)} is gone` : 'only services and replicas are placed';
+  const what =
+    object === undefined ? `${refText(subject)} is gone` : 'only services, replicas and jobs are placed';
   return [[span(` ${what}`, 'dim')]];
 }
 
@@ -49,6 +55,18 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
     ],
     [],
     ...verdictLines(verdicts, service, context),
+  ];
+}
+
+function jobLines(job: Job, context: ViewContext): readonly Line[] {
+  const { world } = context;
+  const { name } = job.metadata;
+  const objects = { ...factsOf(context), runs: world.runsOfJob(name), jobs: [...world.objects.Job.values()] };
+  const { summary, isHealthy, details, nodes } = whyJob(job, objects);
+  return [
+    [span(` job/${name}: `, 'strong'), span(summary, isHealthy ? 'good' : 'bad')],
+    ...details.map((text) => [span(`   ${text}`)]),
+    ...(nodes.length === 0 ? [] : [[], ...verdictLines(nodes, asService(job), context, 'A run')]),
   ];
 }
 
@@ -84,13 +102,14 @@ function verdictLines(
   verdicts: readonly NodeVerdict[],
   service: Service,
   { glyphs }: ViewContext,
+  subject = 'One more replica',
 ): readonly Line[] {
   if (verdicts.length === 0) return [[span(' there is no node', 'bad')]];
   const fitting = verdicts.filter((one) => one.fits).length;
   return [
     [
       span(
-        ` One more replica would fit ${fitting} of ${plural(verdicts.length, 'node')}; chosen by ${placementText(service.spec.placement)}`,
+        ` ${subject} would fit ${fitting} of ${plural(verdicts.length, 'node')}; chosen by ${placementText(service.spec.placement)}`,
         'title',
       ),
     ],
