@@ -24,7 +24,9 @@ const speaker = script(
 );
 
 /** A leader of a cluster of its own, whose service `web` is published at the port. */
-async function cluster(): Promise<{ leader: FakeGateway; port: number }> {
+async function cluster(
+  row: Partial<NetworkRowOf['service']> = {},
+): Promise<{ leader: FakeGateway; port: number }> {
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
   leader.capabilities = 'tolerant,health,network';
@@ -32,7 +34,7 @@ async function cluster(): Promise<{ leader: FakeGateway; port: number }> {
   const greet = leader.greet;
   leader.greet = (socket) => {
     greet(socket);
-    leader.say(socket, message(leader, { 'service/web': published(port) }));
+    leader.say(socket, message(leader, { 'service/web': { ...published(port), ...row } }));
   };
   return { leader, port };
 }
@@ -81,6 +83,18 @@ test('the proxy serves while agents come and go, and ends with the last one that
   const again = await agentFor(leader, { dataDir: first.dataDir });
   await again.stopAll();
   await until('the proxy has ended', () => !hasProxy(leader));
+});
+
+test('a replica of a waking service serves as soon as it listens, however young it is', async () => {
+  const { leader, port } = await cluster({ onDemand: 'waking' });
+  const agent = await agentFor(leader, { timing: { ...quick, aliveMs: 600_000, stableMs: 700_000 } });
+  const held = answer(port);
+  await until('the leader hears of the demand', () =>
+    leader.messages.some((one) => one.type === 'demand' && 'web' in one.demand.used),
+  );
+  leader.desire(saying('hello'));
+  expect(await held).toBe('hello');
+  await agent.stopAll();
 });
 
 test('a replica starts once it reaches the services on which it depends, at the URLs that it gets', async () => {

@@ -111,5 +111,5 @@ test('a queued message wakes its consumer', async () => {
 test('the next leader wakes the service for requests that the last one never heard of', async () => {
   await untilAsleep();
   (await cluster.leader()).pause();
-  await burst(100);
+  await expect(burst(100)).resolves.toBeUndefined();
 });
