@@ -3,7 +3,7 @@
 // A1. An attempt starts at most once. Its record is durable before its start, and an agent that finds a record without a process
 //     reports EXIT_UNKNOWN. Its end is final.
 // A2. Only a set from a leader starts an attempt, never the saved one: that may list attempts whose records are already removed.
-// A3. Its end has a `startedAt` unless no process was started. The leader relies on this when it places an attempt elsewhere.
+// A3. An end with the reason STOPPED has a `startedAt` unless no process was started: the leader then places the attempt elsewhere.
 
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { ReplicaEnd } from '../src/protocol/agent-directory.ts';
@@ -28,18 +28,15 @@ export function timeLeftMs({ run }: Workload, startedAt: string, wallMs: number)
   return Math.max(0, run.timeoutSeconds * 1_000 - Math.max(0, wallMs - Date.parse(startedAt)));
 }
 
-/** A3. `end` with the times of its process, and with its last output also if it was stopped. */
+/** `end` with its time, and with the last output also of a process that was stopped. */
 export function withResult(
   end: ReplicaEnd,
-  {
-    lastLines,
-    ...times
-  }: { readonly startedAt: string; readonly finishedAt: string; readonly lastLines: string },
+  { finishedAt, lastLines }: { readonly finishedAt: string; readonly lastLines: string },
 ): ReplicaEnd {
   const [sentence = ''] = (end.message ?? '').split(lastLinesHeading);
   return {
     ...end,
-    ...times,
+    finishedAt,
     message: lastLines === '' ? sentence : `${sentence}${lastLinesHeading}${lastLines}`,
   };
 }

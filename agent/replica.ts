@@ -406,7 +406,8 @@ const launch = (replica: Replica): Step => ({
   effects: [{ kind: 'launch' }],
 });
 
-const end = (replica: Replica, ended: ReplicaEnd): Step => ({
-  replica: { ...replica, phase: { kind: 'ended', end: ended } },
-  effects: [],
-});
+function end(replica: Replica, ended: ReplicaEnd): Step {
+  const live = isAttempt(replica.assigned) ? processOf(replica.phase) : undefined; // A3 of attempt.ts
+  const recorded = live === undefined ? ended : { ...ended, startedAt: live.startedAt };
+  return { replica: { ...replica, phase: { kind: 'ended', end: recorded } }, effects: [] };
+}

@@ -332,7 +332,7 @@ export class Supervisor {
     if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
   }
 
-  /** Runs the time-out of an attempt while its process lives, and completes its end (A3 of attempt.ts). */
+  /** Runs the time-out of an attempt while its process lives, and completes its end. */
   #followAttempt(unit: Unit, before: Replica, input: ReplicaInput): void {
     const { phase, assigned } = unit.replica;
     const live = processOf(phase);
@@ -345,11 +345,10 @@ export class Supervisor {
     if (phase.kind !== 'ended' || before.phase.kind === 'ended') return;
     clearTimeout(unit.timeout);
     const isFound = input.kind === 'restored';
+    if (!isFound && phase.end.startedAt === undefined) return;
     const recorded = isFound ? this.#options.records.lastRecordedAt(assigned.assignmentId) : undefined;
     const finishedAt = (recorded ?? new Date()).toISOString();
-    const startedAt = processOf(before.phase)?.startedAt ?? (isFound ? finishedAt : undefined);
-    if (startedAt === undefined) return;
-    const end = withResult(phase.end, { startedAt, finishedAt, lastLines: this.#lastLines(unit) });
+    const end = withResult(phase.end, { finishedAt, lastLines: this.#lastLines(unit) });
     unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
   }
 

@@ -69,7 +69,7 @@ const rules: readonly Rule[] = [
       'reflect-metadata',
     ],
   },
-  { from: 'src/protocol/', may: ['src/lib/', 'src/protocol/'], packages: ['zod', 'yaml'] },
+  { from: 'src/protocol/', may: ['src/lib/', 'src/protocol/'], packages: ['zod', 'yaml', 'croner'] },
   {
     from: 'src/tunnels/',
     may: ['src/lib/', 'src/protocol/', 'src/tunnels/'],

@@ -107,10 +107,11 @@ export class Containers {
     const stream =
       input && (await this.#engine.upgrade({ path: `/containers/${container}/attach?stream=1&stdin=1` }));
     stream?.on('error', () => {}).resume(); // The program need not read its input.
+    stream?.write(input); // Before the start: an agent that dies after it has passed on as much as the socket holds.
     try {
       await this.#engine.ask({ method: 'POST', path: `/containers/${container}/start` });
     } finally {
-      stream?.end(input);
+      stream?.end();
     }
   }
 

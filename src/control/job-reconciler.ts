@@ -17,7 +17,7 @@ import {
   needsAttempt,
   startDeadlineMs,
 } from '../protocol/jobs.ts';
-import type { Run, Service } from '../protocol/objects.ts';
+import type { Job, Run, Service } from '../protocol/objects.ts';
 import { isReasonOfNode } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
 import type { ControlCommand } from './plan.ts';
@@ -29,6 +29,8 @@ export class JobReconciler {
   readonly #view: View;
   /** B1: by job, then by assignment. */
   readonly #failedSinceMs = new Map<string, ReadonlyMap<string, number>>();
+  /** When nothing is due for a version of a job, by the wall clock: cron expressions are too slow for each look at an idle job. */
+  readonly #idle = new WeakMap<Job, { readonly fromMs: number; readonly nextMs: number }>();
 
   constructor(view: View) {
     this.#view = view;
@@ -42,7 +44,7 @@ export class JobReconciler {
     if (job === undefined) return { commands: [], unplaced: false };
     const service = asService(job);
     const attempts = this.#view.assignmentsOfService(service.metadata.name);
-    const { command: tick, nextMs = Infinity } = planTicks(job, pass.wallMs);
+    const { command: tick, nextMs = Infinity } = this.#planTicks(job, pass.wallMs);
     const commands: ControlCommand[] = [];
     let lookAgainMs = nextMs;
     let unplaced = false;
@@ -71,6 +73,14 @@ export class JobReconciler {
     // Last: a run that expires now does not make the tick overlap.
     if (tick !== undefined) commands.push(tick);
     return { commands, unplaced, lookAgainMs: lookAgainMs === Infinity ? undefined : lookAgainMs };
+  }
+
+  #planTicks(job: Job, wallMs: number): ReturnType<typeof planTicks> {
+    const idle = this.#idle.get(job);
+    if (idle !== undefined && idle.fromMs <= wallMs && wallMs < idle.nextMs) return idle;
+    const plan = planTicks(job, wallMs);
+    if (plan.nextMs !== undefined) this.#idle.set(job, { fromMs: wallMs, nextMs: plan.nextMs });
+    return plan;
   }
 
   /** B1. Answers how much longer the retry of an attempt has to wait, in milliseconds. */

@@ -26,6 +26,8 @@ export const routes = {
   spec: {
     services: [],
     routes: [{ name: routeName, host: 'old.example', redirect: 'https://example.org' }],
+    // Its run stays pending, and so can be cancelled at any time.
+    jobs: [{ name: 'task', path: '/', command: 'true', placement: { labels: { no: 'node' } } }],
   },
 };
 
@@ -72,6 +74,13 @@ export function soundAsks(facts: {
     'get /api/settings/{name}': named(settingName),
     'put /api/settings/{name}': { ...named(settingName), body: { data: 'good morning' } },
     'delete /api/settings/{name}': named(settingName),
+    'get /api/jobs/{name}': named('task'),
+    'delete /api/jobs/{name}': named('task'),
+    'post /api/jobs/{name}/run': { ...named('task'), body: { env: { A: 'b' }, args: ['c'] } },
+    'get /api/jobs/{name}/logs': named('task'),
+    'get /api/runs/{name}': named('task-1'),
+    'delete /api/runs/{name}': named('task-1'),
+    'get /api/runs/{name}/logs': named('task-1'),
     'get /api/routes/{name}': named(routeName),
     'delete /api/routes/{name}': named(routeName),
     'get /api/archives/{digest}': ofArchive,

@@ -140,6 +140,9 @@ test('objects come and change', async () => {
   await ask('post /api/apply', '200', { query: 'dryRun=true' });
   await ask('post /api/apply', '202');
   await ask('post /api/apply', '202', { body: routes });
+  await ask('post /api/jobs/{name}/run', '201');
+  await ask('delete /api/runs/{name}', '200');
+  for (const collection of ['jobs', 'runs']) await ask(`get /api/${collection}/{name}/logs`, '200');
   await ask('post /api/apply', '409 CONFLICT', { body: manifestOf(cluster, 'another') });
   await ask('delete /api/settings/{name}', '409 CONFLICT');
   await ask('post /api/services/{name}/undo', '409 CONFLICT', { body: {} });

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/protocol/objects.ts';
+import { jobsText } from '../protocol/job-manifests.ts';
 import { Cluster } from './cluster.ts';
 import { SyncCounter, writtenBytes } from './disk-use.ts';
 import { request } from './http.ts';
@@ -64,7 +65,7 @@ async function measureIdle(): Promise<Idle> {
   return { written: bytes, syncs, appended };
 }
 
-test('an idle cluster without an election appends nothing, writes nothing and syncs nothing', async () => {
+test('an idle cluster with 100 schedules and without an election appends nothing, writes nothing and syncs nothing', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 2 });
   const body = cluster.manifest('web', [
     { name: 'echo', script: echoScript(), replicas: 2, ports: ['http'] },
@@ -72,6 +73,14 @@ test('an idle cluster without an election appends nothing, writes nothing and sy
   const { api } = await cluster.leader();
   expect((await request(`${api}/api/apply`, { method: 'POST', body })).status).toBe(202);
   await cluster.untilRuns('echo', 2);
+  await cluster.atHighestLevel();
+  const hour = (new Date().getUTCHours() + 12) % 24;
+  const jobs = Array.from(
+    { length: 100 },
+    (_, at) => [`job-${at}`, { schedule: `${at % 60} ${hour} * * *` }] as const,
+  );
+  const schedules: unknown = JSON.parse(jobsText(Object.fromEntries(jobs)));
+  expect((await request(`${api}/api/apply`, { method: 'POST', body: schedules })).status).toBe(202);
   await cluster.until('the proxy listens wherever it can', async () => {
     const { body: nodes } = await request<{ items: readonly Node[] }>(`${api}/api/nodes`);
     return nodes.items.every(({ status }) => status.proxy?.dns !== undefined);

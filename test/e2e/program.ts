@@ -33,6 +33,8 @@ export class Program {
   readonly logFile: string;
   /** The `orion` that the next `start` runs: another build takes its place in an upgrade. */
   mainFile = mainFile;
+  /** Further variables for the next `start`. */
+  env: Readonly<Record<string, string>> = {};
   readonly #prefix: readonly string[];
   #child: ChildProcess | undefined;
   #exited: Promise<string> = Promise.resolve('never started');
@@ -76,7 +78,7 @@ export class Program {
     const [command = process.execPath, ...args] = [...this.#prefix, ...program];
     const child = spawn(command, args, {
       // Its agents find containers only where `prefix` says so, never those of this machine.
-      env: { ...process.env, CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}` },
+      env: { ...process.env, ...this.env, CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}` },
       stdio: ['ignore', log, log],
       detached: true,
     });

@@ -79,6 +79,13 @@ describe.skipIf(obstacle !== undefined)(
       expect(await outputOf(new RuntimeRig(make, container({ args })))).toBe('other\n');
     });
 
+    test('an attempt of a job reads its input to the end', async () => {
+      const run = { name: 'a-1', input: { data: 'x'.repeat(250_000) } };
+      const rig = new RuntimeRig(make, shell('read -r line; echo ${#line}', { run }));
+      Object.assign(rig.assigned, { service: 'job/a' });
+      expect(await outputOf(rig)).toBe('250000\n');
+    });
+
     test('a container has its user, and files and folders of its service', async () => {
       const folder = temporaryDirectory();
       chmodSync(folder, 0o755);

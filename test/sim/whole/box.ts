@@ -1,7 +1,8 @@
 // The machine of a simulated node: the programs that run on it, whether or not an agent does. Owns: their lives, and the guards that end
 // them with the lease of the node. Does not own: which ones shall run (SimSupervisor).
 //
-// B1. A program does what its version says: `good` serves soon, `deaf` never, `crashing` ends soon after each start.
+// B1. A program does what its version says: `good` serves soon, `deaf` never, `crashing` ends soon after each start. An attempt of a job
+//     succeeds soon.
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/lease.ts).
 
 import { present } from '../../../src/lib/assert.ts';
@@ -72,7 +73,9 @@ export class SimBox {
     const version = versionOf(assigned.workload);
     if (version === 'crashing')
       this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 1));
-    if (version === 'good') {
+    if (assigned.workload.run !== undefined) {
+      this.#after(program, drawFrom(this.#prng, crashMs), () => this.#end(program, 0));
+    } else if (version === 'good') {
       this.#after(program, drawFrom(this.#prng, serveMs), () => this.#setReady(program, true));
     }
     if (assigned.onIsolation === 'stop') this.#guard(program);

@@ -4,6 +4,7 @@
 import { asPeerId, type Message, type StoreId } from '../../../raft/types.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { PeerMessage } from '../../../src/peer/ports.ts';
+import type { RowChange } from '../../../src/state/view.ts';
 import { calmNetwork } from '../faults.ts';
 import { digestOf, mix } from '../digest.ts';
 import { Violation } from '../observation.ts';
@@ -39,6 +40,8 @@ export interface WholeClusterOptions {
   readonly plan: WholePlan;
   readonly trace: Trace;
   readonly parts: WholeParts;
+  /** Hears each entry, from every peer that applies it. */
+  readonly onChanges?: (changes: readonly RowChange[]) => void;
 }
 
 export class WholeCluster {
@@ -196,6 +199,7 @@ export class WholeCluster {
       },
       onChanges: (view, index, changes) => {
         this.judge.changed(index, changes);
+        this.#options.onChanges?.(changes);
         this.#copies.changed(index, changes);
         this.judge.guard(() => checkSlots(view, self.peerId));
       },

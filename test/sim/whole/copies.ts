@@ -4,6 +4,7 @@
 // C2. Of a service whose replicas are apart, a node runs one.
 // C3. What was left behind on a node that the cluster had given up may run on until the node is heard again; not so with
 //     `onIsolation: stop`, whose lease is over before.
+// C4. An attempt of a run starts once, and runs of the jobs `forbid` and `replace` never overlap.
 
 import type { Assigned } from '../../../src/protocol/agent.ts';
 import type { RowChange } from '../../../src/state/view.ts';
@@ -17,6 +18,9 @@ export class Copies {
 
   /** By assignment, as the state has it: a revert takes over what runs the same. */
   readonly #revisions = new Map<string, number>();
+
+  /** Run, task and number of each attempt that has started. */
+  readonly #attempts = new Set<string>();
 
   constructor(boxes: readonly SimBox[]) {
     this.#boxes = boxes;
@@ -44,6 +48,14 @@ export class Copies {
     const { index, assignmentId } = program.assigned;
     const revision = this.#revisionOf(program.assigned);
     const what = `${assignmentId} (${index}@${revision}) starts on ${box.name}`;
+    const { run } = program.assigned.workload;
+    if (run !== undefined) {
+      const attempt = `${run.name} ${index} ${revision}`;
+      if (this.#attempts.has(attempt)) throw new Violation(`attempts: ${what} a second time`);
+      this.#attempts.add(attempt);
+      if (service !== 'job/allow' && others.length > 0)
+        throw new Violation(`overlap: ${what} beside ${others[0]?.assigned.assignmentId}`);
+    }
     if (service === 'shard') {
       const beside = others.find((other) => other.box === box);
       if (beside !== undefined) throw new Violation(`apart: ${what} beside ${beside.assigned.assignmentId}`);

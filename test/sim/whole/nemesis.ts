@@ -12,9 +12,11 @@ export class WholeNemesis {
   readonly #cluster: WholeCluster;
   readonly #plan: WholePlan;
   readonly #prng: Prng;
+  readonly #setsClocks: boolean;
   #stopped = false;
 
-  constructor(options: { cluster: WholeCluster; plan: WholePlan; prng: Prng }) {
+  constructor(options: { cluster: WholeCluster; plan: WholePlan; prng: Prng; setsClocks?: boolean }) {
+    this.#setsClocks = options.setsClocks ?? true;
     this.#cluster = options.cluster;
     this.#plan = options.plan;
     this.#prng = options.prng;
@@ -28,7 +30,7 @@ export class WholeNemesis {
     if (fill !== undefined) this.#recur(fill, (ms) => this.#fillSome(ms));
     if (flapEveryMs !== undefined) this.#flap(this.#drawPeer(), flapEveryMs);
     if (crashAtPersistChance > 0) this.#watchDisks(crashAtPersistChance);
-    if (this.#prng.chance(0.2)) {
+    if (this.#setsClocks && this.#prng.chance(0.2)) {
       this.#recur({ everyMs: 1_000, lastsMs: { from: -100_000, to: 100_000 } }, (ms) =>
         this.#drawPeer().jump(ms),
       );

@@ -88,7 +88,7 @@ export function drawWholePlan(prng: Prng): WholePlan {
 }
 
 /** Leaders change now and then, and that is all. */
-function quiet(plan: WholePlan, prng: Prng): WholePlan {
+export function quiet(plan: WholePlan, prng: Prng): WholePlan {
   const { crash: _crash, cut: _cut, ...rest } = calm(plan, 64);
   const everyMs = drawFrom(prng, { from: 2_000, to: 10_000 });
   const timeouts = { tickMs: 20, heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 800 };

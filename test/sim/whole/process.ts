@@ -8,7 +8,7 @@
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 
-const wallStartMs = 1_700_000_000_000;
+export const wallStartMs = 1_700_000_000_000;
 
 export class SimProcess {
   readonly clock: Clock;

@@ -113,7 +113,7 @@ function courseOf(
 }
 
 /** Runs event by event for `ms`, or until `isDone`: after each event all promises that can go on have gone on. */
-async function runUntil(cluster: WholeCluster, ms: number, isDone: () => boolean): Promise<boolean> {
+export async function runUntil(cluster: WholeCluster, ms: number, isDone: () => boolean): Promise<boolean> {
   const end = cluster.time.now + ms;
   while (cluster.time.now < end && !isDone()) {
     if (!cluster.time.step()) break;

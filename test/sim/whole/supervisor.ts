@@ -1,6 +1,7 @@
 // One run of an agent, as far as replicas are concerned: the agent's own state machine of a replica (agent/replica.ts) and its own
 // reports, over the programs of a simulated box. It follows agent/supervisor.ts, whose rules (V) it cites.
 
+import { isAttempt } from '../../../agent/attempt.ts';
 import type { Replica } from '../../../src/protocol/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent.ts';
 import { backoffMs } from '../../../src/lib/backoff.ts';
@@ -70,7 +71,8 @@ export class SimSupervisor {
       this.#restore(record, desired === undefined ? record.assigned : wanted.get(assignmentId));
       wanted.delete(assignmentId);
     }
-    for (const assigned of wanted.values()) this.#restore(newReplica(assigned), assigned);
+    for (const assigned of wanted.values())
+      if (!isAttempt(assigned)) this.#restore(newReplica(assigned), assigned);
     this.#lookAtLease();
     time.after(defaultTiming.launchHoldMs, () => this.#releaseHeld());
   }
@@ -224,6 +226,8 @@ export class SimSupervisor {
     const isOver = time.now - box.heardMs >= limits.leaseMs;
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
+    const isNewAttempt = isAttempt(unit.replica.assigned) && unit.replica.phase.kind === 'new';
+    if (isNewAttempt && wanted !== unit.desired) return; // It waits for the lease.
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 

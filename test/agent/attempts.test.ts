@@ -1,0 +1,81 @@
+// Attempts of jobs on a real agent: input, deadlines, and at most one start.
+
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { Records } from '../../agent/records.ts';
+import { newReplica } from '../../agent/replica.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import { until } from '../e2e/until.ts';
+import { agentFor, assigned, gateway, isPidAlive, quick, script, temporaryDirectory } from './rig.ts';
+
+const attempt = (id: string, shell: string, run: Partial<NonNullable<Workload['run']>> = {}): Assigned => ({
+  ...assigned(
+    id,
+    script('', { command: ['sh', '-c', shell], restart: 'never', run: { name: 'a-1', ...run } }),
+  ),
+  service: 'job/a',
+});
+
+test('an attempt reads its input, is stopped at its timeout, and does not start late', async () => {
+  const leader = await gateway();
+  leader.desire(
+    attempt('reads', 'od -An -tx1', { input: { data: 'AP8K', encoding: 'base64' } }),
+    attempt('slow', 'sleep 600', { timeoutSeconds: 1 }),
+    attempt('late', 'true', { startBy: '2020-01-01T00:00:00.000Z' }),
+  );
+  await agentFor(leader);
+  expect((await leader.status('reads', { reason: 'COMPLETED' })).message).toMatch(/\n 00 ff 0a$/);
+  expect(await leader.status('slow', { state: 'failed' })).toMatchObject({
+    reason: 'TIMED_OUT',
+    exitCode: 143,
+  });
+  expect((await leader.status('late', { reason: 'TOO_LATE' })).startedAt).toBeUndefined();
+});
+
+test('the next agent reports the result of an attempt that ended meanwhile, and keeps its log until the run is gone', async () => {
+  const leader = await gateway();
+  const gate = join(temporaryDirectory(), 'gate');
+  leader.desire(attempt('one', `until [ -e ${gate} ]; do sleep 0.05; done; echo done; exit 5`));
+  const first = await agentFor(leader);
+  const { pid = 0, startedAt } = await leader.status('one', { state: 'running' });
+  await first.stop();
+  writeFileSync(gate, '');
+  const runFile = new Records(first.dataDir, () => {}).runFileOf('one');
+  await until('it has ended', () => !isPidAlive(pid) && readFileSync(runFile, 'utf8').includes('exited'));
+  await agentFor(leader, { dataDir: first.dataDir });
+  expect(await leader.status('one', { state: 'failed' })).toMatchObject({ exitCode: 5, startedAt });
+  leader.desire();
+  const log = join(first.dataDir, 'logs/runs/one.log');
+  await until('its log is kept', () => readFileSync(log, 'utf8') === 'done\n');
+  leader.broadcast({ type: 'logs.keep', assignmentIds: [] });
+  await until('its log is removed', () => !existsSync(log));
+});
+
+test.each(['the agent crashed at the start', 'the power failed at the start', 'its record is damaged'])(
+  'an attempt is unknown, and does not start again, if %s',
+  async (fault) => {
+    const leader = await gateway();
+    const starts = join(temporaryDirectory(), 'starts');
+    const one = attempt('one', `echo start >> ${starts}`);
+    leader.desire(one);
+    const first = await agentFor(leader);
+    await leader.status('one', { reason: 'COMPLETED' });
+    await first.stop();
+    const records = new Records(first.dataDir, () => {});
+    const runFile = records.runFileOf('one');
+    records.save({ format: 1, replica: { ...newReplica(one), phase: { kind: 'launching' } }, ports: {} });
+    writeFileSync(runFile, readFileSync(runFile, 'utf8').replace(/\n.*/s, '\n'));
+    if (fault.includes('power')) rmSync(runFile);
+    if (fault.includes('damaged')) writeFileSync(join(first.dataDir, 'replicas/one.json'), '{');
+    const after = leader.statuses.length;
+    await agentFor(leader, { dataDir: first.dataDir, timing: { ...quick, launchHoldMs: 0 } });
+    const { reason } = await leader.status(
+      'one',
+      ({ state }) => state === 'exited' || state === 'failed',
+      after,
+    );
+    expect([reason, readFileSync(starts, 'utf8')]).toEqual(['EXIT_UNKNOWN', 'start\n']);
+  },
+);

@@ -1,0 +1,108 @@
+// Jobs in manifests, and the ticks of their schedules.
+
+import { expect, test } from 'vitest';
+import { isOrionError } from '../../src/lib/errors.ts';
+import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
+import { objectSchemas } from '../../src/protocol/objects.ts';
+import { lastTicksBetween, ticksBetween } from '../../src/protocol/schedule.ts';
+import { levelOf } from '../../src/protocol/spec-level.ts';
+import { applyingJobs, jobsText } from './job-manifests.ts';
+
+const parsed = (fields: object) => parseManifests(jobsText({ a: fields }), 'json');
+
+function issuesOf(fields: object): string {
+  try {
+    parsed(fields);
+    return 'none';
+  } catch (error) {
+    if (!isOrionError(error, 'INVALID')) throw error;
+    return error.issues.map(({ path, message }) => `${path}: ${message}`).join('\n');
+  }
+}
+
+test('short forms are stored in the long form, which parses to itself', () => {
+  const manifests = parsed({
+    schedule: '@daily',
+    after: 'b',
+    retries: '2',
+    env: ['KEY=${secrets.key}'],
+    resources: { cpu: '500m' },
+    keep: null,
+  });
+  const spec = objectSchemas.Job.shape.spec.parse(manifests[0]?.jobs?.[0]?.spec);
+  expect(spec).toMatchObject({
+    schedule: ['@daily'],
+    after: ['b'],
+    retries: 2,
+    secrets: { env: { KEY: '${secrets.key}' } },
+    resources: { cpu: 0.5 },
+  });
+  expect(parseManifests(renderManifests(manifests), 'json')).toEqual(manifests);
+});
+
+test('defaults are not stored', () => {
+  const defaults = {
+    timeZone: 'UTC',
+    overlap: 'forbid',
+    onIsolation: 'stop',
+    retries: 0,
+    parallel: 1,
+    keep: 10,
+    after: [],
+    triggers: [],
+  };
+  expect(parsed({ schedule: '@daily', ...defaults })).toEqual(parsed({ schedule: '@daily' }));
+  expect(parsed({ overlap: 'allow', onIsolation: 'keep' })).toEqual(parsed({}));
+});
+
+test('jobs need level 2', () => {
+  expect([levelOf(applyingJobs({})), levelOf(applyingJobs({ a: {} }))]).toEqual([1, 2]);
+});
+
+test.each([
+  [{ schedule: '61 * * * *' }, '.schedule: Invalid value for minute: 61; write'],
+  [{ schedule: ['@daily', '* * *'] }, '.schedule[1]: write [SECOND] MINUTE'],
+  [{ schedule: '@reboot' }, '.schedule: write'],
+  [{ schedule: '2030-01-01T00:00:00' }, '.schedule: write'],
+  [{ schedule: '0 0 31 2 *' }, '.schedule: this date never comes'],
+  [{ schedule: '@daily', timeZone: 'Mars/Olympus' }, '.timeZone: unknown time zone'],
+  [{ startWithinSeconds: 5 }, '.startWithinSeconds: it applies to a schedule'],
+  [{ cron: '@daily' }, '.cron: unknown key; did you mean schedule?'],
+  [{ replicas: 2 }, '.replicas: unknown key'],
+  [{ runtime: 'static' }, '.runtime: a static site never ends'],
+  [{ name: 'a'.repeat(53) }, '.name: at most 52 characters'],
+  [{ parallel: 100, retries: 4 }, ': parallel × (retries + 1) is at most 400'],
+  [{ env: { ORION_TICK: '1' } }, '.env.ORION_TICK: orion sets this variable'],
+  [{ build: 'make' }, '.build: only files from `source` are built'],
+])('%j is refused', (fields, issue) => {
+  expect(issuesOf(fields)).toContain(`spec.jobs[0]${issue}`);
+});
+
+test.each([
+  [
+    'a time that summer time skips fires at the change',
+    ['30 2 * * *'],
+    '03-28T12:00',
+    ['03-29T01:00', '03-30T00:30'],
+  ],
+  ['a time that comes twice fires once', ['30 2 * * *'], '10-24T12:00', ['10-25T00:30', '10-26T01:30']],
+  [
+    'an hourly job fires in both of these hours',
+    ['@hourly'],
+    '10-24T23:00',
+    ['10-25T00:00', '10-25T01:00', '10-25T02:00'],
+  ],
+  [
+    'expressions that name the same time make one tick',
+    ['@daily', '0 0,12 * * *'],
+    '01-01T12:00',
+    ['01-01T23:00', '01-02T11:00'],
+  ],
+])('in Berlin, %s', (_, schedule, from, expected) => {
+  const ticks = expected.map((time) => Date.parse(`2026-${time}Z`));
+  const interval = { fromMs: Date.parse(`2026-${from}Z`), toMs: Math.max(...ticks) };
+  const spec = { schedule, timeZone: 'Europe/Berlin' };
+  expect(ticksBetween(spec, interval, 10)).toEqual(ticks);
+  expect(lastTicksBetween(spec, interval, 10)).toEqual(ticks);
+  expect(lastTicksBetween(spec, { ...interval, toMs: interval.toMs - 1 }, 1)).toEqual(ticks.slice(-2, -1));
+});
