@@ -18,19 +18,18 @@ export interface LogTarget {
 export function logTargets(view: View, subject: string): readonly LogTarget[] {
   const { kind, name } = logSubjectOf(subject);
   if (kind === 'Service') {
-    return view
-      .assignmentsOfService(name)
-      .map(({ metadata, spec: { index, node }, status: { state } }) => ({
-        id: metadata.name,
-        index,
-        node,
-        state,
-        isAttempt: false,
-      }));
+    return view.assignmentsOfService(name).map(({ metadata, spec: { index, node }, status: { state } }) => ({
+      id: metadata.name,
+      index,
+      node,
+      state,
+      isAttempt: false,
+    }));
   }
   const runs = kind === 'Job' ? view.runsOf(name) : [view.table('run').get(name)];
   return runs
     .flatMap((run) => run?.status.history ?? [])
+    .filter(({ node }) => view.nodes.get(node)?.status.capabilities?.includes('jobs') !== false) // Its agent was downgraded.
     .slice(-jobLimits.logAttemptsMax)
     .map(({ assignment: id, task: index, node }) => ({
       id,
