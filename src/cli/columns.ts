@@ -1,6 +1,7 @@
 // The columns under which objects of each kind are listed.
 
 import type { PeerView } from '../protocol/api.ts';
+import { byCreation } from '../protocol/job-text.ts';
 import { shownNodeState } from '../protocol/node.ts';
 import type {
   Assignment,
@@ -10,6 +11,7 @@ import type {
   Node,
   OrionObject,
   Plugin,
+  Run,
   Service,
   Secret,
   Setting,
@@ -20,6 +22,7 @@ import type { ServiceOf } from '../protocol/route-state.ts';
 import { sleepingReason } from '../protocol/sleep.ts';
 import type { Tone } from './colour.ts';
 import { gpuModels } from './gpu-text.ts';
+import { jobColumns, runColumns } from './job-columns.ts';
 import { objectName, type KindName } from './kinds.ts';
 import { routeColumns } from './route-columns.ts';
 import type { Column } from './table.ts';
@@ -54,6 +57,10 @@ function columnsFor(kind: KindName, nowMs: () => number): readonly unknown[] {
       return secretColumns(nowMs);
     case 'Certificate':
       return certificateColumns(nowMs);
+    case 'Job':
+      return jobColumns(nowMs);
+    case 'Run':
+      return runColumns(nowMs);
     case 'Plugin':
       return pluginColumns(nowMs);
     case 'Event':
@@ -248,8 +255,9 @@ export const peerColumns: readonly Column<PeerView>[] = [
 /** What a peer or an object is called among its kind. */
 export const nameOf = (one: Listed): string => ('metadata' in one ? one.metadata.name : one.id);
 
-/** Events by when they were last seen, the newest at the end; anything else as it comes. */
+/** Events by when they were last seen and runs by their creation, the newest at the end; anything else as it comes. */
 export function inOrder<T extends Listed>(kind: KindName, items: readonly T[]): readonly T[] {
+  if (kind === 'Run') return items.toSorted((a, b) => byCreation(a as Run, b as Run));
   if (kind !== 'Event') return items;
   const seen = (one: Listed): string =>
     'metadata' in one && one.kind === 'Event' ? one.status.lastSeen : '';

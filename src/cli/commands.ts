@@ -9,6 +9,10 @@ export type Word =
   | 'kind'
   | 'name'
   | 'service'
+  | 'job'
+  | 'run'
+  /** A service, or `job/NAME`. */
+  | 'workload'
   | 'node'
   | 'assignment'
   | 'setting'
@@ -74,7 +78,7 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'export',
     load: async () => (await import('./export.ts')).ExportCommand,
-    words: ['service'],
+    words: ['workload'],
   },
   {
     path: 'import',
@@ -122,6 +126,16 @@ export const commands: readonly CommandEntry[] = [
     words: ['kind', 'name'],
   },
   {
+    path: 'run',
+    load: async () => (await import('./job-run.ts')).RunCommand,
+    words: ['job', 'other'],
+  },
+  {
+    path: 'cancel',
+    load: async () => (await import('./job-cancel.ts')).CancelCommand,
+    words: ['run'],
+  },
+  {
     path: 'get',
     load: async () => (await import('./get.ts')).GetCommand,
     words: ['kind', 'name'],
@@ -138,7 +152,7 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'logs',
     load: async () => (await import('./logs.ts')).LogsCommand,
-    words: ['service'],
+    words: ['workload'],
   },
   {
     path: 'exec',
@@ -163,7 +177,7 @@ export const commands: readonly CommandEntry[] = [
   {
     path: 'why',
     load: async () => (await import('./why.ts')).WhyCommand,
-    words: ['service'],
+    words: ['workload'],
   },
   {
     path: 'plan',

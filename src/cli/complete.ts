@@ -58,7 +58,7 @@ export class CompleteCommand extends OrionCommand {
     const { positionals } = line;
     const word = entry.words?.[positionals.length];
     const slash = typed.indexOf('/');
-    if (word === 'kind' && slash > 0) {
+    if ((word === 'kind' || word === 'workload' || word === 'run') && slash > 0) {
       const kind = typed.slice(0, slash);
       const names = await this.#names(parseKind(kind).name, line);
       return names.map((name) => ({ value: `${kind}/${name}` }));
@@ -75,6 +75,18 @@ export class CompleteCommand extends OrionCommand {
         return kinds.map(({ plural, short }) => ({ value: plural, description: short.join(', ') }));
       case 'service':
         return asCandidates(await this.#names('Service', line));
+      case 'job':
+        return asCandidates(await this.#names('Job', line));
+      case 'run':
+        return asCandidates(await this.#names('Run', line));
+      case 'workload': {
+        // Peers of the first release know no jobs.
+        const [services, jobs] = await Promise.all([
+          this.#names('Service', line),
+          this.#names('Job', line).catch(() => []),
+        ]);
+        return asCandidates([...services, ...jobs.map((name) => `job/${name}`)]);
+      }
       case 'node':
         return asCandidates(await this.#names('Node', line));
       case 'assignment':

@@ -1,4 +1,4 @@
-// `orion delete KIND NAME`: services, routes and settings, and nodes that are down.
+// `orion delete KIND NAME`: services, jobs, routes and settings, and nodes that are down.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
@@ -9,7 +9,7 @@ export class DeleteCommand extends OutputCommand {
   static override paths = [['delete']];
   static override usage = {
     category: 'Services',
-    description: 'Delete a service, a route, a setting, or a node that is down.',
+    description: 'Delete a service, a job, a route, a setting, or a node that is down.',
     examples: [
       ['Stop and forget hello', '$0 delete service hello'],
       ['The same', '$0 delete service/hello'],
@@ -31,6 +31,7 @@ export class DeleteCommand extends OutputCommand {
     if (kind.name === 'Peer') {
       throw new OrionError('USAGE', 'a peer is no object: orion cluster remove takes one out');
     }
-    await this.deleteObject(kind.name, name);
+    // A run goes with its job, or by `keep`: the API takes its deletion as a cancellation.
+    await this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
   }
 }

@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
 import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
 import { OrionError } from '../lib/errors.ts';
-import type { Assignment, Event, OrionObject, Service } from '../protocol/objects.ts';
+import type { Assignment, Event, OrionObject, Run, Service } from '../protocol/objects.ts';
 import { columnsOf, inOrder } from './columns.ts';
 import { factsOf, peerFacts, renderFacts } from './facts.ts';
 import { objectName, parseTarget } from './kinds.ts';
@@ -17,6 +17,8 @@ interface Description {
   readonly object: OrionObject;
   /** Behind a route; absent for anything else. */
   readonly services?: readonly Service[];
+  /** Of a job; absent for anything else. */
+  readonly runs?: readonly Run[];
   /** Of a service, or on a node. */
   readonly assignments: readonly Assignment[];
   readonly events: readonly Event[];
@@ -70,14 +72,16 @@ async function describe(client: OrionClient, kind: ObjectKind, name: string): Pr
   const object = await client.get(collectionOf(kind), name);
   const own = ownAssignments(object);
   const about = `spec.regarding.kind=${kind},spec.regarding.name=${name}`;
-  const [services, assignments, events] = await Promise.all([
+  const [services, runs, assignments, events] = await Promise.all([
     object.kind === 'Route' ? client.listAll('services') : undefined,
+    kind === 'Job' ? client.listAll('runs', { fieldSelector: `spec.job=${name}` }) : undefined,
     own === undefined ? undefined : client.listAll('assignments', { fieldSelector: own }),
     kind === 'Event' ? undefined : client.listAll('events', { fieldSelector: about }),
   ]);
   return {
     object,
     ...(services !== undefined && { services: services.items.filter(isBehind(object)) }),
+    ...(runs !== undefined && { runs: inOrder('Run', runs.items) }),
     assignments: assignments?.items ?? [],
     events: inOrder('Event', events?.items ?? []),
   };
@@ -99,7 +103,7 @@ function ownAssignments(object: OrionObject): string | undefined {
 }
 
 function renderDescription(
-  { object, services = [], assignments, events }: Description,
+  { object, services = [], runs = [], assignments, events }: Description,
   style: TableStyle,
 ): string {
   const serviceOf = (name: string): Service | undefined =>
@@ -122,6 +126,9 @@ function renderDescription(
         items,
         style,
       ),
+    ),
+    section('Runs', runs, (items) =>
+      renderTable(columnsOf('Run', Date.now), items, { ...style, isWide: false }),
     ),
     section('Assignments', assignments, (items) =>
       renderTable(columnsOf('Assignment', Date.now), items, { ...style, isWide: false }),

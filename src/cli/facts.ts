@@ -3,6 +3,8 @@
 import type { PeerView } from '../protocol/api.ts';
 import { checkText } from '../protocol/check-text.ts';
 import type { Health } from '../protocol/health.ts';
+import { jobStatements, runStatements, shownRunState, type Statement } from '../protocol/job-text.ts';
+import { serviceSpecOf } from '../protocol/jobs.ts';
 import type {
   Assignment,
   Certificate,
@@ -23,6 +25,7 @@ import { everyNodeText, limitsText, requestsOf } from '../protocol/service-text.
 import type { Tone } from './colour.ts';
 import { renderLabels, renderPorts, toneOf } from './columns.ts';
 import { gpuModels } from './gpu-text.ts';
+import { runTones } from './job-columns.ts';
 import { objectName } from './kinds.ts';
 import { routeFacts } from './route-columns.ts';
 import type { TableStyle } from './table.ts';
@@ -54,11 +57,11 @@ export function renderFacts(facts: readonly Fact[], { paint }: TableStyle): stri
 
 /** `nowMs` is the wall clock, for ages; `serviceOf` knows what is behind a route. */
 export function factsOf(object: OrionObject, nowMs: number, serviceOf: ServiceOf): readonly Fact[] {
-  const own = object.kind === 'Route' ? routeFacts(object, serviceOf) : ownFacts(object);
+  const own = object.kind === 'Route' ? routeFacts(object, serviceOf) : ownFacts(object, nowMs);
   return [...metadataFacts(object.kind, object.metadata, nowMs), ...own];
 }
 
-function ownFacts(object: OrionObject): readonly Fact[] {
+function ownFacts(object: OrionObject, nowMs: number): readonly Fact[] {
   switch (object.kind) {
     case 'Service':
       return serviceFacts(object);
@@ -70,12 +73,36 @@ function ownFacts(object: OrionObject): readonly Fact[] {
       return [{ title: 'Size', value: bytesOf(Buffer.byteLength(object.spec.data)) }];
     case 'Certificate':
       return certificateFacts(object);
+    case 'Job':
+      return [
+        ...jobStatements(object).map(factOf),
+        placementFact(object.spec.placement),
+        ...workloadFacts(serviceSpecOf(object.spec)).filter(({ title }) => title !== 'Restart'),
+      ];
+    case 'Run':
+      return [
+        { title: 'State', value: shownRunState(object), tone: runTones[object.status.state] },
+        ...runStatements(object, nowMs).map(factOf),
+      ];
+    case 'Plugin':
+      return [
+        { title: 'State', value: `${object.status.state} on ${object.status.peer}` },
+        { title: 'Reason', value: object.status.message ?? '', tone: 'bad' },
+        { title: 'Role', value: object.spec.role ?? '' },
+      ];
     case 'Event':
       return eventFacts(object);
     default:
       return []; // what every object has says enough; -o yaml shows all of it
   }
 }
+
+const factOf = ({ title, text }: Statement): Fact => ({ title, value: text });
+
+const placementFact = (placement: ServiceSpec['placement']): Fact => ({
+  title: 'Placement',
+  value: [placementText(placement), renderLabels(placement.labels)].join(' '),
+});
 
 function metadataFacts(kind: string, metadata: Metadata, nowMs: number): readonly Fact[] {
   const when = (time: string): string => `${time} (${ageOf(time, nowMs)} ago)`;
@@ -102,14 +129,11 @@ function serviceFacts({ metadata, spec, status }: Service): readonly Fact[] {
     },
     { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
     { title: 'Revision', value: String(revision) },
-    {
-      title: 'Placement',
-      value: [placementText(spec.placement), renderLabels(spec.placement.labels)].join(' '),
-    },
+    placementFact(spec.placement),
     ...workloadFacts(spec),
     { title: 'Published', value: publishedText(spec) },
     ...healthFacts(spec.health),
-    ...requestsOf(spec).map(({ title, text }) => ({ title, value: text })),
+    ...requestsOf(spec).map(factOf),
   ];
 }
 

@@ -7,6 +7,7 @@ import { OrionCli, readable } from './orion-cli.ts';
 /** Groups in their order; a command names its own in `usage.category`. */
 const categories = [
   'Services',
+  'Jobs',
   'Queues',
   'Looking',
   'Settings',

@@ -2,6 +2,7 @@
 
 import { OrionError } from '../lib/errors.ts';
 import { kinds as objectFacts, objectKinds, type ObjectKind } from '../protocol/kinds.ts';
+import { namePattern } from '../protocol/names.ts';
 import { didYouMean } from './nearest.ts';
 
 /** Peers have no route of their own: the cluster's view tells of them. */
@@ -58,6 +59,20 @@ export function parseTarget(kind: string, name: string | undefined): Target {
   const target = { kind: parseKind(kind.slice(0, slash)), name: kind.slice(slash + 1) };
   if (target.name !== '') return target;
   throw new OrionError('USAGE', `"${kind}" lacks the name behind the slash: ${target.kind.singular}/NAME`);
+}
+
+/** The name in `KIND/NAME` if that is of `kind`, in any spelling; otherwise undefined. */
+export function nameOfKind(kind: KindName, text: string): string | undefined {
+  const [, word = '', name] = /^([^/]+)\/(.+)$/.exec(text) ?? [];
+  return wordsOf(parseKind(kind)).includes(word.toLowerCase()) ? name : undefined;
+}
+
+/** `NAME` or `KIND/NAME`. Throws `USAGE` for anything else. */
+export function parseName(kind: KindName, text: string): string {
+  const name = nameOfKind(kind, text) ?? text;
+  if (namePattern.test(name)) return name;
+  const { singular, plural } = parseKind(kind);
+  throw new OrionError('USAGE', `"${text}" is no name of a ${singular}: orion get ${plural}`);
 }
 
 /** How one object is called in a sentence: `service/hello`. */

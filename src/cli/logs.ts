@@ -31,7 +31,7 @@ export class LogsCommand extends ClientCommand {
   static override paths = [['logs']];
   static override usage = {
     category: 'Looking',
-    description: 'Print the output of a service: replica index, time, line.',
+    description: 'Print the output of a service, job or run: replica index, time, line.',
     details: `Lines of all replicas are in the order of time. \`--since\` and \`--until\` take how long ago (\`30s\`, \`10m\`, \`2h\`, \`7d\`) or a time (\`14:30\`, \`2026-01-31 14:30\`, \`2026-01-31T14:30:00Z\`).
 
 Ends with 1 if the log of a replica is missing because its node is disconnected; the other logs are printed. Nodes keep the logs of replaced replicas for ${keptDays} days, up to ${keptMiB} MiB per node.`,
@@ -40,11 +40,12 @@ Ends with 1 if the log of a replica is missing because its node is disconnected;
       ['What it wrote before it crashed, or was replaced', '$0 logs hello --previous'],
       ['Failures of the last ten minutes', "$0 logs hello --since 10m --grep '/time(d )?out|refused/' -i"],
       ['Warnings and errors, as they come', '$0 logs hello -f --level warn'],
+      ['All kept runs of a job', '$0 logs job/backup'],
       ['Requests as they come', '$0 logs hello --access -f'],
     ] as [string, string][],
   };
 
-  service = Option.String({ name: 'SERVICE' });
+  service = Option.String({ name: 'SERVICE|job/NAME|run/NAME' });
   follow = Option.Boolean('-f,--follow', false, { description: 'Continue with new lines until interrupted' });
   previous = Option.Boolean('-p,--previous', false, {
     description: 'Output of earlier runs and of replaced replicas, even of a deleted service',

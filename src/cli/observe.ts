@@ -4,7 +4,9 @@
 // O2. Nothing goes back: a change that is older than what is known of its object is passed over.
 
 import type { OrionClient } from '../client/index.ts';
-import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
+import { isOrionError } from '../lib/errors.ts';
+import { type Collection, collectionOf, type Collections, type ObjectKind } from '../protocol/kinds.ts';
+import { namePattern } from '../protocol/names.ts';
 import type { OrionObject } from '../protocol/objects.ts';
 import { Outages } from './outages.ts';
 
@@ -46,6 +48,21 @@ type Versioned = Pick<OrionObject['metadata'], 'resourceVersion'>;
 
 const isNewer = (a: Versioned, b: Versioned): boolean =>
   Number(a.resourceVersion) > Number(b.resourceVersion);
+
+/** Undefined if there is no such object. */
+export async function findObject<C extends Collection>(
+  client: OrionClient,
+  collection: C,
+  name: string,
+): Promise<Collections[C] | undefined> {
+  if (!namePattern.test(name)) return undefined;
+  try {
+    return await client.get(collection, name);
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND')) return undefined;
+    throw error;
+  }
+}
 
 /** All objects of `kinds` as they are now (O1), each kind at its own index. */
 export async function objectsNow(client: ObjectSource, kinds: readonly ObjectKind[]): Promise<Objects> {

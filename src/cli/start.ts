@@ -1,23 +1,25 @@
 // `orion start NAME|FILE|DIR|IMAGE`: runs a stopped service again, or something new without a manifest.
 
+import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import { isOrionError, OrionError } from '../lib/errors.ts';
+import { OrionError } from '../lib/errors.ts';
 import { namePattern, nameRule } from '../protocol/names.ts';
-import type { Service } from '../protocol/objects.ts';
+import type { Job, Service } from '../protocol/objects.ts';
 import { imageProgram } from '../starting/images.ts';
+import { startedJob } from '../starting/job.ts';
 import { hasSameOrigin } from '../starting/origin.ts';
 import { programAt } from '../starting/paths.ts';
 import type { Program } from '../starting/program.ts';
 import { type PublishedPort, startedService } from '../starting/service.ts';
 import { urlOf } from '../starting/url.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
-import { parseCount } from './arguments.ts';
+import { parseCount, parseVariables } from './arguments.ts';
 import { FollowCommand } from './follow-command.ts';
-import { objectName } from './kinds.ts';
+import { nameOfKind, objectName } from './kinds.ts';
 import { ManifestFiles } from './manifest-file.ts';
-import { objectsNow } from './observe.ts';
+import { findObject, objectsNow } from './observe.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
 
 export class StartCommand extends FollowCommand {
@@ -32,6 +34,7 @@ export class StartCommand extends FollowCommand {
       ['The project in this folder, twice', '$0 start . --replicas 2'],
       ['An image whose program listens on port 80', '$0 start nginx:alpine --port 8080:80'],
       ['Anything else', "$0 start ./api --command 'python3 api.py' --port 8000"],
+      ['A job, each night at three', '$0 start backup.js --every "0 3 * * *"'],
       ['A service that was stopped', '$0 start hello'],
     ] as [string, string][],
   };
@@ -48,14 +51,23 @@ export class StartCommand extends FollowCommand {
   env = Option.Array('-e,--env', { description: 'Variable, as KEY=value; may be repeated' });
   command = Option.String('--command', { description: 'Command that runs in the folder' });
   build = Option.String('--build', { description: 'Shell command that prepares the files on each node' });
+  every = Option.Array('--every', {
+    description: 'Run it as a job on this cron schedule, as "0 3 * * *" or @hourly; may be repeated',
+  });
+  timeZone = Option.String('--time-zone', {
+    description: 'Time zone of --every (default: that of this machine)',
+  });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     this.patienceMs();
     const client = this.client();
     const [first = ''] = this.names;
+    if (this.every !== undefined) return this.#startJob(client, first, this.every);
+    if (this.timeZone !== undefined)
+      throw new OrionError('USAGE', '--time-zone needs a schedule: add --every');
     const wishes = this.#wishes();
-    const service = await serviceCalled(client, first);
+    const service = await findObject(client, 'services', serviceNameIn(first) ?? '');
     if (service === undefined && this.names.length === 1) return this.#startNew(client, first);
     if (wishes.length > 0) {
       const message = `${objectName('service', first)} is there already, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
@@ -82,30 +94,22 @@ export class StartCommand extends FollowCommand {
   }
 
   async #startNew(client: OrionClient, given: string): Promise<void> {
+    const isJob =
+      !existsSync(given) &&
+      this.name === undefined &&
+      (await findObject(client, 'jobs', nameOfKind('Job', given) ?? given));
+    if (isJob) throw new OrionError('USAGE', `${given} is a job: orion run ${given} starts a run`);
     const program = this.#programOf(given);
-    const name = this.name ?? program.name;
-    if (!namePattern.test(name)) throw new OrionError('USAGE', `--name "${name}": ${nameRule}`);
+    const name = this.#nameOf(program);
     const publish = this.port === undefined ? undefined : publishedPort(this.port);
     const replicas = this.replicas === undefined ? undefined : parseCount(this.replicas, '--replicas');
-    const env = variablesIn(this.env ?? []);
-    const existing = await serviceCalled(client, name);
-    const { owner = name } = existing?.metadata ?? {};
-    if (owner !== name) {
-      const message = `${objectName('service', name)} belongs to the manifest "${owner}": apply that, or choose another name with --name`;
-      throw new OrionError('CONFLICT', message);
-    }
-    if (existing !== undefined && this.name === undefined && !hasSameOrigin(existing, program)) {
-      const message = `${objectName('service', name)} exists, and was not started from "${given}": choose another name with --name, or replace it with --name ${name}`;
-      throw new OrionError('CONFLICT', message);
-    }
-    if (program.fields['image'] !== undefined) await assertContainers(client, given);
+    const env = parseVariables(this.env ?? []);
+    const existing = await findObject(client, 'services', name);
+    await this.#assertStartable(given, program, existing);
     const { manifest, notes } = startedService(program, { name, publish, replicas, env }, existing);
     this.say(`${objectName('service', name)} runs ${program.said}`);
     for (const note of notes) this.say(`note: ${note}`);
-    const files = await ManifestFiles.read(['-'], {
-      ...this.context,
-      stdin: Readable.from([JSON.stringify(manifest)]),
-    });
+    const files = await this.#filesOf(manifest);
     const answer = await applyFiles(client, files, { dryRun: false, prune: false });
     if (existing?.spec.stopped === true) await client.start(name);
     const format = this.outputFormat();
@@ -120,6 +124,58 @@ export class StartCommand extends FollowCommand {
       service && urlOf(service, { nodes: objects.of('Node'), assignments: objects.of('Assignment') });
     if (url === undefined) return;
     if (format === 'table' || format === 'wide') this.print(`${url}\n`);
+  }
+
+  async #startJob(client: OrionClient, given: string, schedule: readonly string[]): Promise<void> {
+    if (this.names.length > 1)
+      throw new OrionError('USAGE', 'give one program, and put the schedule in quotes: --every "0 3 * * *"');
+    if (this.port !== undefined || this.replicas !== undefined) {
+      throw new OrionError('USAGE', '--every makes a job, which has no --port and no --replicas');
+    }
+    const program = this.#programOf(given);
+    const name = this.#nameOf(program);
+    const existing = await findObject(client, 'jobs', name);
+    const wishes = { name, schedule, timeZone: this.timeZone, env: parseVariables(this.env ?? []) };
+    const { manifest, timeZone } = startedJob(program, wishes, existing);
+    await this.#assertStartable(given, program, existing);
+    this.say(`${objectName('job', name)} runs ${program.said} at ${schedule.join('; ')} (${timeZone})`);
+    for (const note of program.notes) this.say(`note: ${note}`);
+    const files = await this.#filesOf(manifest);
+    const answer = await applyFiles(client, files, { dryRun: false, prune: false });
+    await this.show(this.outputFormat(), answer, applyViews);
+    this.warn(warningsOf(answer, files));
+    this.say(`to try it now: orion run ${name} -f`);
+  }
+
+  /** Throws `CONFLICT` if `program` may not replace `existing`, or no node could run it. */
+  async #assertStartable(
+    given: string,
+    program: Program,
+    existing: Service | Job | undefined,
+  ): Promise<void> {
+    if (existing !== undefined) {
+      const { name, owner = name } = existing.metadata;
+      if (owner !== name) {
+        const message = `${objectName(existing.kind, name)} belongs to the manifest "${owner}": apply that, or choose another name with --name`;
+        throw new OrionError('CONFLICT', message);
+      }
+      if (this.name === undefined && !hasSameOrigin(existing, program)) {
+        const message = `${objectName(existing.kind, name)} exists, and was not started from "${given}": choose another name with --name, or replace it with --name ${name}`;
+        throw new OrionError('CONFLICT', message);
+      }
+    }
+    if (program.fields['image'] !== undefined) await assertContainers(this.client(), given);
+  }
+
+  #filesOf(manifest: object): Promise<ManifestFiles> {
+    return ManifestFiles.read(['-'], { ...this.context, stdin: Readable.from([JSON.stringify(manifest)]) });
+  }
+
+  /** Throws `USAGE`. */
+  #nameOf(program: Program): string {
+    const name = this.name ?? program.name;
+    if (!namePattern.test(name)) throw new OrionError('USAGE', `--name "${name}": ${nameRule}`);
+    return name;
   }
 
   /** Throws `USAGE`. */
@@ -144,17 +200,6 @@ async function assertContainers(client: OrionClient, given: string): Promise<voi
   throw new OrionError('CONFLICT', message);
 }
 
-async function serviceCalled(client: OrionClient, given: string): Promise<Service | undefined> {
-  const name = serviceNameIn(given);
-  if (name === undefined) return undefined;
-  try {
-    return await client.get('services', name);
-  } catch (error) {
-    if (isOrionError(error, 'NOT_FOUND')) return undefined;
-    throw error;
-  }
-}
-
 /** `3000` or `8080:80`. Throws `USAGE`. */
 function publishedPort(text: string): PublishedPort {
   const [, outer, inner] = /^(\d{1,5})(?::(\d{1,5}))?$/.exec(text) ?? [];
@@ -166,15 +211,4 @@ function publishedPort(text: string): PublishedPort {
     );
   }
   return { outer: Number(outer), inner: inner === undefined ? undefined : Number(inner) };
-}
-
-/** Throws `USAGE`. */
-function variablesIn(given: readonly string[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    given.map((text) => {
-      const at = text.indexOf('=');
-      if (at < 1) throw new OrionError('USAGE', `--env "${text}": write KEY=value`);
-      return [text.slice(0, at), text.slice(at + 1)];
-    }),
-  );
 }

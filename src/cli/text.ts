@@ -57,6 +57,12 @@ export function ageOf(timestamp: string, nowMs: number): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
+/** `in 8m`, or `now`, until `timestamp`. */
+export function untilText(timestamp: string, nowMs: number): string {
+  const timeMs = Date.parse(timestamp);
+  return timeMs <= nowMs ? 'now' : `in ${ageOf(new Date(nowMs).toISOString(), timeMs)}`;
+}
+
 /** Bytes with a binary unit and at most one decimal: `512B`, `1.5Ki`, `3.9Gi`. */
 export function bytesOf(bytes: number): string {
   const units = ['B', 'Ki', 'Mi', 'Gi', 'Ti'];

@@ -1,13 +1,15 @@
-// `orion why SERVICE|ASSIGNMENT|URL`: what does not hold, what failed, what happened, and which node refuses it for what.
+// `orion why SERVICE|ASSIGNMENT|JOB|URL`: what does not hold, what failed, what happened, and which node refuses it for what.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
+import type { Job } from '../protocol/objects.ts';
 import { isRevert, stoppedReason } from '../protocol/progress.ts';
 import { sleepingReason } from '../protocol/sleep.ts';
 import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../protocol/why.ts';
+import { type JobWhy, whyJob } from '../protocol/why-job.ts';
 import { type WhyUrl, whyUrl } from '../protocol/why-url.ts';
-import { objectsNow } from './observe.ts';
-import { objectName, parseTarget } from './kinds.ts';
+import { findObject, objectsNow } from './observe.ts';
+import { nameOfKind, objectName, parseTarget } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
 import type { OutputFormat } from './output.ts';
 import { type Column, renderTable, type TableStyle } from './table.ts';
@@ -20,23 +22,29 @@ export class WhyCommand extends OutputCommand {
   static override paths = [['why']];
   static override usage = {
     category: 'Looking',
-    description: 'Explain the status of a service or replica, or what answers a URL.',
+    description: 'Explain the status of a service, replica or job, or what answers a URL.',
     details:
       'Shows conditions, failures of replicas, the last events, and for each node which requirement of another replica it does not meet. For an assignment, it shows where the replica would be placed now. `-o wide` includes the requirements that are met.',
     examples: [
       ['Why are there fewer replicas than asked for?', '$0 why hello'],
       ['What is wrong with this one?', '$0 why hello-0-17'],
+      ['Why did the backup not run?', '$0 why job/backup'],
       ['Why does this page answer 503?', '$0 why https://shop.example.org/cart'],
     ] as [string, string][],
   };
 
-  name = Option.String({ name: 'SERVICE|ASSIGNMENT|URL' });
+  name = Option.String({ name: 'SERVICE|ASSIGNMENT|JOB|URL' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     if (/^https?:\/\//i.test(this.name)) return this.#explainUrl(format, urlOf(this.name));
+    const client = this.client();
+    const run = nameOfKind('Run', this.name);
+    const jobName =
+      run === undefined ? nameOfKind('Job', this.name) : (await client.get('runs', run)).spec.job;
+    if (jobName !== undefined) return this.#explainJob(format, await client.get('jobs', jobName));
     const name = nameIn(this.name);
-    const objects = await objectsNow(this.client(), ['Service', 'Assignment', 'Node', 'Event']);
+    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
     const why = whyOf(name, {
       services: objects.of('Service'),
       assignments: objects.of('Assignment'),
@@ -45,11 +53,29 @@ export class WhyCommand extends OutputCommand {
       wallMs: Date.now(),
     });
     if (why === undefined) {
+      const job = await findObject(client, 'jobs', this.name);
+      if (job !== undefined) return this.#explainJob(format, job);
       throw new OrionError('NOT_FOUND', `There is neither a service nor an assignment "${name}".`);
     }
     await this.show(format, why, {
       table: (value, style) => renderWhy(value, style, Date.now()),
       names: (value) => [objectName(value.kind, value.name)],
+    });
+  }
+
+  async #explainJob(format: OutputFormat, job: Job): Promise<void> {
+    const objects = await objectsNow(this.client(), ['Job', 'Run', 'Assignment', 'Node']);
+    const why = whyJob(job, {
+      jobs: objects.of('Job'),
+      runs: objects.of('Run'),
+      assignments: objects.of('Assignment'),
+      nodes: objects.of('Node'),
+      wallMs: Date.now(),
+    });
+    const name = objectName('job', job.metadata.name);
+    await this.show(format, why, {
+      table: (value, style) => renderWhyJob(name, value, style),
+      names: () => [name],
     });
   }
 
@@ -74,6 +100,17 @@ function urlOf(text: string): URL {
   throw new OrionError('USAGE', `"${text}" is no URL: write it as https://shop.example.org/cart`);
 }
 
+function renderWhyJob(
+  name: string,
+  { summary, isHealthy, details, nodes }: JobWhy,
+  style: TableStyle,
+): string {
+  const head = `${name}: ${style.paint(printable(summary), isHealthy ? undefined : 'bad')}\n`;
+  const text = head + details.map((line) => `  ${printable(line)}\n`).join('');
+  if (nodes.length === 0) return text;
+  return `${text}\nA run would find:\n${renderTable(verdictColumns(nodes, style.isWide), nodes, style)}${remedies(nodes)}`;
+}
+
 function renderWhyUrl({ answer, service, problems }: WhyUrl): string {
   const lines = problems.length === 0 ? ['nothing is wrong with it, as far as the cluster knows'] : problems;
   const more = service === undefined ? '' : `\norion why ${service} says more about the service.\n`;
@@ -85,7 +122,7 @@ function nameIn(text: string): string {
   if (!text.includes('/')) return text;
   const { kind, name = '' } = parseTarget(text, undefined);
   if (kind.name === 'Service' || kind.name === 'Assignment') return name;
-  throw new OrionError('USAGE', `why is asked of services and assignments, not of a ${kind.singular}`);
+  throw new OrionError('USAGE', `why is asked of services, assignments and jobs, not of a ${kind.singular}`);
 }
 
 function renderWhy(why: Why, style: TableStyle, nowMs: number): string {

@@ -132,7 +132,7 @@ export class Control {
       newRoom: 'unseen',
       hasLostNode: false,
       standings: new Standings(),
-      jobs: new JobReconciler(this.#options.view),
+      jobs: new JobReconciler(this.#options.view, this.#options.scores),
       clockOffsetMs: wallMs - nowMs,
       resyncedMs: nowMs,
       isAwake: false,

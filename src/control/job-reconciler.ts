@@ -4,6 +4,7 @@
 // B1. The back-off counts by the monotonic clock, from when this leader first saw the failure: no wall clock can stall a retry.
 // B2. A retry prefers nodes on which its task has not failed for a reason of the node.
 // B3. A run that cannot start says why, once.
+// B4. Only placement waits for a scheduling plugin; ticks never do.
 
 import { backoffMs } from '../lib/backoff.ts';
 import { jobLimits, limits } from '../lib/limits.ts';
@@ -21,19 +22,22 @@ import type { Job, Run, Service } from '../protocol/objects.ts';
 import { isReasonOfNode } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
 import type { ControlCommand } from './plan.ts';
+import type { PluginScores } from './plugin-scores.ts';
 import type { Placement, SchedulingPass } from './scheduler.ts';
 import type { ServicePlan } from './service-reconciler.ts';
 import { planTicks } from './ticks.ts';
 
 export class JobReconciler {
   readonly #view: View;
+  readonly #scores: PluginScores | undefined;
   /** B1: by job, then by assignment. */
   readonly #failedSinceMs = new Map<string, ReadonlyMap<string, number>>();
   /** When nothing is due for a version of a job, by the wall clock: cron expressions are too slow for each look at an idle job. */
   readonly #idle = new WeakMap<Job, { readonly fromMs: number; readonly nextMs: number }>();
 
-  constructor(view: View) {
+  constructor(view: View, scores?: PluginScores) {
     this.#view = view;
+    this.#scores = scores;
   }
 
   /** `nowMs`: monotonic. */
@@ -65,6 +69,10 @@ export class JobReconciler {
         const leftMs = last === undefined ? 0 : backOffLeftMs(last);
         if (leftMs > 0) lookAgainMs = Math.min(lookAgainMs, pass.wallMs + leftMs);
         else due.push({ index, revision: (last?.number ?? 0) + 1 });
+      }
+      if (due.length > 0 && this.#scores?.prepare(service) === false) {
+        lookAgainMs = pass.wallMs; // B4
+        continue;
       }
       const plan = placeTasks(service, run, due, pass);
       commands.push(...plan.commands);

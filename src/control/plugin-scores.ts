@@ -8,6 +8,7 @@
 
 import { messageOf } from '../lib/errors.ts';
 import { pluginLimits } from '../lib/limits.ts';
+import { jobNameOf } from '../protocol/jobs.ts';
 import type { Resources, Service } from '../protocol/objects.ts';
 import type { NodeScores, ScoreQuestion } from '../protocol/plugin-messages.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -88,8 +89,8 @@ export class PluginScores {
       entry.score = scoreBy(await ask(plugin, questionOf(workload, view)));
       entry.failure = undefined;
     } catch (error) {
-      const { kind, metadata, spec } = workload;
-      const regarding = { kind, name: metadata.name, uid: metadata.uid };
+      const { metadata, spec } = workload;
+      const regarding = { ...subjectOf(workload), uid: metadata.uid };
       const message = `plugin ${plugin} gave no scores, so the strategy ${spec.placement.strategy} decides: ${messageOf(error)}`;
       if (message !== entry.failure)
         onEvent({ regarding, type: 'Warning', reason: 'NotScored', message, source: 'scheduler' }); // S2
@@ -105,12 +106,19 @@ function scoreBy(scores: NodeScores): Score {
   return (node, replicas) => lists.get(node)?.[replicas] ?? lists.get(node)?.at(-1) ?? 0;
 }
 
+/** The scheduler sees a job as a service (protocol/jobs.ts). */
+function subjectOf({ metadata: { name } }: Service): Pick<ScoreQuestion['workload'], 'kind' | 'name'> {
+  const job = jobNameOf(name);
+  return job === undefined ? { kind: 'Service', name } : { kind: 'Job', name: job };
+}
+
 const amounts = ({ cpu, memory }: Resources): Resources => ({ cpu, memory });
 
-function questionOf({ metadata, spec }: Service, view: Pick<View, 'nodes'>): ScoreQuestion {
+function questionOf(workload: Service, view: Pick<View, 'nodes'>): ScoreQuestion {
+  const { metadata, spec } = workload;
   return {
     workload: {
-      name: metadata.name,
+      ...subjectOf(workload),
       labels: metadata.labels,
       replicas: spec.replicas,
       resources: amounts(spec.resources),

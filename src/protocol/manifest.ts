@@ -187,7 +187,9 @@ export function documentOf({ owner, services, routes, jobs }: Manifest): object 
     spec: {
       services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })),
       ...(routes !== undefined && { routes: routes.map(writtenRoute) }),
-      ...(jobs !== undefined && { jobs: jobs.map(writtenJob) }),
+      ...(jobs !== undefined && {
+        jobs: jobs.map(({ name, labels, spec }) => ({ name, labels, ...askedInJob(spec) })),
+      }),
     },
   };
 }
@@ -203,8 +205,9 @@ export function askedIn(spec: ServiceSpec): object {
   return rest.everyNode === true ? fields : { replicas, ...fields };
 }
 
-function writtenJob({ name, labels, spec: { env, files, secrets, ...rest } }: ManifestJob): object {
-  return { name, labels, ...rest, ...writtenFields({ env, files, secrets }) };
+/** The same for a job. */
+export function askedInJob({ env, files, secrets, ...rest }: ManifestJob['spec']): object {
+  return { ...rest, ...writtenFields({ env, files, secrets }) };
 }
 
 function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {

@@ -16,7 +16,11 @@ interface Labelled {
 }
 
 export interface ScoreQuestion {
-  readonly workload: Labelled & { readonly replicas: number; readonly resources: Amounts };
+  readonly workload: Labelled & {
+    readonly kind: 'Service' | 'Job';
+    readonly replicas: number;
+    readonly resources: Amounts;
+  };
   readonly nodes: readonly (Labelled & { readonly capacity: Amounts; readonly allocated: Amounts })[];
 }
 

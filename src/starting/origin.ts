@@ -2,7 +2,7 @@
 
 import { realpathSync } from 'node:fs';
 import { hash128 } from '../lib/hash.ts';
-import type { Service } from '../protocol/objects.ts';
+import type { Job, Service } from '../protocol/objects.ts';
 import type { Program } from './program.ts';
 
 /** Its value is a digest of the folder's path, which itself is no valid label value. */
@@ -22,7 +22,7 @@ export function withOrigin(
   return origin === undefined ? others : { ...others, [originLabel]: origin };
 }
 
-export function hasSameOrigin({ metadata, spec }: Service, program: Program): boolean {
+export function hasSameOrigin({ metadata, spec }: Service | Job, program: Program): boolean {
   const { image } = program.fields;
   if (typeof image === 'string') return repositoryOf(image) === repositoryOf(spec.image ?? '');
   const origin = originOf(program);

@@ -28,14 +28,17 @@ const programFields = new Set(
   'path source build runtime runtimeVersion image static entry command args'.split(' '),
 );
 
+/** A1. */
+export const keptFields = (asked: object): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(Object.entries(asked).filter(([field]) => !programFields.has(field)));
+
 /** `existing`: the service of that name. `notes`: what the user should know, one sentence each. */
 export function startedService(
   program: Program,
   { name, publish, replicas, env }: Wishes,
   existing: Service | undefined,
 ): { readonly manifest: object; readonly notes: readonly string[] } {
-  const before = Object.entries(existing === undefined ? {} : askedIn(existing.spec));
-  const kept = Object.fromEntries(before.filter(([field]) => !programFields.has(field))); // A1
+  const kept = keptFields(existing === undefined ? {} : askedIn(existing.spec));
   const { ports, notes } = portsOf(program, publish);
   const service = {
     name,

@@ -14,7 +14,11 @@ afterEach(() => {
 
 async function exported(services: readonly Service[], names: readonly string[]): Promise<string> {
   const list = (items: readonly unknown[]) => ({ body: { resourceVersion: '7', items } });
-  const api = await FakeApi.start({ 'GET /api/services': list(services), 'GET /api/routes': list([]) });
+  const api = await FakeApi.start({
+    'GET /api/services': list(services),
+    'GET /api/routes': list([]),
+    'GET /api/jobs': list([]),
+  });
   apis.push(api);
   const { stdout, stderr } = await orion(['export', ...names, '--peers', api.url]);
   expect(stderr).toBe('');

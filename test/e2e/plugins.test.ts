@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Notice } from '../../src/plugins/notify/channel.ts';
-import type { Event, Node } from '../../src/protocol/objects.ts';
+import type { Event, Node, Run } from '../../src/protocol/objects.ts';
 import { orion } from '../cli/terminal.ts';
 import { startWebhook } from '../plugins/receivers.ts';
 import type { Cluster } from './cluster.ts';
@@ -68,6 +68,15 @@ test('a scheduling plugin places replicas by the weights of nodes', async () => 
   const replicas = await cluster.untilRuns('web', 4);
   expect(replicas.map(({ spec }) => spec.node)).toEqual(['node-2', 'node-2', 'node-2', 'node-1']);
   await client.delete('services', 'web');
+});
+
+test('it places the runs of jobs, too', async () => {
+  const jobs = [
+    { name: 'task', path: '/', command: ['true'], parallel: 2, placement: { plugin: 'weighted' } },
+  ];
+  await client.apply(JSON.stringify({ ...cluster.manifest('task', []), spec: { jobs } }), { format: 'json' });
+  const { status } = JSON.parse((await orion(['run', 'task', '-f', '-o', 'json'], env)).stdout) as Run;
+  expect(status.history.map(({ node }) => node)).toEqual(['node-2', 'node-2']);
 });
 
 test('a plugin answers an event with a request, which the audit attributes to it', async () => {

@@ -205,7 +205,13 @@ test.each([1, 2])('an idle plugin writes nothing at level %i', async (level) => 
 test('the scheduler waits for a silent plugin once, and not again', async () => {
   const { plugins, clock } = new Leader({ ...shell('sleep 600'), scheduling: true });
   const question = {
-    workload: { name: 'web', labels: {}, replicas: 1, resources: { cpu: 0, memory: 0 } },
+    workload: {
+      kind: 'Service' as const,
+      name: 'web',
+      labels: {},
+      replicas: 1,
+      resources: { cpu: 0, memory: 0 },
+    },
     nodes: [],
   };
   plugins.tick();

@@ -10,7 +10,14 @@ export function run(name: string, ageSeconds: number, result: Partial<Run['statu
   return {
     kind: 'Run',
     metadata: metadata(name, { createdAt: ago(ageSeconds), updatedAt: ago(ageSeconds) }),
-    spec: { job, number: Number(number), startedBy: { kind: 'schedule' }, tasks: 1, retries: 0 },
+    spec: {
+      job,
+      jobUid: `uid-${job}`,
+      number: Number(number),
+      startedBy: { kind: 'schedule' },
+      tasks: 1,
+      retries: 0,
+    },
     status: { state, attempts: 1, startedAt: ago(ageSeconds), history, ...result },
   };
 }

@@ -1,8 +1,8 @@
 // The drain of a node in words: what is left on it, what blocks that, and when it is stopped.
 
+import { untilText } from '../../src/cli/text.ts';
 import { drainedType, partsOfDrain } from '../../src/protocol/node.ts';
 import type { Node } from '../../src/protocol/objects.ts';
-import { untilText } from './wording.ts';
 
 interface DrainText {
   /** `2 replicas are left` */

@@ -62,12 +62,6 @@ export function duration(ms: number | null | undefined): string {
 export const age = (timestamp: string | undefined, nowMs: number): string =>
   timestamp === undefined ? '-' : ageOf(timestamp, nowMs);
 
-/** `in 8m`, or `now`, until `timestamp`. */
-export function untilText(timestamp: string, nowMs: number): string {
-  const timeMs = Date.parse(timestamp);
-  return timeMs <= nowMs ? 'now' : `in ${ageOf(new Date(nowMs).toISOString(), timeMs)}`;
-}
-
 export const ageSeconds = (timestamp: string | undefined, nowMs: number): number =>
   timestamp === undefined ? Number.MAX_SAFE_INTEGER : nowMs - Date.parse(timestamp);
 

@@ -1,5 +1,6 @@
 // Jobs: what starts each one, how its last run ended, and when the next one is due.
 
+import { untilText } from '../../../src/cli/text.ts';
 import { causesText, runReason } from '../../../src/protocol/job-text.ts';
 import type { Job } from '../../../src/protocol/objects.ts';
 import { span } from '../cells.ts';
@@ -7,7 +8,7 @@ import { jobSpan, troubledRun } from '../job-state.ts';
 import { refOf } from '../refs.ts';
 import { type Column, rowsOf } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
-import { age, ageSeconds, untilText } from '../wording.ts';
+import { age, ageSeconds } from '../wording.ts';
 
 export const jobsView: View = {
   id: 'jobs',

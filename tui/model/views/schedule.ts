@@ -1,6 +1,7 @@
 // Schedule: the jobs that are due in the next 24 hours, each on a time axis, with its ticks below it.
 // The only view that loads the cron library.
 
+import { untilText } from '../../../src/cli/text.ts';
 import { timeZoneOf } from '../../../src/protocol/job-text.ts';
 import type { Job } from '../../../src/protocol/objects.ts';
 import { ticksBetween } from '../../../src/protocol/schedule.ts';
@@ -8,7 +9,6 @@ import { type Line, span } from '../cells.ts';
 import { refOf } from '../refs.ts';
 import { type Column, lineRow, type Row, rowsOf } from '../table.ts';
 import type { View, ViewContext } from '../view.ts';
-import { untilText } from '../wording.ts';
 
 const dayMs = 24 * 3_600_000;
 /** Of one job. */
