@@ -1,7 +1,8 @@
 // The URLs of objects: `/SECTION/NAME/TAB`.
 
 import { collectionOf, isKind, objectKinds } from '../src/protocol/kinds.ts';
-import type { Ref } from '../tui/model/refs.ts';
+import { jobOrRunOf, type Ref } from '../tui/model/refs.ts';
+import { store } from './live/store.ts';
 
 export function sectionOf(kind: Ref['kind']): string {
   if (kind === 'Assignment') return 'replicas';
@@ -9,8 +10,17 @@ export function sectionOf(kind: Ref['kind']): string {
   return collectionOf(isKind(kind) ? kind : 'Service');
 }
 
-export const pathOf = ({ kind, name }: Ref, tab = ''): string =>
-  `/${sectionOf(kind)}/${encodeURIComponent(name)}${tab && `/${tab}`}`;
+/** An attempt exists only until it ends, so it links to its run. */
+export function pathOf(ref: Ref, tab = ''): string {
+  const { kind, name } = (ref.kind === 'Assignment' && jobOrRunOf(store.world, ref)) || ref;
+  return `/${sectionOf(kind)}/${encodeURIComponent(name)}${tab && `/${tab}`}`;
+}
+
+/** `source`: the name of a service, `job/NAME` or `run/NAME`. */
+export function logsPath(source: string, replica?: number): string {
+  const object = source.includes('/') ? source.replace('/', 's/') : `services/${source}`;
+  return `/${object}/logs${replica === undefined ? '' : `?replica=${replica}`}`;
+}
 
 export function parsePath(path: string): {
   readonly section: string;

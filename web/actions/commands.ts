@@ -29,7 +29,7 @@ function candidatesFor(ref: Ref): readonly (Command | false)[] {
   /** Without a label, the action is offered only while the object waits for it. */
   const shared = (key: string, usual?: string): Command | false => {
     const action = actions.find((one) => one.key === key);
-    const label = action?.urge?.(ref, world) ?? usual;
+    const label = action?.urge?.(ref, world)?.replace('hold', 'pause') ?? usual; // as the CLI calls it
     return (
       label !== undefined && {
         key,
@@ -53,7 +53,7 @@ function candidatesFor(ref: Ref): readonly (Command | false)[] {
       return [
         shared('P'),
         shared('H'),
-        shared('A'),
+        object.status.revision > 1 && shared('A'),
         object.spec.everyNode !== true && object.spec.scale === undefined && shared('S', 'Scale'),
         shared('e', 'Edit'),
         shared('R', 'Restart'),
@@ -70,6 +70,10 @@ function candidatesFor(ref: Ref): readonly (Command | false)[] {
         shared('D', 'Drain'),
         object.status.state === 'down' && remove,
       ];
+    case 'Job':
+      return [shared('r'), shared('c'), remove];
+    case 'Run':
+      return [shared('r', 'Run again'), shared('c')];
     case 'Route':
       return [remove];
     case 'Setting':

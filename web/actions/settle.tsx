@@ -6,7 +6,7 @@ import type { Effect } from '../../tui/model/messages.ts';
 import type { Outcome, Question } from '../../tui/model/outcome.ts';
 import type { ViewId } from '../../tui/model/view-ids.ts';
 import { store } from '../live/store.ts';
-import { pathOf } from '../paths.ts';
+import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
@@ -28,9 +28,7 @@ export function settle(outcome: Outcome | undefined): void {
       if (outcome.subject !== undefined) navigate(pathOf(outcome.subject, tabs[outcome.view]));
       break;
     case 'logs':
-      navigate(
-        `/services/${outcome.service}/logs${outcome.replica === undefined ? '' : `?replica=${outcome.replica}`}`,
-      );
+      navigate(logsPath(outcome.service, outcome.replica));
       break;
     case 'ask':
       outcome.effects?.forEach(perform);
@@ -76,7 +74,7 @@ function perform(effect: Effect): void {
   }
 }
 
-/** The focus starts on Cancel, so that a stray Enter destroys nothing. */
+/** The focus starts on Back, so that a stray Enter destroys nothing. */
 function Confirmation({ question }: { readonly question: Question }): VNode {
   const { plans } = store.world;
   const writes = writesOf(question, plans);
@@ -98,9 +96,13 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
       </div>
       <footer class="row" onKeyDown={onKeyDown}>
         <button aria-describedby="effects" onClick={closeDialog}>
-          Cancel
+          Back
         </button>
-        <button class="danger" disabled={writes.length === 0} onClick={confirm}>
+        <button
+          class={writes.every(({ kind }) => kind === 'run' || kind === 'move') ? 'primary' : 'danger'}
+          disabled={writes.length === 0}
+          onClick={confirm}
+        >
           {question.title}
         </button>
       </footer>

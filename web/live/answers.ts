@@ -8,7 +8,7 @@ import { store } from './store.ts';
 const refreshMs = 10_000;
 
 /** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives. */
-export function useAnswer<T>(ask: () => Promise<T>, key: unknown): Answer<T> {
+export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>(undefined);
   const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second
   useEffect(() => {

@@ -9,7 +9,7 @@ import { verbs } from '../../tui/model/verbs.ts';
 import { type Command, commandsFor } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
-import { pathOf } from '../paths.ts';
+import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
 import { may } from '../session/session.ts';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
@@ -40,7 +40,7 @@ function allEntries(): readonly Entry[] {
   return [
     ...sections.filter(mayOpen).map(({ id, title }) => link(title, 'Page', `/${id}`)),
     ...refs.map((ref) => link(ref.name, ref.kind, pathOf(ref))),
-    ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', `/services/${name}/logs`)),
+    ...Array.from(services.keys(), (name) => link(`Logs ${name}`, 'Service', logsPath(name))),
     ...sections.flatMap(commandsOf).map(({ label, run }) => ({ label, run, hint: 'Command' })),
     ...refs.flatMap((ref) =>
       commandsFor(ref).map(({ label, run }) => ({ label: `${label} ${ref.name}`, run, hint: ref.kind })),
@@ -53,13 +53,16 @@ function search(text: string): readonly Entry[] {
   const line = words.join(' ');
   const verb = verbs.find(({ name, writes }) => writes && name === words[0]);
   const isExact = ({ label }: Entry): number => Number(label.toLowerCase() === line.toLowerCase());
-  const found = allEntries()
+  const entries = allEntries();
+  const found = entries
     .filter(({ label, hint }) =>
       words.every((word) => `${label} ${hint}`.toLowerCase().includes(word.toLowerCase())),
     )
     .sort((a, b) => isExact(b) - isExact(a))
     .slice(0, shownMax);
-  if (verb === undefined || (found.length > 0 && words.length <= 2)) return found;
+  // A complete command line comes first: `cordon pi-1` must never pick "Uncordon pi-1" or "Cordon pi-10".
+  const isComplete = found.length === 0 || entries.some(({ label }) => label === words[1]);
+  if (verb === undefined || !isComplete || found.some(isExact)) return found;
   if (!may(verb.words[0] === 'node' || verb.words[0] === 'peer' ? 'admin' : 'developer')) return found;
   return [
     {

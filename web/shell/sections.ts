@@ -14,8 +14,20 @@ import { Audit } from '../views/audit.tsx';
 import { Cluster } from '../views/cluster.tsx';
 import { Certificates, Secrets, Tokens } from '../views/credentials.tsx';
 import { Events } from '../views/events.tsx';
-import { type About, Nodes, Replicas, Routes, Services, Settings, Top } from '../views/lists.tsx';
+import {
+  type About,
+  Jobs,
+  Nodes,
+  Plugins,
+  Replicas,
+  Routes,
+  Runs,
+  Services,
+  Settings,
+  Top,
+} from '../views/lists.tsx';
 import { Overview } from '../views/overview.tsx';
+import { Queues } from '../views/queues.tsx';
 
 export interface Section {
   /** The first segment of its URLs. */
@@ -40,6 +52,9 @@ export const sections: readonly Section[] = [
   { id: 'events', title: 'Events', View: Events, icon: 'pulse', keys: ['5', '6'] },
   { id: 'services', title: 'Services', View: Services, icon: 'box', keys: ['1'], group: 'Workloads' },
   { id: 'replicas', title: 'Replicas', View: Replicas, icon: 'copies', keys: ['2'] },
+  { id: 'jobs', title: 'Jobs', View: Jobs, icon: 'clock' },
+  { id: 'runs', title: 'Runs', View: Runs, icon: 'play' },
+  { id: 'queues', title: 'Queues', View: Queues, icon: 'inbox' },
   { id: 'top', title: 'Top', View: Top, icon: 'bars' },
   {
     id: 'nodes',
@@ -84,6 +99,7 @@ export const sections: readonly Section[] = [
     role: 'admin',
     command: { label: 'New token', run: addToken },
   },
+  { id: 'plugins', title: 'Plugins', View: Plugins, icon: 'plug' },
   { id: 'audit', title: 'Audit', View: Audit, icon: 'file', role: 'developer' },
   { id: 'apply', title: 'Apply a manifest', View: Apply, role: 'developer' },
 ];

@@ -36,7 +36,8 @@ export function Chart(props: ChartProps): VNode {
   const element = useRef<HTMLDivElement>(null);
   const [hovered, setHovered] = useState(-1);
   const times = series.map((_, index) => endMs - (series.length - 1 - index) * stepMs);
-  const startMs = endMs - Math.max(3 * minuteMs, (series.length - 1) * stepMs);
+  // The axis starts before the first value, to include the deployment that started the replicas.
+  const startMs = endMs - Math.max(3 * minuteMs, series.length * stepMs + minuteMs / 2);
   const marks = props.marks.filter(({ wallMs }) => wallMs >= startMs && wallMs <= endMs);
   const scheme = `${document.documentElement.dataset.theme} ${matchMedia('(prefers-color-scheme: dark)').matches}`;
   useLayoutEffect(() => {
@@ -124,7 +125,7 @@ function optionsOf(
       {},
       {
         stroke: colourOf('accent', target),
-        fill: colourOf('accent-tint', target),
+        fill: `color-mix(in srgb, ${colourOf('accent', target)} 14%, transparent)`,
         width: 1.5,
         points: { show: series.length === 1 },
       },
@@ -143,9 +144,10 @@ function drawMarks(plot: UPlot, marks: readonly Mark[], target: HTMLElement): vo
   ctx.textBaseline = 'bottom';
   for (const { wallMs, label } of marks) {
     const x = Math.round(plot.valToPos(wallMs, 'x', true));
-    for (let y = 4 * pixel; y < bbox.top + bbox.height; y += 6 * pixel) ctx.fillRect(x, y, pixel, 3 * pixel);
+    for (let y = x > free ? bbox.top : 4 * pixel; y < bbox.top + bbox.height; y += 6 * pixel)
+      ctx.fillRect(x, y, pixel, 3 * pixel);
     if (x > free) continue;
-    ctx.fillText(label, x - 4 * pixel, bbox.top);
+    ctx.fillText(label, x - 4 * pixel, bbox.top - 2 * pixel);
     free = x - ctx.measureText(label).width - 8 * pixel;
   }
   ctx.restore();

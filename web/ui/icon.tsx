@@ -8,6 +8,8 @@ const paths = {
   copies: 'M5 5h9v9H5zM2 11V2h9',
   clock: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 2',
   play: 'M4 2.5 13 8l-9 5.5z',
+  inbox: 'M2 9l2-6h8l2 6v4H2zM2 9h4l1 1.5h2L10 9h4',
+  plug: 'M6 2v3M10 2v3M4 5h8v2a4 4 0 0 1-8 0zM8 11v3',
   bars: 'M3 14V9M8 14V2M13 14V6',
   server: 'M2 2h12v5H2zM2 9h12v5H2zM5 4.5h.1M5 11.5h.1',
   route: 'M2 8h4l3-4h5M6 8l3 4h5M12 2l2 2-2 2M12 10l2 2-2 2',

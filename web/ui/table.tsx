@@ -6,6 +6,7 @@ import { newListState } from '../../tui/model/list-state.ts';
 import { arrange, type Row, textOf } from '../../tui/model/table.ts';
 import type { Body, View } from '../../tui/model/view.ts';
 import { grouped } from '../../tui/model/wording.ts';
+import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Empty } from './parts.tsx';
 import { Badge, capitalized, Link, spans } from './text.tsx';
@@ -127,6 +128,6 @@ function cellOf(row: Row, title: string, index: number): ComponentChildren {
   const text = textOf(line);
   if (text === '' || text === '-') return null;
   if (index === 0 && row.ref !== undefined) return <Link to={row.ref} text={text} />;
-  if (title === 'NODE') return <Link to={{ kind: 'Node', name: text }} />;
+  if (title === 'NODE' && store.world.nodes.has(text)) return <Link to={{ kind: 'Node', name: text }} />;
   return badgeColumns.has(title) ? <Badge text={text} tone={line[0]?.tone ?? 'plain'} /> : spans(line);
 }

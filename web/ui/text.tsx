@@ -40,6 +40,12 @@ export function timeText(time: string | number): string {
   return (isToday ? timeFormat : dateFormat).format(date);
 }
 
+/** For sentences that the cluster wrote with times in UTC. */
+export const withLocalTimes = (text: string): string =>
+  text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
+    Number.isNaN(Date.parse(time)) ? time : timeText(time),
+  );
+
 export const Time = ({ at }: { readonly at: string }): VNode => (
   <time class="dim" dateTime={at} title={at}>
     {timeText(at)}

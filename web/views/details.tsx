@@ -11,11 +11,11 @@ import { describeLines } from '../../tui/model/views/describe.ts';
 import { useCurrentUsage } from '../live/answers.ts';
 import { store } from '../live/store.ts';
 import { Panel } from '../ui/parts.tsx';
-import { Badge, Code, spans, Time } from '../ui/text.tsx';
+import { Badge, Code, spans, Time, withLocalTimes } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
 /** The page has its own views of these sections. */
-const replaced = new Set(['Conditions', 'Replicas', 'Events', 'Runs']);
+const replaced = new Set(['Conditions', 'Replicas', 'Events']);
 const conditionTones = { True: 'good', False: 'bad', Unknown: 'warn' } as const;
 
 function sectionsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
@@ -37,8 +37,8 @@ export function Details({ subject }: About): VNode {
       <Panel title="Details">
         <dl class="facts">
           {fields.map(([name, ...value]) => [
-            name?.text.trim() && <dt>{name.text}</dt>,
-            <dd>{spans(value)}</dd>,
+            name?.text.trim() && <dt>{printable(name.text)}</dt>,
+            <dd>{spans(value.map(({ text, tone }) => ({ text: withLocalTimes(text), tone })))}</dd>,
           ])}
         </dl>
       </Panel>

@@ -85,10 +85,7 @@ async function ofReplicas(subject: Ref): Promise<Usage> {
 }
 
 export function Graphs({ subject }: About): VNode {
-  const answer = useAnswer(
-    () => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)),
-    subject.name,
-  );
+  const answer = useAnswer(() => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)));
   if (answer === undefined) return <div class="card chart" aria-busy="true" />;
   if ('error' in answer) return <p class="notice dim">No graphs: {printable(answer.error)}</p>;
   const { graphs, stepSeconds, ...shared } = answer.value;

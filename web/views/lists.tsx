@@ -1,22 +1,24 @@
 // Lists whose columns come from the terminal UI, with bars in place of its glyphs.
 
 import type { VNode } from 'preact';
-import { useEffect } from 'preact/hooks';
 import { gpuModels } from '../../src/cli/gpu-text.ts';
 import { bytesOf, coresOf, printable } from '../../src/cli/text.ts';
 import type { Ref } from '../../tui/model/refs.ts';
 import type { View } from '../../tui/model/view.ts';
 import { assignmentsView } from '../../tui/model/views/assignments.ts';
+import { jobsView } from '../../tui/model/views/jobs.ts';
 import { nodesView } from '../../tui/model/views/nodes.ts';
 import { planView } from '../../tui/model/views/plan.ts';
+import { pluginsView } from '../../tui/model/views/plugins.ts';
 import { routesView } from '../../tui/model/views/routes.ts';
+import { runsView } from '../../tui/model/views/runs.ts';
 import { servicesView } from '../../tui/model/views/services.ts';
 import { settingsView } from '../../tui/model/views/settings.ts';
 import { topView } from '../../tui/model/views/top.ts';
 import { pairs } from '../../tui/model/wording.ts';
-import { useCurrentUsage } from '../live/answers.ts';
+import { useAnswer, useCurrentUsage } from '../live/answers.ts';
 import { store } from '../live/store.ts';
-import { may } from '../session/session.ts';
+import { client, may } from '../session/session.ts';
 import { Meter } from '../ui/parts.tsx';
 import { Table, type TableProps } from '../ui/table.tsx';
 import { Link } from '../ui/text.tsx';
@@ -45,6 +47,14 @@ export const Replicas = (about: Partial<About>): VNode => (
   />
 );
 
+export const Jobs = (): VNode => <List view={jobsView} />;
+
+export const Runs = (about: Partial<About>): VNode => (
+  <List view={runsView} label={about.subject ? 'Runs' : 'All runs'} {...about} />
+);
+
+export const Plugins = (): VNode => <List view={pluginsView} />;
+
 export const Routes = (): VNode => <List view={routesView} />;
 
 /** A read-only user gets no values, so their sizes are unknown. */
@@ -58,7 +68,8 @@ export function Top(about: Partial<About>): VNode {
 }
 
 export function Plan({ subject }: About): VNode {
-  useEffect(() => store.feed?.askLoss(subject.name), [subject.name]);
+  const answer = useAnswer(async () => (await client.planLoss(subject.name)).placement);
+  store.world.plans.losses.set(subject.name, answer);
   return <List view={planView} label={`Placement without ${subject.name}`} subject={subject} />;
 }
 

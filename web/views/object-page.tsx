@@ -6,6 +6,7 @@ import type { OrionObject } from '../../src/protocol/objects.ts';
 import { shownState } from '../../src/protocol/replica.ts';
 import type { Role } from '../../src/protocol/roles.ts';
 import { type Span, span } from '../../tui/model/cells.ts';
+import { jobSpan, runSpan } from '../../tui/model/job-state.ts';
 import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
 import { serviceState } from '../../tui/model/service-state.ts';
 import { nodeSpan, stateSpan } from '../../tui/model/wording.ts';
@@ -13,7 +14,7 @@ import { replicaName } from '../../tui/model/world.ts';
 import { yamlLines } from '../../tui/model/yaml-text.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
-import { pathOf } from '../paths.ts';
+import { logsPath, pathOf } from '../paths.ts';
 import { may } from '../session/session.ts';
 import { Logs, Terminal } from '../shell/on-demand.ts';
 import { lazy } from '../ui/lazy.tsx';
@@ -24,7 +25,7 @@ import { Events } from './events.tsx';
 import { Graphs } from './graphs.tsx';
 import { Heading } from './heading.tsx';
 import { History } from './history.tsx';
-import { type About, Plan, Replicas, Top } from './lists.tsx';
+import { type About, Plan, Replicas, Runs, Top } from './lists.tsx';
 import { Rollout } from './rollout.tsx';
 import { Why } from './why.tsx';
 
@@ -46,7 +47,16 @@ const Yaml = ({ subject }: About): VNode => (
     <Code lines={yamlLines(find(subject))} />
   </div>
 );
-const ServiceLogs = ({ subject }: About): VNode => useMemo(() => <Logs service={subject.name} />, []);
+const LogsOf = ({ subject }: About): VNode =>
+  useMemo(
+    () =>
+      subject.kind === 'Run' ? (
+        <Logs run={subject.name} />
+      ) : (
+        <Logs service={subject.kind === 'Job' ? refText(subject) : subject.name} />
+      ),
+    [],
+  );
 
 function Exec({ subject }: About): VNode {
   const running = store.world
@@ -58,6 +68,7 @@ function Exec({ subject }: About): VNode {
 
 const summary = (...parts: Tab['parts']): Tab => ({ id: '', title: 'Summary', parts: [...parts, Details] });
 const events: Tab = { id: 'events', title: 'Events', parts: [Events] };
+const logs: Tab = { id: 'logs', title: 'Logs', parts: [LogsOf] };
 const top: Tab = { id: 'top', title: 'Top', parts: [Top] };
 const why: Tab = { id: 'why', title: 'Why', parts: [Why] };
 const yaml: Tab = { id: 'yaml', title: 'YAML', parts: [Yaml] };
@@ -65,7 +76,7 @@ const yaml: Tab = { id: 'yaml', title: 'YAML', parts: [Yaml] };
 const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   Service: [
     summary(({ subject }) => <Rollout name={subject.name} />, Graphs, Replicas),
-    { id: 'logs', title: 'Logs', parts: [ServiceLogs] },
+    logs,
     { id: 'history', title: 'History', parts: [History] },
     events,
     why,
@@ -75,6 +86,9 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   ],
   Assignment: [summary(Graphs), events, why],
   Node: [summary(Graphs, Replicas), events, top, { id: 'plan', title: 'If it fails', parts: [Plan] }],
+  Job: [summary(Runs), logs, events, why],
+  Run: [summary(), logs, why],
+  Plugin: [summary(), events],
   Peer: [summary(), events],
 };
 
@@ -86,6 +100,10 @@ function stateOf(object: OrionObject | undefined): Span | undefined {
       return stateSpan(shownState(object));
     case 'Node':
       return nodeSpan(object);
+    case 'Job':
+      return jobSpan(object);
+    case 'Run':
+      return runSpan(object);
     default:
       return undefined;
   }
@@ -123,8 +141,9 @@ export function ObjectPage({ subject, tab }: About & { readonly tab: string }): 
             {title}
           </a>
         ))}
-        {replica && <a href={`/services/${replica.spec.service}/logs?replica=${replica.spec.index}`}>Logs</a>}
+        {replica && <a href={logsPath(replica.spec.service, replica.spec.index)}>Logs</a>}
         {replica && <a href={`/services/${replica.spec.service}`}>Service</a>}
+        {object?.kind === 'Run' && <a href={`/jobs/${object.spec.job}`}>Job</a>}
       </nav>
       {parts?.map((Part) => <Part subject={subject} />) ?? (
         <Empty text="This tab does not exist, or your role may not open it." />

@@ -1,15 +1,16 @@
-// Why a service runs where it does, or nowhere: the verdict of each scheduler filter on each node.
+// Why a service runs where it does, or nowhere: the verdict of each scheduler filter on each node. For a job, also why it runs or waits.
 
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
-import { judgePlaces } from '../../src/protocol/why.ts';
-import { serviceOf } from '../../tui/model/refs.ts';
+import { judgePlaces, type NodeVerdict } from '../../src/protocol/why.ts';
+import { whyJob } from '../../src/protocol/why-job.ts';
+import { jobOf, serviceOf } from '../../tui/model/refs.ts';
 import { plural } from '../../tui/model/wording.ts';
 import { store } from '../live/store.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';
-import { Badge } from '../ui/text.tsx';
+import { Badge, capitalized, withLocalTimes } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 import { Rollout } from './rollout.tsx';
 
@@ -17,14 +18,33 @@ import { Rollout } from './rollout.tsx';
 const judgeMs = 2_000;
 
 export function Why({ subject }: About): VNode {
-  return useMemo(() => <Verdicts subject={subject} />, [Math.floor(performance.now() / judgeMs)]);
+  return useMemo(() => <Explanation subject={subject} />, [Math.floor(performance.now() / judgeMs)]);
 }
 
-function Verdicts({ subject }: About): VNode {
+function Explanation({ subject }: About): VNode {
   const { world, wallMs } = store;
+  const facts = { nodes: [...world.nodes.values()], assignments: [...world.assignments.values()], wallMs };
+  const job = world.objects.Job.get(jobOf(world, subject) ?? '');
+  if (job !== undefined) {
+    const { summary, isHealthy, details, nodes } = whyJob(job, {
+      ...facts,
+      runs: world.runsOfJob(job.metadata.name),
+      jobs: [...world.objects.Job.values()],
+    });
+    return (
+      <>
+        <div class="card stack panel">
+          <h2 class={isHealthy ? 'good' : 'bad'}>{capitalized(printable(withLocalTimes(summary)))}</h2>
+          {details.map((text) => (
+            <p>{printable(withLocalTimes(text))}</p>
+          ))}
+        </div>
+        <Verdicts verdicts={nodes} />
+      </>
+    );
+  }
   const service = world.services.get(serviceOf(world, subject) ?? '');
   if (service === undefined) return <Empty text="The service is gone." />;
-  const facts = { nodes: [...world.nodes.values()], assignments: [...world.assignments.values()], wallMs };
   const replica = subject.kind === 'Assignment' ? world.assignments.get(subject.name) : undefined;
   const verdicts = judgePlaces(service, facts, replica);
   return (
@@ -34,28 +54,32 @@ function Verdicts({ subject }: About): VNode {
         {replica === undefined ? 'One more replica' : 'This replica'} fits{' '}
         {verdicts.filter(({ fits }) => fits).length} of {plural(verdicts.length, 'node')}.
       </p>
-      <div class="cards">
-        {verdicts.map(({ node, fits, filters }) => (
-          <Panel
-            key={node}
-            title={node}
-            aside={<Badge text={fits ? 'fits' : 'does not fit'} tone={fits ? 'good' : 'bad'} />}
-          >
-            <dl class="facts small">
-              {filters.map(({ filter, passed, detail, remedy }) => (
-                <>
-                  <dt>
-                    <Icon name={passed ? 'check' : 'cross'} tone={passed ? 'good' : 'bad'} /> {filter}
-                    {!passed && <span class="visually-hidden"> fails</span>}
-                  </dt>
-                  <dd class={passed ? undefined : 'bad'}>{printable(detail)}</dd>
-                  {remedy !== undefined && <dd>{printable(remedy)}</dd>}
-                </>
-              ))}
-            </dl>
-          </Panel>
-        ))}
-      </div>
+      <Verdicts verdicts={verdicts} />
     </>
   );
 }
+
+const Verdicts = ({ verdicts }: { readonly verdicts: readonly NodeVerdict[] }): VNode => (
+  <div class="cards">
+    {verdicts.map(({ node, fits, filters }) => (
+      <Panel
+        key={node}
+        title={node}
+        aside={<Badge text={fits ? 'fits' : 'does not fit'} tone={fits ? 'good' : 'bad'} />}
+      >
+        <dl class="facts small">
+          {filters.map(({ filter, passed, detail, remedy }) => (
+            <>
+              <dt>
+                <Icon name={passed ? 'check' : 'cross'} tone={passed ? 'good' : 'bad'} /> {filter}
+                {!passed && <span class="visually-hidden"> fails</span>}
+              </dt>
+              <dd class={passed ? undefined : 'bad'}>{printable(detail)}</dd>
+              {remedy !== undefined && <dd>{printable(remedy)}</dd>}
+            </>
+          ))}
+        </dl>
+      </Panel>
+    ))}
+  </div>
+);

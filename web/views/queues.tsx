@@ -1,0 +1,32 @@
+// The queues that have messages. They are no objects, so the watch does not carry them.
+
+import type { VNode } from 'preact';
+import type { Queue } from '../../src/protocol/queues.ts';
+import { emptyText, valueOf } from '../../tui/model/answer.ts';
+import { span } from '../../tui/model/cells.ts';
+import { type Column, rowsOf } from '../../tui/model/table.ts';
+import { grouped } from '../../tui/model/wording.ts';
+import { useAnswer } from '../live/answers.ts';
+import { client } from '../session/session.ts';
+import { Table } from '../ui/table.tsx';
+
+const columns: readonly Column<Queue>[] = [
+  { title: 'NAME', cell: ({ name }) => [span(name, 'strong')] },
+  ...(['ready', 'hidden', 'delayed', 'dead'] as const).map((state): Column<Queue> => ({
+    title: state.toUpperCase(),
+    cell: (queue) => [span(grouped(queue[state]), state === 'dead' && queue.dead > 0 ? 'bad' : 'plain')],
+    sort: (queue) => queue[state],
+    align: 'right',
+  })),
+];
+
+export function Queues(): VNode {
+  const answer = useAnswer(() => client.queues());
+  const rows = rowsOf(columns, valueOf(answer) ?? [], ({ name }) => ({ key: name }));
+  return (
+    <Table
+      label="All queues"
+      body={{ kind: 'table', columns, rows, empty: emptyText(answer, 'No queue has messages.') }}
+    />
+  );
+}
