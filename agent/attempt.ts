@@ -28,15 +28,29 @@ export function timeLeftMs({ run }: Workload, startedAt: string, wallMs: number)
   return Math.max(0, run.timeoutSeconds * 1_000 - Math.max(0, wallMs - Date.parse(startedAt)));
 }
 
-/** `end` with its time, and with the last output also of a process that was stopped. */
-export function withResult(
-  end: ReplicaEnd,
-  { finishedAt, lastLines }: { readonly finishedAt: string; readonly lastLines: string },
-): ReplicaEnd {
-  const [sentence = ''] = (end.message ?? '').split(lastLinesHeading);
+interface Circumstances {
+  readonly finishedMs: number;
+  readonly lastLines: string;
+  /** It may run only within the lease of the node, which is over. */
+  readonly isCutOff: boolean;
+}
+
+const killedCode = 137;
+
+/** `end` with its time and cause, and with the last output also of a process that was stopped. */
+export function withResult(end: ReplicaEnd, { finishedMs, lastLines, isCutOff }: Circumstances): ReplicaEnd {
+  const { reason, exitCode, startedAt, message = '' } = end;
+  const wasEnded = reason === 'STOPPED' || (reason === 'CRASHED' && exitCode === killedCode);
+  const [sentence = ''] =
+    isCutOff && wasEnded
+      ? ['stopped because its node lost contact; `onIsolation: keep` lets runs go on']
+      : message.split(lastLinesHeading);
   return {
     ...end,
-    finishedAt,
+    // The times of files are coarse.
+    finishedAt: new Date(
+      Math.max(finishedMs, startedAt === undefined ? 0 : Date.parse(startedAt)),
+    ).toISOString(),
     message: lastLines === '' ? sentence : `${sentence}${lastLinesHeading}${lastLines}`,
   };
 }

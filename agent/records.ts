@@ -47,9 +47,9 @@ export class Records {
     return fs.existsSync(this.runFileOf(assignmentId));
   }
 
-  /** When its runtime recorded something last: for a start that ended while no agent ran, the time of that end. */
-  lastRecordedAt(assignmentId: string): Date | undefined {
-    return fs.statSync(this.runFileOf(assignmentId), { throwIfNoEntry: false })?.mtime;
+  /** When its runtime recorded something last: the end of a start, which the agent may notice much later. */
+  lastRecordedMs(assignmentId: string): number | undefined {
+    return fs.statSync(this.runFileOf(assignmentId), { throwIfNoEntry: false })?.mtimeMs;
   }
 
   /** Where its runtime records what becomes of it (runtime.ts). */

@@ -344,11 +344,12 @@ export class Supervisor {
     }
     if (phase.kind !== 'ended' || before.phase.kind === 'ended') return;
     clearTimeout(unit.timeout);
-    const isFound = input.kind === 'restored';
-    if (!isFound && phase.end.startedAt === undefined) return;
-    const recorded = isFound ? this.#options.records.lastRecordedAt(assigned.assignmentId) : undefined;
-    const finishedAt = (recorded ?? new Date()).toISOString();
-    const end = withResult(phase.end, { finishedAt, lastLines: this.#lastLines(unit) });
+    if (input.kind !== 'restored' && phase.end.startedAt === undefined) return;
+    const end = withResult(phase.end, {
+      finishedMs: this.#options.records.lastRecordedMs(assigned.assignmentId) ?? Date.now(),
+      lastLines: this.#lastLines(unit),
+      isCutOff: assigned.onIsolation === 'stop' && this.#options.lease.isOver,
+    });
     unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
   }
 

@@ -83,7 +83,8 @@ export function scheduleProblem(expression: string): string | undefined {
   // croner would take a text with a colon for a single date.
   if (!/^(@[a-z]+|[^\s:]{1,200}(\s+[^\s:]{1,200}){4,5})$/i.test(expression.trim())) return form;
   try {
-    const first = cronOf(expression, undefined).nextRun(new Date(0));
+    // croner searches up to the year 9999. The calendar repeats within 28 years, so a late start finds the same much sooner.
+    const first = cronOf(expression, undefined).nextRun(new Date('9970-01-01'));
     return first === null ? 'this date never comes: check day and month' : undefined;
   } catch (error) {
     return expression.includes('@')

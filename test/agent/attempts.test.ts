@@ -2,7 +2,8 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { Lease } from '../../agent/lease.ts';
 import { Records } from '../../agent/records.ts';
 import { newReplica } from '../../agent/replica.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
@@ -51,6 +52,27 @@ test('the next agent reports the result of an attempt that ended meanwhile, and 
   await until('its log is kept', () => readFileSync(log, 'utf8') === 'done\n');
   leader.broadcast({ type: 'logs.keep', assignmentIds: [] });
   await until('its log is removed', () => !existsSync(log));
+});
+
+test('an attempt that was stopped in isolation says so, and does not start again with the next lease', async () => {
+  const leader = await gateway();
+  const one = attempt('one', 'sleep 600');
+  leader.desire(one);
+  const lease = { overMs: 1_000, killMs: 60_000 };
+  await agentFor(leader, { timing: { ...quick, lease } });
+  const { pid = 0 } = await leader.status('one', { state: 'running' });
+  const [file = ''] = [...leader.agentIds].map((agentId) => new Lease(agentId, lease, () => {}).file);
+  onTestFinished(() => rmSync(file, { force: true }));
+  leader.desire({ ...one, onIsolation: 'stop' });
+  await until('the agent has the change', () => existsSync(file));
+  leader.greet = (socket) => socket.close();
+  leader.drop();
+  await until('it is stopped', () => !isPidAlive(pid));
+  leader.greet = (socket) => leader.welcome(socket);
+  expect((await leader.status('one', { state: 'exited' })).message).toMatch(/lost contact|cut off/);
+  leader.desire({ ...one, onIsolation: 'stop' }, { ...attempt('two', 'true'), onIsolation: 'stop' });
+  await leader.status('two', { state: 'starting' });
+  expect(leader.statuses.findLast(({ assignmentId }) => assignmentId === 'one')?.state).toBe('exited');
 });
 
 test.each(['the agent crashed at the start', 'the power failed at the start', 'its record is damaged'])(

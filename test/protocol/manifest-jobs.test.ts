@@ -55,6 +55,10 @@ test('defaults are not stored', () => {
   expect(parsed({ overlap: 'allow', onIsolation: 'keep' })).toEqual(parsed({}));
 });
 
+test('a rare date is a valid schedule', () => {
+  expect(issuesOf({ schedule: '0 0 29 2 +MON' })).toBe('none');
+});
+
 test('jobs need level 2', () => {
   expect([levelOf(applyingJobs({})), levelOf(applyingJobs({ a: {} }))]).toEqual([1, 2]);
 });
