@@ -35,6 +35,8 @@ export function parseKind(text: string): Kind {
   const wanted = text.toLowerCase();
   const kind = kinds.find((one) => wordsOf(one).includes(wanted));
   if (kind !== undefined) return kind;
+  if (/^queues?$/.test(wanted))
+    throw new OrionError('USAGE', 'queues have their own commands: orion queue ls');
   const all = kinds.map(({ plural, short }) =>
     short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
   );

@@ -27,7 +27,7 @@ export interface MessageKey {
   readonly id: string;
 }
 
-export interface NewMessage {
+interface NewMessage {
   readonly id: string;
   /** The data, as JSON text. */
   readonly json: string;

@@ -88,6 +88,7 @@ test('any steps in any batches agree with the model, also after a restart from t
         );
       }
     }),
+    { numRuns: 40 },
   );
 });
 

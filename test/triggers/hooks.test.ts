@@ -48,6 +48,7 @@ test('a signature of Standard Webhooks covers the id', async () => {
   await rig.ask(hook, '201', ask);
   await rig.ask(hook, '409 CONFLICT', ask);
   await rig.ask(hook, '401 UNAUTHENTICATED', { ...ask, headers: { ...headers, 'webhook-id': 'other' } });
+  expect(rig.runs).toHaveLength(1);
 });
 
 test('a signed body is a replay under any id or header', async () => {
@@ -56,6 +57,7 @@ test('a signed body is a replay under any id or header', async () => {
   for (const headers of [{ ...github, 'x-github-delivery': 'd2' }, { 'x-gitea-signature': signature }]) {
     await rig.ask(hook, '409 CONFLICT', { headers, body });
   }
+  expect(rig.runs).toHaveLength(1);
 });
 
 test('of two copies that are proposed at the same time, one starts a run', async () => {
@@ -79,6 +81,7 @@ test('a delivery that apply refused can be sent again, once', async () => {
   rig.applyJobs({ triggers });
   await rig.ask(hook, '201', { headers: github, body });
   await rig.ask(hook, '409 CONFLICT', { headers: github, body });
+  expect(rig.runs).toHaveLength(1);
 });
 
 test('each call with the plain secret and no id runs, with any bytes as its payload', async () => {
@@ -105,7 +108,9 @@ test('wrong proofs, pings and large payloads write nothing', async () => {
 });
 
 test('an empty secret admits no caller', async () => {
-  await (await start('\n')).ask(hook, '401 UNAUTHENTICATED');
+  const rig = await start('\n');
+  await rig.ask(hook, '401 UNAUTHENTICATED');
+  expect(rig.runs).toEqual([]);
 });
 
 test('a hook needs a name of its own and a secret, which then cannot be deleted', async () => {

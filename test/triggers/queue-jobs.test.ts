@@ -33,7 +33,7 @@ function finish(rig: Rig, run: string, exitCode: number): void {
   const end =
     exitCode === 0
       ? ({ state: 'exited', reason: 'COMPLETED' } as const)
-      : ({ state: 'failed', message: `code ${exitCode}` } as const);
+      : ({ state: 'failed', message: `code ${exitCode}\nstarting\nno server` } as const);
   const reports = [{ assignmentId: place(rig, run), sequence: 1, ports: {}, restarts: 0, exitCode, ...end }];
   rig.lab.run({ kind: 'assignment.report', fence: rig.lab.fence, node: 'pi', reports });
 }
@@ -75,7 +75,7 @@ test("a failing program gets its message again after a delay, until the job's re
   await rig.pass(1);
   finish(rig, 'send-2', 3);
   expect(rig.lab.state.queues.messages('mail', 'dead')).toMatchObject([
-    { attempts: 2, reason: 'run send-2: code 3' },
+    { attempts: 2, reason: 'run send-2: code 3: no server' },
   ]);
 });
 

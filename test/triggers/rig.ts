@@ -116,7 +116,9 @@ export class Rig {
   }
 
   applyJobs(...jobs: readonly object[]): CommandResult {
-    const spec = { jobs: jobs.map((job) => ({ name: 'send', path: '/srv', entry: 'a.js', ...job })) };
+    const spec = {
+      jobs: jobs.map((job) => Object.assign({ name: 'send', path: '/srv', entry: 'a.js' }, job)),
+    };
     const text = JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'test' }, spec });
     return this.lab.run({ kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false });
   }

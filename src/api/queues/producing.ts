@@ -56,13 +56,14 @@ function jsonOf(data: unknown, subject: string): string {
   );
 }
 
+const size = ({ messages, bytes }: { messages: number; bytes: number }): string =>
+  `${messages} messages or ${bytes / 2 ** 20} MiB, dead letters included`;
+
 function refusalOf(outcome: StepOutcome, queue: string): OrionError {
   if (outcome === 'mismatch') {
     return new OrionError('IDEMPOTENCY_MISMATCH', 'This key was used for a message with other data.');
   }
   const { queueMax, totalMax, queuesMax } = queueLimits;
-  const size = ({ messages, bytes }: { messages: number; bytes: number }): string =>
-    `${messages} messages or ${bytes / 2 ** 20} MiB, dead letters included`;
   const problem =
     outcome === 'queueFull'
       ? `The queue "${queue}" is full (${size(queueMax)})`

@@ -15,9 +15,12 @@ export const receiptOfRun = ({ metadata }: Pick<Run, 'metadata'>): string => `ru
 export function settleMessage(overlay: Overlay, run: Run): void {
   const row = overlay.queues.delivered(receiptOfRun(run));
   if (row === undefined) return;
-  const { state, exitCode = 0, message = state } = run.status;
+  const { state, exitCode = 0, message = state, lastLines = [] } = run.status;
   if (state === 'succeeded') return overlay.queues.delete(row);
   const delaySeconds = state === 'failed' && exitCode <= signalBase ? retryDelaySeconds(row.attempts) : 0;
-  const reason = `run ${run.metadata.name}: ${message}`.slice(0, queueLimits.reasonCharsMax);
+  // A dead letter outlives its run, so it keeps the last line of the output.
+  const reason = [`run ${run.metadata.name}`, message, ...lastLines.slice(-1)]
+    .join(': ')
+    .slice(0, queueLimits.reasonCharsMax);
   overlay.queues.update(failed(row, reason, readyAfter(overlay, delaySeconds)));
 }
