@@ -22,12 +22,17 @@ const long = [
 const ignored = ['dist/**', 'node_modules/**'];
 
 /**
- * Tests of pure code share their processes: to load the sources anew for each file takes longer than the tests. Files that replace
- * modules stay apart.
+ * These tests share their processes: to load the sources anew for each file takes longer than the tests. Files that replace modules or
+ * change their process stay apart.
  */
-const pureFolders = 'config|control|importing|lib|packing|protocol|raft|starting|state|tui';
-const pure = [`test/@(${pureFolders})/**/*.test.ts`];
-const replacing = ['test/state/{hash-portions,stored}.test.ts'];
+const sharedFolders =
+  'api|cli|client|config|control|gateway|importing|lib|packing|peer|protocol|raft|starting|state|tui';
+const shared = [`test/@(${sharedFolders})/**/*.test.ts`];
+const isolated = [
+  'test/state/{hash-portions,stored}.test.ts',
+  'test/cli/{contexts,dev,files,sources}.test.ts',
+  'test/peer/{driver-ticks,endings}.test.ts',
+];
 
 // Every test belongs to exactly one project. Without `--project`, vitest finds a file in any of them.
 export default defineConfig({
@@ -36,13 +41,18 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'pure', include: pure, exclude: [...ignored, ...long, ...replacing], isolate: false },
+        test: {
+          name: 'shared',
+          include: shared,
+          exclude: [...ignored, ...long, ...isolated],
+          isolate: false,
+        },
       },
       {
         extends: true,
         test: {
           name: 'short',
-          include: [`test/!(${pureFolders})/**/*.test.ts`, 'test/*.test.ts', ...replacing],
+          include: [`test/!(${sharedFolders})/**/*.test.ts`, 'test/*.test.ts', ...isolated],
           exclude: [...ignored, ...long],
         },
       },
@@ -54,8 +64,8 @@ export default defineConfig({
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,
     hookTimeout: 600_000,
-    // Real clusters share two cores: files run side by side, at most two.
-    maxWorkers: 2,
+    // Real clusters wait for a third of their time, so three files at once keep two cores busy.
+    maxWorkers: 3,
     // clipanion's ES module build imports a folder, which only a bundler resolves.
     server: { deps: { inline: ['clipanion'] } },
   },

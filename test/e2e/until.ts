@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 
-/** Between two looks at a condition, in milliseconds. */
-const pollMs = 25;
+/** Between two looks at a condition, in milliseconds. Long waits look less often: each look takes processor time from other tests. */
+const pollMs = (waitedMs: number): number => Math.min(100, 25 + waitedMs / 20);
 
 /**
  * Asks `probe` until it answers with a value, and returns it. `undefined`, `false` and a throw mean "not yet"; what was
@@ -16,7 +16,7 @@ export async function until<T>(
   probe: () => Promise<T | undefined | false> | T | undefined | false,
   timeoutMs = 180_000,
 ): Promise<T> {
-  const deadline = performance.now() + timeoutMs;
+  const startedMs = performance.now();
   let last = 'it answered "not yet" every time';
   for (;;) {
     try {
@@ -25,9 +25,10 @@ export async function until<T>(
     } catch (error) {
       last = messageOf(error);
     }
-    if (performance.now() >= deadline) {
+    const waitedMs = performance.now() - startedMs;
+    if (waitedMs >= timeoutMs) {
       throw new Error(`waited ${timeoutMs} ms in vain until ${what}; last seen: ${last}`);
     }
-    await sleep(pollMs);
+    await sleep(pollMs(waitedMs));
   }
 }
