@@ -4,7 +4,7 @@
 //     shows the level of a JSON line in front of it, and control characters as text.
 
 import { Option } from 'clipanion';
-import { OrionError } from '../lib/errors.ts';
+import { isOrionError, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import { withZone } from '../lib/moment.ts';
 import { type LogLevel, levelOf, logLevels } from '../protocol/log-level.ts';
@@ -105,6 +105,11 @@ Ends with 1 if the log of a replica is missing because its node is disconnected;
       if (missing?.isReplaced === false) this.exitCode = exitFailed;
     }
     if (previous && isEmpty) this.say(`no node keeps earlier logs of ${this.service}`);
+  }
+
+  protected override advise(error: unknown): string | undefined {
+    const mayBeJob = isOrionError(error, 'NOT_FOUND') && !this.service.includes('/');
+    return mayBeJob ? `for a job: orion logs job/${this.service}` : super.advise(error);
   }
 
   #levelOf(line: string): string {

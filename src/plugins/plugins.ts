@@ -116,6 +116,7 @@ export class Plugins {
     const runner = new PluginRunner({
       config,
       feed,
+      failure: object.status.state === 'failing' ? object.status.message : undefined,
       program: () => programOf(config, this.#options),
       serve: (request) => serve(config, request),
       clock,

@@ -25,6 +25,8 @@ import type { Program } from './program.ts';
 export interface RunnerOptions {
   readonly config: PluginConfig;
   readonly feed: EventFeed;
+  /** Why it was failing under the previous leader: an election alone is no recovery (R2). */
+  readonly failure: string | undefined;
   /** Throws if the program cannot be started as the cluster is now. */
   readonly program: () => Program;
   readonly serve: (request: PluginRequest) => Promise<PluginResponse>;
@@ -63,6 +65,7 @@ export class PluginRunner {
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#failure = options.failure;
   }
 
   /** Why the plugin is failing (R2). */

@@ -103,10 +103,11 @@ test('start --every makes a job of a file, and keeps its variables and zone when
 });
 
 test.each([
-  ['run nope', 1, 'no job'],
+  ['run nope', 1, '"nope"'],
   ['run service/echo', 2, 'is no name of a job'],
   ['run echo -e WORD', 2, 'write KEY=value'],
   ['cancel slow', 1, 'orion cancel job/slow'],
+  ['logs slow', 1, 'orion logs job/slow'],
   ['start slow', 2, 'orion run slow'],
   ['start alpine:3 --every daily', 2, '--every "daily": write'],
   ['start alpine:3 --every 0 3 * * *', 2, 'in quotes'],

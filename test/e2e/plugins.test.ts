@@ -90,14 +90,21 @@ test('a plugin answers an event with a request, which the audit attributes to it
   );
 });
 
-/** Creates a service, and waits for the event of that. */
+/** Creates a service, and waits for the event of that. An unplanned election may lose the event: only then it starts over. */
 async function create(name: string): Promise<void> {
   const isRecorded = async (): Promise<boolean> =>
     (await cluster.list<Event>('events')).some(
       ({ spec }) => spec.reason === 'Created' && spec.regarding.name === name,
     );
+  const { term } = await client.cluster();
   await apply(name, 0);
-  await cluster.until(`the creation of ${name} is recorded`, isRecorded);
+  await cluster.until(
+    `the creation of ${name} is recorded`,
+    async () => (await isRecorded()) || (await client.cluster()).term !== term,
+  );
+  if (await isRecorded()) return;
+  await client.delete('services', name);
+  await create(name);
 }
 
 test('the next leader sends the notifications that a killed leader could not', async () => {

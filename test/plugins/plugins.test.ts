@@ -164,6 +164,12 @@ test.each([
   expect(leader.failures[0]?.reason).toMatch(reason);
 });
 
+test('a new leader alone does not count as a recovery', async () => {
+  const first = new Leader(shell('exit 1'));
+  await first.until(() => first.status?.state === 'failing', 1_000);
+  expect(new Leader(shell('exit 1'), first.lab).status?.state).toBe('failing');
+});
+
 test('the log keeps a bounded part of standard error', async () => {
   const leader = new Leader(shell('seq 20000 >&2'));
   await leader.until(() => leader.failures.length > 0);
