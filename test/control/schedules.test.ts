@@ -86,13 +86,13 @@ test('whatever the clock does, no tick fires twice, and the controller comes to 
   const { wallMs, state } = await JobWorld.with({ a: minutely });
   const minutes = fc.array(fc.integer({ min: -60, max: 60 }), { minLength: 30, maxLength: 60 });
   const property = fc.property(minutes, (offsets) => {
-    let job = present(state.table('job').get('a'), 'it was applied');
+    const job = structuredClone(present(state.table('job').get('a'), 'it was applied'));
     const ticks: string[] = [];
     for (const now of offsets.map((offset) => wallMs + offset * 60_000)) {
       const { command } = planTicks(job, now);
       if (command === undefined) continue;
       if (command.due !== undefined) ticks.push(command.due);
-      job = { ...job, status: { ...job.status, settled: [...command.settled], nextTick: command.nextTick } };
+      Object.assign(job.status, { settled: command.settled, nextTick: command.nextTick });
       expect(command.settled.length).toBeLessThanOrEqual(jobLimits.periodsMax);
       expect(planTicks(job, now).nextMs).toBeGreaterThan(now);
     }
