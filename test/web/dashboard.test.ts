@@ -1,0 +1,344 @@
+// The dashboard in Chromium against one real cluster. The tests run in order, and each continues where the one before ended.
+
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
+import { orion } from '../cli/terminal.ts';
+import type { Peer } from '../e2e/peer.ts';
+import { until } from '../e2e/until.ts';
+import { hasChromium, launchBrowser, setHidden, violations } from './browser.ts';
+import { takeScreenshots } from './screenshots.ts';
+import { deploy, logIn, type Shop, startShop, visit } from './shop.ts';
+
+/** Each URL with a text that it shows once its data has arrived. */
+const views: readonly (readonly [string, string | RegExp])[] = [
+  ['/', '3/3 voters, can lose 1'],
+  ['/services', 'transcoder'],
+  ['/services/web', 'GET /healthz'],
+  ['/services/web/history', '+ env.VERSION: "2.4.1"'],
+  ['/services/web/manifest', 'replicas: 3'],
+  ['/services/transcoder/why', 'fits 0 of 3 nodes'],
+  ['/replicas', 'api/1'],
+  ['/jobs', 'never ran'],
+  ['/queues', 'invoices'],
+  ['/top', 'mailer/0'],
+  ['/nodes', 'node-3'],
+  ['/nodes/node-1', '127.0.0.1'],
+  ['/nodes/node-1/plan', /^node-[23]$/],
+  ['/routes', 'shop.localhost'],
+  ['/certificates', 'shop.localhost'],
+  ['/settings', 'motd'],
+  ['/secrets', 'stripe-key'],
+  ['/events?filter=service/', /^Normal$/], // no particular one: the leader may drop events
+  ['/cluster', 'follower'],
+  ['/cluster/peer-2/yaml', 'voter: true'],
+  ['/runs', 'No runs yet'],
+  ['/plugins', 'No plugins'],
+  ['/audit', 'updated service/web'],
+  ['/tokens', 'admin'],
+];
+
+describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
+  let shop: Shop;
+  let browser: Browser;
+  let page: Page;
+  let errors: readonly string[];
+  /** The peer that served the page. */
+  let origin: Peer;
+
+  const expectText = (text: string | RegExp, within = page.locator('main')): Promise<void> =>
+    within.getByText(text).first().waitFor();
+  const button = (name: string, within: Page | Locator = page): Locator =>
+    within.getByRole('button', { name, exact: true });
+  const dialog = (): Locator => page.getByRole('dialog');
+  const expectHeading = (name: string): Promise<void> =>
+    page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
+  const overflow = (): Promise<number> => page.evaluate('document.documentElement.scrollWidth - innerWidth');
+
+  async function command(line: string): Promise<void> {
+    await page.keyboard.press('Control+k');
+    await dialog().getByRole('combobox').fill(line);
+    await page.keyboard.press('Enter');
+  }
+
+  beforeAll(async () => {
+    await Promise.all([
+      startShop().then((one) => (shop = one)),
+      launchBrowser().then((one) => (browser = one)),
+    ]);
+    await shop.client.putSetting('motd', 'hello');
+    await shop.client.putSecret('stripe-key', 'never shown');
+    await shop.client.queue('invoices').push('17');
+    await deploy(shop, '2.4.0');
+    origin = await shop.cluster.leader();
+    [{ page, errors }] = await Promise.all([
+      logIn(browser, { api: origin.api, token: shop.token }, { timezoneId: 'Asia/Kolkata' }),
+      deploy(shop, '2.4.1'),
+    ]);
+  });
+
+  afterEach(() => expect(errors).toEqual([]));
+
+  afterAll(async () => {
+    await browser?.close();
+    await shop?.cluster.stop();
+  });
+
+  test('graphs mark deployments in local time', async () => {
+    const { time } = present((await shop.client.revisions('web')).items[0], 'web has a revision');
+    const local = new Date(time).toLocaleTimeString('en-GB', {
+      timeZone: 'Asia/Kolkata',
+      timeStyle: 'short',
+    });
+    await visit(page, '/services/web');
+    expect(await page.getByRole('img', { name: 'Memory' }).getAttribute('aria-label')).toMatch(
+      new RegExp(`deployed r2 at [^;]*${local}`),
+    );
+  });
+
+  test.for(views)(
+    '%s shows its data, is accessible, and fits a phone and 200 percent zoom',
+    async ([path, text]) => {
+      await visit(page, path);
+      await expectText(text);
+      expect(await violations(page)).toEqual([]);
+      // A window of 1280 px at 200 % zoom is 640 CSS pixels wide.
+      for (const [width, height] of [
+        [360, 720],
+        [640, 400],
+        [1280, 800],
+      ] as const) {
+        await page.setViewportSize({ width, height });
+        expect(await overflow(), `at ${width} px`).toBeLessThanOrEqual(0);
+      }
+    },
+  );
+
+  test('a phone has a menu, and the dark theme is accessible and outlasts a reload', async () => {
+    await page.setViewportSize({ width: 360, height: 720 });
+    await button('Menu').click();
+    await page.getByLabel('Theme').selectOption('dark');
+    await page.getByRole('link', { name: 'Services' }).click();
+    await button('Log out').waitFor({ state: 'hidden' });
+    await page.reload();
+    await expectText('transcoder');
+    expect(await page.evaluate('getComputedStyle(document.body).colorScheme')).toBe('dark');
+    expect(await violations(page)).toEqual([]);
+    await page.setViewportSize({ width: 1280, height: 800 }); // the remaining tests run in the dark theme
+  });
+
+  test('a wrong URL says what is missing', async () => {
+    await visit(page, '/services/%zz');
+    await expectText('There is no service/%zz');
+    await visit(page, '/services?page=-3&sort=x&filter=(');
+    await expectHeading('Services');
+    await visit(page, '/nowhere');
+    await expectHeading('Not found');
+  });
+
+  test('the keyboard alone finds a service and scales it', async () => {
+    await page.keyboard.type('1/mail\n');
+    expect(await page.evaluate('location.href')).toContain('/services?filter=mail');
+    await page.keyboard.type('Smany\n');
+    await expectText('"many" is no number of replicas', dialog());
+    expect(await violations(page)).toEqual([]);
+    await page.keyboard.press('Control+a');
+    await page.keyboard.type('2\n');
+    await expectText('2/2');
+    await page.keyboard.press('v'); // the focus has returned to the row
+    await expectText('Revision 1');
+  });
+
+  test('single-key shortcuts can be turned off', async () => {
+    await page.keyboard.press('?');
+    await dialog().getByRole('checkbox').uncheck();
+    expect(await violations(page)).toEqual([]);
+    await page.keyboard.press('Escape');
+    await page.keyboard.press('3');
+    expect(await page.locator('h1').textContent()).toBe('mailer');
+  });
+
+  test('the palette runs commands, and a destructive one names its target and effect', async () => {
+    await command('delete mailer');
+    await expectText('service/mailer: 2 running replicas will stop', dialog());
+    await page.keyboard.press('Enter'); // on Back
+    await command('scale mailer 1');
+    await expectText('1 process will stop', dialog());
+    await page.keyboard.press('y');
+    await expectText('Scale service/mailer to 1: accepted', page.locator('body'));
+    await page.keyboard.press('Control+k');
+    expect(await violations(page)).toEqual([]);
+    await page.keyboard.type('web\n');
+    await expectHeading('web');
+    await command('start web'); // not "Restart web"
+    await expectText('Start service/web: accepted', page.locator('body'));
+  });
+
+  test('undo brings a revision back', async () => {
+    await page.getByRole('link', { name: 'History' }).click();
+    await button('Undo to revision 1').click();
+    await expectText('service/web: from revision 2 back to revision 1', dialog());
+    await button('Undo', dialog()).click();
+    await expectText('+ env.VERSION: "2.4.0"', page.getByRole('region', { name: 'Revision 3' }));
+    expect((await shop.client.get('services', 'web')).spec.env).toEqual({ VERSION: '2.4.0' });
+  });
+
+  test('a job runs on demand, and its run shows its result and its log', async () => {
+    await visit(page, '/jobs/backup');
+    await button('Run').click();
+    await button('Run', dialog()).click();
+    await page.getByRole('link', { name: 'backup-1' }).click();
+    await expectText(/^succeeded$/);
+    expect(await violations(page)).toEqual([]);
+    await page.getByRole('link', { name: 'Logs' }).click();
+    await expectText('saved 1204 orders', page.getByRole('region', { name: 'Logs', exact: true }));
+    await visit(page, '/jobs/backup/why');
+    await expectText(/backup-1.*succeeded/);
+  });
+
+  test('Edit opens a manifest that changes nothing', async () => {
+    await command('edit api');
+    const text = await page.locator('main textarea').inputValue();
+    const { changes } = await shop.client.apply(text, { format: 'yaml', dryRun: true });
+    expect(changes).toMatchObject([{ name: 'api', action: 'unchanged' }]);
+  });
+
+  // Not a skipped test: CI counts those.
+  for (const folder of process.env.UPDATE_SCREENSHOTS === undefined ? [] : ['docs/images']) {
+    test('the screenshots are written', async () => {
+      expect(await takeScreenshots(shop, browser, folder)).toEqual([]);
+    });
+  }
+
+  test('a form does not overwrite the change of another user, and keeps the input', async () => {
+    await visit(page, '/settings/motd');
+    await button('Set').click();
+    await page.getByLabel('Value').fill('mine');
+    await shop.client.putSetting('motd', 'theirs');
+    await button('Save').click();
+    await dialog().getByRole('alert').waitFor();
+    expect(await page.getByLabel('Value').inputValue()).toBe('mine');
+    await button('Cancel').click();
+    await expectText('theirs');
+  });
+
+  test('markup and terminal escapes are text in the page and in the CLI', async () => {
+    const markup = '<b id=injected>bold</b>';
+    const text = `${markup}\u001B[2J\u202E`;
+    await button('Set').click();
+    await page.getByLabel('Value').fill(text);
+    await button('Save').click();
+    const script = 'console.log(process.argv[2]); process.exit(1);';
+    const manifest = shop.cluster.manifest('odd', [
+      { name: 'odd', script, more: { args: [text], restart: 'never' } },
+    ]);
+    await shop.client.apply(JSON.stringify(manifest), { format: 'json' });
+    const failed = await until('its replica has failed', async () =>
+      (await shop.client.list('assignments')).items.find(
+        ({ spec, status }) => spec.service === 'odd' && status.state === 'failed',
+      ),
+    );
+    for (const path of [
+      '/settings/motd',
+      `/replicas/${failed.metadata.name}`,
+      '/services/odd',
+      `/nodes/${encodeURIComponent(text)}`,
+    ]) {
+      await visit(page, path);
+      await expectText(markup);
+      expect(await page.locator('#injected').count()).toBe(0);
+      expect(await page.locator('body').textContent()).not.toMatch(/(?!\n)[\p{Cc}\u202E]/u);
+    }
+    for (const args of [
+      ['describe', 'service', 'odd'],
+      ['describe', 'assignment', failed.metadata.name],
+    ]) {
+      const { stdout } = await orion([...args, '--peers', origin.api], {
+        ORION_TOKEN: shop.token,
+        ORION_CA: shop.ca,
+      });
+      expect(stdout).toContain(markup);
+      expect(stdout).not.toMatch(/(?!\n)[\p{Cc}\u202E]/u);
+    }
+    await shop.client.delete('services', 'odd');
+  });
+
+  test('a read-only user gets no action, and loses access when the token is revoked', async () => {
+    await command('new token');
+    await dialog().getByLabel('Name').fill('guest');
+    await button('Create').click();
+    const token = await page.getByLabel('Copy the token now').inputValue();
+    await button('Done').click();
+    const { page: guest } = await logIn(browser, { api: origin.api, token });
+    for (const path of ['/nodes/node-1/yaml', '/settings/motd', '/services/web/history']) {
+      await visit(guest, path);
+      await guest.locator('pre').first().waitFor();
+      expect(await guest.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
+    }
+    expect(await guest.getByRole('link', { name: /Apply|Exec|Secrets|Tokens|Audit/ }).count()).toBe(0);
+    await guest.keyboard.type('S:scale web 9');
+    await expectText('Nothing matches', guest.getByRole('dialog'));
+    await command('revoke guest');
+    await button('Revoke token').click();
+    await guest.getByLabel('Access token').waitFor();
+    await guest.close();
+  });
+
+  test('a drain says whether the replicas have room, and empties the node', async () => {
+    await visit(page, '/nodes/node-3');
+    await button('Drain').click();
+    await expectText('every replica that moves has room on another node', dialog());
+    expect(await violations(page)).toEqual([]);
+    await button('Drain node/node-3').click();
+    await expectText(/^drained$/);
+    await button('Uncordon').click();
+    await button('Cordon').waitFor();
+  });
+
+  test('a rebalance shows its moves, and makes them', async () => {
+    await until('a move is due', async () => (await shop.client.planRebalance()).moves.length > 0);
+    await visit(page, '/nodes');
+    await button('Rebalance').click();
+    await expectText('to node-3', dialog());
+    await button('Rebalance', dialog()).click();
+    await expectText('Keep this tab open');
+    await button('Stop after this move').waitFor({ state: 'detached' });
+    expect((await shop.client.planRebalance()).moves).toEqual([]);
+  });
+
+  test('a hidden tab closes its watch, and catches up when it is shown', async () => {
+    await visit(page, '/settings');
+    await Promise.all([
+      page.waitForEvent('requestfailed', (request) => request.url().includes('/api/watch')),
+      setHidden(page, true),
+    ]);
+    await shop.client.putSetting('while-hidden', 'x');
+    await setHidden(page, false);
+    await expectText('while-hidden');
+  });
+
+  test('the page goes on when the leader that served it is killed', async () => {
+    await until(
+      'it leads',
+      async () =>
+        (await shop.cluster.leader()) === origin || void (await shop.client.transferLeadership(origin.id)),
+    );
+    await origin.kill();
+    await shop.client.putSetting('after-the-kill', 'x');
+    await expectText('after-the-kill');
+    await command('scale transcoder 2');
+    await visit(page, '/');
+    await expectText('0/2');
+    await expectText('2/3 voters, can lose 0');
+  });
+
+  test('without any peer the page keeps its data and shows its age, and recovers by itself', async () => {
+    await Promise.all(shop.cluster.peers.map((peer) => peer.kill()));
+    await expectText(/STALE \d+ s/);
+    await expectText('service/transcoder');
+    expect(await violations(page)).toEqual([]);
+    for (const peer of shop.cluster.peers) peer.start();
+    await expectText('3/3 voters, can lose 1');
+    await page.getByText('STALE').first().waitFor({ state: 'detached' });
+  });
+});

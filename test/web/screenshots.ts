@@ -1,0 +1,40 @@
+// The pictures of docs/dashboard.md.
+
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { deploy, logIn, type Shop, visit } from './shop.ts';
+
+const pictures = [
+  { name: 'overview', path: '/', colorScheme: 'light', width: 1280 },
+  { name: 'service', path: '/services/web', colorScheme: 'dark', width: 1280 },
+  { name: 'events', path: '/events', colorScheme: 'light', width: 1280 },
+  { name: 'phone', path: '/', colorScheme: 'dark', width: 360 },
+] as const;
+
+/** Takes three minutes, in which the graphs fill. Resolves with the errors of the page. */
+export async function takeScreenshots(
+  shop: Shop,
+  browser: Browser,
+  folder: string,
+): Promise<readonly string[]> {
+  const { cluster, client, token } = shop;
+  const untilMeasured = (values: number): Promise<boolean> =>
+    cluster.until(`web has ${values} values`, async () =>
+      (await client.serviceUsage('web')).replicas.some(({ cpu }) => cpu.length >= values),
+    );
+  await deploy(shop, '2.5.0');
+  await untilMeasured(6);
+  await client.scale('web', 4);
+  await untilMeasured(11);
+  await client.restart('api');
+  await untilMeasured(16);
+  const { page, errors } = await logIn(browser, { api: (await cluster.leader()).api, token });
+  for (const { name, path, colorScheme, width } of pictures) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    await visit(page, path);
+    await page.screenshot({ path: join(folder, `dashboard-${name}.png`) });
+  }
+  await page.close();
+  return errors;
+}
