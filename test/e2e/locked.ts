@@ -42,7 +42,8 @@ export function tokenFor(cluster: Cluster, name: string): Promise<string> {
   return cluster.until(`${name} has a token`, () => tokenOfBox({ directory: dataDir, api, name }));
 }
 
-async function equip(cluster: Cluster): Promise<Signer> {
+/** Writes the credentials of a locked cluster into its data directories, before its first start. */
+export async function equip(cluster: Cluster): Promise<Signer> {
   const nowMs = Date.now();
   const domain = newDomain();
   const signer = signerOf(domain, await newAuthority(domain, nowMs, issueHere));

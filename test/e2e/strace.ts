@@ -10,10 +10,10 @@ export const canTrace =
 if (!canTrace)
   process.stderr.write('strace is not installed, or may not attach: what needs a failing disk is skipped\n');
 
-/** What becomes of each sync: it never ends, or it fails. */
-const injections = { hangs: 'delay_enter=600s', fails: 'error=EIO' } as const;
+/** What becomes of each sync: it never ends, it is slow, or it fails. */
+const injections = { hangs: 'delay_enter=600s', crawls: 'delay_enter=150ms', fails: 'error=EIO' } as const;
 
-/** From now on each sync of process `pid` hangs or fails, until the tracer is ended by {@link endTracer}. */
+/** From now on each sync of process `pid` hangs, crawls or fails, until the tracer is ended by {@link endTracer}. */
 export async function breakSyncs(pid: number, how: keyof typeof injections): Promise<ChildProcess> {
   const calls = 'pwrite64,fdatasync,fsync'; // the log is written through, at positions
   const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:${injections[how]}`];

@@ -9,6 +9,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Outcome } from '../cli/terminal.ts';
 import { mainFile, Program } from '../e2e/program.ts';
+import { delayPort, type Delay } from './delay.ts';
 import type { Namespace } from './namespace.ts';
 
 /** No interface has this hardware address: what is sent to it arrives nowhere. */
@@ -131,6 +132,11 @@ export class Box {
     const rate = ['tbf', 'rate', `${limit.kilobitsPerSecond}kbit`, 'burst', burst, 'latency', waitMax];
     this.#inside.do('tc', 'qdisc', 'replace', 'dev', 'eth0', 'root', ...rate);
     this.#network.do('tc', 'qdisc', 'replace', 'dev', this.#port, 'root', ...rate);
+  }
+
+  /** Delays every packet on the cable, each way, until the returned function is called. */
+  delay(delay: Delay): Promise<() => Promise<void>> {
+    return delayPort({ network: this.#network, port: this.#port, folder: this.folder, delay });
   }
 
   /** Undoes every {@link cut} that concerns this box, and {@link slow}. */

@@ -56,10 +56,10 @@ export class Namespace {
     return ['nsenter', `--net=/proc/${this.#pid}/ns/net`, '--'];
   }
 
-  /** Runs a short command there and waits for it. Throws what it says if it fails. */
-  do(...command: string[]): void {
+  /** Runs a short command there and returns its output. Throws what it says if it fails. */
+  do(...command: string[]): string {
     const [nsenter = '', ...args] = [...this.prefix, ...command];
-    execFileSync(nsenter, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+    return execFileSync(nsenter, args, { stdio: ['ignore', 'pipe', 'pipe'], encoding: 'utf8' });
   }
 
   /** Makes an interface `name` here and `eth0` in `other`, with a cable between them. */

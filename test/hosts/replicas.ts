@@ -23,7 +23,7 @@ export function copiesIn(box: Box): string[] {
   });
 }
 
-function environmentOf(pid: number): string[] {
+export function environmentOf(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
   } catch {

@@ -1,0 +1,134 @@
+// One deliberate bug for each check: a check that has never failed proves nothing. A bug is a replacement in a copy of the build.
+
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { projectRoot } from '../e2e/program.ts';
+import type { CheckName } from './checks/checks.ts';
+import type { Bounds } from './checks/liveness.ts';
+import type { FaultName } from './faults/plan.ts';
+import type { ScenarioName } from './scenarios.ts';
+
+interface Bug {
+  readonly description: string;
+  /** Below dist/. */
+  readonly file: string;
+  readonly replace: readonly [correct: string, wrong: string];
+  readonly scenario: ScenarioName;
+  readonly fault: FaultName;
+}
+
+/** Some broken builds never recover: these bounds end their runs sooner. */
+export const brokenBounds: Bounds = { outageMs: 10_000, recoveryMs: 40_000 };
+
+const noElections = {
+  description: 'peers elect only their first leader',
+  file: 'raft/roles.js',
+  replace: [
+    'electionDue && this.#mayCampaign',
+    'electionDue && this.#mayCampaign && this.#shared.log.lastIndex < 5',
+  ],
+} as const;
+
+export const bugs: Readonly<Record<CheckName, Bug>> = {
+  linearizability: {
+    description: 'peers serve reads without asking the leader',
+    file: 'src/api/reading.js',
+    replace: ['await controlPlane.readBarrier();', ';'],
+    scenario: 'linearizability',
+    fault: 'isolate-leader',
+  },
+  durability: {
+    description: 'the state machine drops some writes that it acknowledges',
+    file: 'src/state/apply/setting.js',
+    replace: [
+      "overlay.put('setting', setting);",
+      "if (!/^set-.*7$/.test(name)) overlay.put('setting', setting);",
+    ],
+    scenario: 'kill',
+    fault: 'kill-leader',
+  },
+  idempotency: {
+    description: 'the API ignores idempotency keys',
+    file: 'src/api/submit.js',
+    replace: ["const key = headers['idempotency-key'];", 'const key = undefined;'],
+    scenario: 'idempotency',
+    fault: 'kill-leader',
+  },
+  watches: {
+    description: 'a resumed watch skips some changes',
+    file: 'src/api/watcher.js',
+    replace: ['this.#position = options.from;', 'this.#position = options.from + 5;'],
+    scenario: 'watching',
+    fault: 'kill-leader',
+  },
+  queues: {
+    description: 'a message is deleted when its visibility timeout expires',
+    file: 'src/state/apply/queue.js',
+    replace: ["return failed(row, 'the visibility timeout expired');", 'return undefined;'],
+    scenario: 'kill',
+    fault: 'kill-leader',
+  },
+  spec: {
+    description: 'agents keep replicas that the leader has taken from them',
+    file: 'agent/supervisor.js',
+    replace: [
+      "isHeldBack ? 'stopped' : unit.desired;",
+      "isHeldBack ? 'stopped' : unit.forgotten ? 'running' : unit.desired;",
+    ],
+    scenario: 'services',
+    fault: 'isolate-node',
+  },
+  once: {
+    description: 'agents are not told to stop a singleton when they lose contact',
+    file: 'src/gateway/assigned.js',
+    replace: ['...(onIsolation !== undefined && { onIsolation }),', ''],
+    scenario: 'services',
+    fault: 'isolate-node',
+  },
+  states: {
+    description: 'one peer applies commands differently',
+    file: 'src/state/apply/setting.js',
+    replace: [
+      'labels: {}',
+      "labels: process.argv.includes('peer-2') && /^set-.*50$/.test(name) ? { odd: 'yes' } : {}",
+    ],
+    scenario: 'kill',
+    fault: 'kill-follower',
+  },
+  answers: {
+    description: 'the API refuses some valid names',
+    file: 'src/api/settings.js',
+    replace: ['!namePattern.test(name)', '/^set-.*7$/.test(name)'],
+    scenario: 'kill',
+    fault: 'kill-follower',
+  },
+  crashes: {
+    description: 'a leader that loses its majority breaks an assertion',
+    file: 'raft/roles.js',
+    replace: [
+      'if (this.#role.leadership.isOver)',
+      "if (assert(!this.#role.leadership.isOver, 'a leader stays'))",
+    ],
+    scenario: 'linearizability',
+    fault: 'isolate-leader',
+  },
+  availability: { ...noElections, scenario: 'linearizability', fault: 'isolate-leader' },
+  recovery: { ...noElections, scenario: 'kill', fault: 'kill-all' },
+};
+
+/** The compiled file with the bug in it. */
+export function brokenText({ file, replace: [correct, wrong] }: Bug): string {
+  const parts = readFileSync(join(projectRoot, 'dist', file), 'utf8').split(correct);
+  if (parts.length !== 2)
+    throw new Error(`dist/${file} must contain "${correct}" once: update test/chaos/broken.ts`);
+  return parts.join(wrong);
+}
+
+/** Returns the main file. `folder` is inside the project, so that the copy finds its packages. */
+export function buildWith(bug: Bug, folder: string): string {
+  for (const part of ['package.json', 'dist/src', 'dist/raft', 'dist/agent']) {
+    cpSync(join(projectRoot, part), join(folder, part), { recursive: true });
+  }
+  writeFileSync(join(folder, 'dist', bug.file), brokenText(bug));
+  return join(folder, 'dist/src/main.js');
+}

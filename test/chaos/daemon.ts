@@ -1,0 +1,63 @@
+// A peer or an agent under supervision, as under systemd: when it exits by itself, the history says so and it starts again.
+
+import type { Program } from '../e2e/program.ts';
+import { type Entry, nowMs } from './history.ts';
+import type { Host } from './network/network.ts';
+
+const restartMs = 1_000;
+
+export class Daemon {
+  readonly id: string;
+  readonly host: Host;
+  readonly program: Program;
+  readonly #history: Entry[];
+  #isWanted = false;
+
+  constructor(program: Program, host: Host, history: Entry[]) {
+    this.id = program.id;
+    this.host = host;
+    this.program = program;
+    this.#history = history;
+  }
+
+  start(): void {
+    this.#isWanted = true;
+    if (this.program.running) return;
+    this.program.start();
+    void this.program.exited.then((status) => this.#onExit(status));
+  }
+
+  kill(): Promise<void> {
+    this.#isWanted = false;
+    return this.program.kill();
+  }
+
+  /** SIGTERM, after which it must exit with 0. */
+  async stop(): Promise<void> {
+    this.#isWanted = false;
+    if (!this.program.running) return;
+    await this.program.kill('SIGTERM');
+    const status = await this.program.exited;
+    if (status !== 'exit code 0') this.#record(status);
+  }
+
+  /** SIGSTOP, until the returned function is called. */
+  pause(): () => void {
+    if (this.program.running) this.program.pause();
+    return () => {
+      if (this.program.running) this.program.resume();
+    };
+  }
+
+  #onExit(status: string): void {
+    if (!this.#isWanted) return;
+    this.#record(status);
+    setTimeout(() => this.#isWanted && this.start(), restartMs);
+  }
+
+  #record(status: string): void {
+    const lines = this.program.logTail().trimEnd().split('\n').slice(-5);
+    const lastLine = lines.findLast((line) => line.startsWith('error:')) ?? lines.at(-1) ?? '';
+    this.#history.push({ kind: 'exit', atMs: nowMs(), program: this.id, status, lastLine });
+  }
+}

@@ -1,0 +1,60 @@
+// Fits a scenario to this machine and a seed: the setup of the cluster, and the faults that can happen here.
+
+import { present } from '../../src/lib/assert.ts';
+import { canMountTmpfs } from '../e2e/mounts.ts';
+import { canTrace } from '../e2e/strace.ts';
+import { canDelay } from '../hosts/delay.ts';
+import { isInHistory, releasedCommit } from '../released/build.ts';
+import type { Need } from './faults/fault.ts';
+import { type FaultName, faults, type Step } from './faults/plan.ts';
+import type { Scenario, Setup } from './scenarios.ts';
+
+export interface Wish {
+  readonly scenario: Scenario;
+  readonly seed: number;
+  readonly network: 'namespaces' | 'loopback';
+  /** The only step, instead of those of the scenario. */
+  readonly step: Step | undefined;
+}
+
+/** `faults` is empty if the scenario cannot run here. */
+export interface Design extends Omit<Scenario, 'setups'>, Omit<Wish, 'scenario'> {
+  readonly setup: Setup;
+  /** Faults that are left out, each with its reason. */
+  readonly omitted: readonly string[];
+}
+
+export function designOf({ scenario, seed, network, step }: Wish): Design {
+  const hasNamespaces = network === 'namespaces';
+  const drawn = present(scenario.setups[seed % scenario.setups.length], 'a scenario has a setup');
+  const setup = drawn === 'named' && !hasNamespaces ? 'open' : drawn;
+  const base = { ...scenario, seed, network, step, setup };
+  if (setup === 'released' && !isInHistory(releasedCommit)) {
+    return { ...base, faults: [], omitted: ['upgrade (needs the git history of the last release)'] };
+  }
+  const needs: Record<Need, readonly [isMet: boolean, text: string]> = {
+    namespaces: [hasNamespaces, 'namespaces'],
+    delay: [!hasNamespaces || canDelay(), 'vde-switch and vde-wirefilter'],
+    strace: [canTrace, 'root and strace'],
+    tmpfs: [canMountTmpfs, 'root'],
+    agents: [scenario.agents > 0, 'agents'],
+    'five peers': [scenario.peers >= 5, 'five peers'],
+    open: [setup !== 'locked', 'an open cluster'],
+    locked: [setup === 'locked', 'a locked cluster'],
+    names: [setup === 'named', 'host names in namespaces'],
+    addresses: [setup !== 'named', 'a cluster without host names'],
+  };
+  const lacks = (name: FaultName): string[] =>
+    (faults[name].needs ?? []).flatMap((need) => (needs[need][0] ? [] : [needs[need][1]]));
+  const isPossible = (name: FaultName): boolean => lacks(name).length === 0;
+  const omitted = (step ?? scenario.faults)
+    .filter((name) => !isPossible(name))
+    .map((name) => `${name} (needs ${lacks(name).join(', ')})`);
+  if (step !== undefined) return { ...base, omitted, faults: omitted.length === 0 ? step : [], partners: [] };
+  return {
+    ...base,
+    omitted,
+    faults: scenario.faults.filter(isPossible),
+    partners: scenario.partners.filter(isPossible),
+  };
+}

@@ -1,0 +1,108 @@
+// The parts of a host that faults need beside its network: a wall clock, a disk and a name server of its own.
+// None of them changes the real machine.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, renameSync, statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { present } from '../../src/lib/assert.ts';
+import { mountTmpfs } from '../e2e/mounts.ts';
+import { Program, projectRoot } from '../e2e/program.ts';
+import type { Heal, Host } from './network/network.ts';
+
+const diskMegabytes = 2_048;
+const clockUrl = pathToFileURL(join(projectRoot, 'dist/test/chaos/shifted-clock.js')).href;
+
+interface Equipment {
+  readonly hasClocks: boolean;
+  readonly hasDisks: boolean;
+}
+
+export class Machines {
+  readonly #folder: string;
+  readonly #equipment: Equipment;
+  readonly #unmounts: (() => void)[] = [];
+  #nameServer: Program | undefined;
+
+  constructor(folder: string, equipment: Equipment) {
+    this.#folder = folder;
+    this.#equipment = equipment;
+  }
+
+  /** From now on, programs know `hosts` by name. */
+  startNameServer(host: Host, hosts: readonly Host[]): void {
+    const table = Object.fromEntries(hosts.map(({ name, address }) => [`${name}.test`, address]));
+    const args = [host.address, JSON.stringify(table)];
+    const logFile = join(this.#folder, 'logs/name-server.log');
+    this.#nameServer = new Program({
+      id: 'name-server',
+      args,
+      dataDir: this.#folder,
+      logFile,
+      prefix: host.prefix,
+    });
+    this.#nameServer.mainFile = join(projectRoot, 'dist/test/chaos/network/name-server-main.js');
+    this.#nameServer.start();
+    writeFileSync(join(this.#folder, 'resolv.conf'), `nameserver ${host.address}\n`);
+  }
+
+  silenceNameServer(): Heal {
+    const server = present(this.#nameServer, 'a name server runs');
+    server.pause();
+    return () => server.resume();
+  }
+
+  /** What configuration files call this host. */
+  nameOf(host: Host): string {
+    return this.#nameServer === undefined ? host.address : `${host.name}.test`;
+  }
+
+  /** Runs a program on `host`, with its clock and its name server. */
+  prefixOf(host: Host): readonly string[] {
+    const prefix = [...host.prefix];
+    if (this.#nameServer !== undefined) {
+      const script = 'mount --bind "$0" /etc/resolv.conf && exec "$@"';
+      prefix.push('unshare', '--mount', 'sh', '-c', script, join(this.#folder, 'resolv.conf'));
+    }
+    if (this.#equipment.hasClocks) {
+      this.setClock(host, 0);
+      const script = 'export NODE_OPTIONS="$NODE_OPTIONS --import=$0" && exec "$@"';
+      prefix.push('env', `CHAOS_CLOCK=${this.#clockFile(host)}`, 'sh', '-c', script, clockUrl);
+    }
+    return prefix;
+  }
+
+  setClock(host: Host, offsetSeconds: number): void {
+    const file = this.#clockFile(host);
+    writeFileSync(`${file}.new`, String(offsetSeconds));
+    renameSync(`${file}.new`, file);
+  }
+
+  /** The folder for the data of a peer. */
+  diskOf({ name }: Host): string {
+    const disk = join(this.#folder, name);
+    if (existsSync(disk)) return disk;
+    if (this.#equipment.hasDisks) this.#unmounts.push(mountTmpfs(disk, diskMegabytes));
+    else mkdirSync(disk);
+    return disk;
+  }
+
+  /** Shrinks the disk to its content. Throws if a write comes in between. */
+  fillDisk(host: Host): Heal {
+    const disk = this.diskOf(host);
+    const resize = (size: string): void =>
+      void execFileSync('mount', ['-o', `remount,size=${size}`, disk], { stdio: 'pipe' });
+    const { blocks, bfree, bsize } = statfsSync(disk);
+    resize(String((blocks - bfree + 1) * bsize));
+    return () => resize(`${diskMegabytes}m`);
+  }
+
+  async close(): Promise<void> {
+    await this.#nameServer?.kill();
+    for (const unmount of this.#unmounts.splice(0)) unmount();
+  }
+
+  #clockFile({ name }: Host): string {
+    return join(this.#folder, `${name}.clock`);
+  }
+}

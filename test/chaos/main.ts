@@ -1,0 +1,118 @@
+// `npm run chaos`: runs scenarios or broken builds, and ends with the line "N passed, N failed". docs/chaos.md is its manual.
+
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { mainFile } from '../e2e/program.ts';
+import { brokenBounds, bugs, buildWith } from './broken.ts';
+import { type CheckName, judge, type Verdict } from './checks/checks.ts';
+import { defaultBounds } from './checks/liveness.ts';
+import { designOf } from './design.ts';
+import type { History } from './history.ts';
+import { namespaceObstacle } from './network/namespaces.ts';
+import { commandOf, type Options, parseOptions, usage } from './options.ts';
+import {
+  faultTable,
+  type StepFigures,
+  stepLine,
+  stepsOf,
+  trafficLine,
+  verdictText,
+} from './report/figures.ts';
+import { makeFolder, writeReport } from './report/folder.ts';
+import { runChaos, type RunOptions } from './run.ts';
+import { type ScenarioName, scenarios } from './scenarios.ts';
+
+interface Trial extends Omit<RunOptions, 'logFolder' | 'signal' | 'onStep'> {
+  readonly name: string;
+  readonly command: string;
+  readonly keep: boolean;
+  /** One result for each thing that the trial is to show. */
+  readonly score: (verdicts: readonly Verdict[]) => boolean[];
+}
+
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+const printSteps = (history: History): void =>
+  stepsOf(history).forEach((step) => print(`  ${stepLine(step)}`));
+
+const interruption = new AbortController();
+const results: boolean[] = [];
+const steps: StepFigures[] = [];
+
+async function perform(trial: Trial): Promise<void> {
+  const { signal } = interruption;
+  if (signal.aborted) return;
+  const { name, seed, setup, peers, agents, command, omitted } = trial;
+  const title = `${name}, seed ${seed}: ${setup} cluster, ${peers} peers, ${agents} agents`;
+  print(`${title}\n${command}`);
+  if (omitted.length > 0) print(`left out: ${omitted.join(', ')}`);
+  if (trial.faults.length === 0) return print('skipped\n');
+  const folder = makeFolder(`${name}-${seed}`);
+  const history = await runChaos({ ...trial, logFolder: join(folder, 'logs'), signal, onStep: printSteps });
+  const verdicts = judge(history, trial.bounds);
+  const verdict = `${trafficLine(history)}\n${verdictText(verdicts)}`;
+  const scores = trial.score(verdicts);
+  results.push(...scores);
+  steps.push(...stepsOf(history));
+  print(`${verdict}\n`);
+  if (!trial.keep && !scores.includes(false)) return rmSync(folder, { recursive: true });
+  await writeReport(folder, history, { title, command, verdict });
+  print(`timeline, history and logs: ${folder}\n`);
+}
+
+function runScenario(name: ScenarioName, options: Options): Promise<void> {
+  return perform({
+    ...designOf({ ...options, scenario: { ...scenarios[name], ...options.traffic } }),
+    name,
+    command: commandOf({ scenario: name }, options),
+    keep: options.keep,
+    seconds: options.seconds,
+    mainFile,
+    bounds: defaultBounds,
+    score: (verdicts) => verdicts.map(({ violations }) => violations.length === 0),
+  });
+}
+
+async function runBroken(name: CheckName, options: Options): Promise<void> {
+  const bug = bugs[name];
+  const build = makeFolder('build');
+  print(`The check "${name}" must fail: ${bug.description}.`);
+  try {
+    await perform({
+      ...designOf({ ...options, scenario: scenarios[bug.scenario], step: [bug.fault] }),
+      name: `broken-${name}`,
+      command: commandOf({ broken: name }, options),
+      keep: options.keep,
+      seconds: options.seconds ?? 5,
+      mainFile: buildWith(bug, build),
+      bounds: brokenBounds,
+      score: (verdicts) => [
+        verdicts.some(({ check, violations }) => check === name && violations.length > 0),
+      ],
+    });
+  } finally {
+    rmSync(build, { recursive: true });
+  }
+}
+
+async function main(options: Options): Promise<void> {
+  if (options.help) return print(usage);
+  if (namespaceObstacle !== undefined) print(`using the loopback proxy: ${namespaceObstacle}`);
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort());
+  process.stdout.on('error', () => interruption.abort());
+  for (const name of options.broken) await runBroken(name, options);
+  if (options.broken.length === 0) {
+    for (const name of options.scenarios) await runScenario(name, options);
+    if (steps.length > 0) print(`${faultTable(steps)}\n`);
+  }
+  const passed = results.filter(Boolean).length;
+  print(`${passed} passed, ${results.length - passed} failed`);
+  process.exitCode = passed > 0 && passed === results.length ? 0 : 1;
+}
+
+try {
+  await main(parseOptions(process.argv.slice(2)));
+} catch (error) {
+  process.stderr.write(`error: ${messageOf(error)}\n`);
+  process.exit(2);
+}

@@ -1,0 +1,104 @@
+// The command line of `npm run chaos`.
+
+import { parseArgs } from 'node:util';
+import { freshSeed } from '../seed.ts';
+import { type CheckName, checks } from './checks/checks.ts';
+import type { Wish } from './design.ts';
+import { faultNames, layerOf, type Step, stepOf } from './faults/plan.ts';
+import { namespaceObstacle } from './network/namespaces.ts';
+import { type ScenarioName, scenarios } from './scenarios.ts';
+
+export const usage = `npm run chaos -- [options]        (docs/chaos.md)
+
+  --scenario NAME   ${Object.keys(scenarios).join(', ')}, or all (default: mix)
+  --seconds N       how long each scenario injects faults (default: one round of its faults)
+  --seed S          repeats the faults of an earlier run
+  --fault A[+B]     only this fault, or these together
+  --network KIND    namespaces (default with root) or loopback
+  --rate N          multiplies the pace of the traffic
+  --watchers N      number of watchers
+  --keep            keeps the folder of a run that passes
+  --broken CHECK    runs a build with a bug that this check must find, or all of them`;
+
+export interface Options extends Omit<Wish, 'scenario'> {
+  readonly scenarios: readonly ScenarioName[];
+  readonly broken: readonly CheckName[];
+  readonly seconds: number | undefined;
+  readonly traffic: { readonly rate?: number; readonly watchers?: number };
+  readonly keep: boolean;
+  readonly help: boolean;
+}
+
+/** Throws an error that names the wrong option. */
+export function parseOptions(args: string[]): Options {
+  const text = { type: 'string' } as const;
+  const flag = { type: 'boolean', default: false } as const;
+  const options = {
+    scenario: text,
+    seconds: text,
+    seed: text,
+    fault: text,
+    network: text,
+    rate: text,
+    watchers: text,
+    broken: text,
+    keep: flag,
+    help: flag,
+  };
+  const { values } = parseArgs({ args, options });
+  const { scenario = 'mix', seconds, seed, fault, rate, watchers, broken, keep, help } = values;
+  const network = oneOf(
+    'network',
+    values.network ?? (namespaceObstacle === undefined ? 'namespaces' : 'loopback'),
+    ['namespaces', 'loopback'],
+  );
+  if (network === 'namespaces' && namespaceObstacle !== undefined)
+    throw new Error(`${namespaceObstacle}: use --network loopback`);
+  return {
+    scenarios: oneOrAll('scenario', scenario, scenarios),
+    broken: broken === undefined ? [] : oneOrAll('broken', broken, checks),
+    seconds: seconds === undefined ? undefined : count('seconds', seconds),
+    seed: seed === undefined ? freshSeed : count('seed', seed),
+    step: fault === undefined ? undefined : parseStep(fault),
+    traffic: {
+      ...(rate !== undefined && { rate: count('rate', rate) }),
+      ...(watchers !== undefined && { watchers: count('watchers', watchers) }),
+    },
+    network,
+    keep,
+    help,
+  };
+}
+
+/** The command that repeats one scenario, or one broken build, of a run. */
+export function commandOf(
+  subject: { readonly scenario: string } | { readonly broken: string },
+  { seed, seconds, network, step, traffic }: Options,
+): string {
+  const given = Object.entries({ ...subject, seed, seconds, network, fault: step?.join('+'), ...traffic });
+  return [
+    'npm run chaos --',
+    ...given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`])),
+  ].join(' ');
+}
+
+function parseStep(text: string): Step {
+  const step = stepOf(text.split('+').map((name) => oneOf('fault', name, faultNames)));
+  if (new Set(step.map(layerOf)).size === step.length) return step;
+  throw new Error(`--fault is "${text}": combine faults of different layers, such as loss+kill-leader`);
+}
+
+function oneOf<const Name extends string>(option: string, value: string, names: readonly Name[]): Name {
+  if (names.includes(value as Name)) return value as Name;
+  throw new Error(`--${option} is "${value}": use one of ${names.join(', ')}`);
+}
+
+function oneOrAll<Name extends string>(option: string, value: string, table: Record<Name, unknown>): Name[] {
+  const names = Object.keys(table) as Name[];
+  return value === 'all' ? names : [oneOf(option, value, names)];
+}
+
+function count(option: string, value: string): number {
+  if (/^[1-9]\d{0,14}$/.test(value)) return Number(value);
+  throw new Error(`--${option} is "${value}": use a whole number above 0`);
+}

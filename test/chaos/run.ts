@@ -1,0 +1,219 @@
+// One run: start a cluster and its clients, inject faults, collect the evidence, and end every process.
+
+import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { Prng } from '../../src/lib/prng.ts';
+import { freePorts } from '../e2e/ports.ts';
+import { buildOf, releasedCommit } from '../released/build.ts';
+import type { Bounds } from './checks/liveness.ts';
+import type { Design } from './design.ts';
+import {
+  collectRuns,
+  collectSettings,
+  collectStates,
+  collectWatches,
+  logsIn,
+  settledServices,
+  traces,
+} from './evidence.ts';
+import { Nemesis } from './faults/nemesis.ts';
+import { drawRound } from './faults/plan.ts';
+import { Fleet } from './fleet.ts';
+import { type Entry, type History, nowMs } from './history.ts';
+import { Machines } from './machines.ts';
+import { Monitor, sampleMs } from './monitor.ts';
+import { LoopbackNetwork } from './network/loopback.ts';
+import { NamespaceNetwork } from './network/namespaces.ts';
+import { type Application, firstSpec, manifestOf } from './traffic/application.ts';
+import type { WorkloadName } from './traffic/client-main.ts';
+import { ClientProcess } from './traffic/client-process.ts';
+import type { Directory } from './traffic/client.ts';
+
+export interface RunOptions extends Design {
+  /** No step begins later. Undefined: one round. */
+  readonly seconds: number | undefined;
+  /** The build under test. */
+  readonly mainFile: string;
+  readonly bounds: Bounds;
+  /** Gets copies of all logs. */
+  readonly logFolder: string;
+  readonly signal: AbortSignal;
+  /** Gets the part of the history that a step has added. */
+  readonly onStep: (entries: History) => void;
+}
+
+const numbered = (name: string, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${name}-${i + 1}`);
+const clientNames = numbered('client', 2);
+
+export async function runChaos(options: RunOptions): Promise<History> {
+  const folder = mkdtempSync(join(tmpdir(), 'orion-chaos-'));
+  mkdirSync(join(folder, 'logs'));
+  const [port = 0] = await freePorts(1);
+  const application = {
+    pulses: join(folder, 'pulses'),
+    executions: join(folder, 'executions'),
+    port,
+    isBasic: options.setup === 'released',
+  };
+  const run = new Run(options, folder, application);
+  await run.perform();
+  const history = [...run.history, ...traces(folder, application)];
+  for (const file of logsIn(folder))
+    cpSync(join(folder, file), join(options.logFolder, file.replace(/^logs\//, '')));
+  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  return history;
+}
+
+class Run {
+  readonly history: Entry[] = [];
+  readonly #options: RunOptions;
+  readonly #folder: string;
+  readonly #application: Application;
+  /** Called in reverse order. */
+  readonly #closers: (() => unknown)[] = [];
+
+  constructor(options: RunOptions, folder: string, application: Application) {
+    this.#options = options;
+    this.#folder = folder;
+    this.#application = application;
+  }
+
+  async perform(): Promise<void> {
+    try {
+      const fleet = await this.#startFleet();
+      if (fleet.agents.length > 0) await this.#deploy(fleet);
+      const clients = this.#startClients(fleet);
+      const hasRecovered = await this.#injectFaults(fleet);
+      if (hasRecovered) await this.#collect(fleet, clients);
+    } catch (error) {
+      this.history.push({
+        kind: 'aborted',
+        atMs: nowMs(),
+        text: this.#options.signal.aborted ? 'interrupted' : messageOf(error),
+      });
+    }
+    for (const close of this.#closers.toReversed()) await close();
+  }
+
+  async #startFleet(): Promise<Fleet> {
+    const { setup, peers, agents, faults, partners, bounds, signal } = this.#options;
+    const { mainFile } = setup === 'released' ? await buildOf(releasedCommit) : this.#options;
+    const used = new Set([...faults, ...partners]);
+    const machines = new Machines(this.#folder, {
+      hasClocks: used.has('clock-jump'),
+      hasDisks: used.has('disk-full'),
+    });
+    this.#closers.push(() => machines.close());
+    const [boxes, nodes] = [numbered('box', peers + 1), numbered('node', agents)];
+    const network = await (this.#options.network === 'namespaces' ? NamespaceNetwork : LoopbackNetwork).start(
+      [...boxes, ...nodes, ...clientNames],
+    );
+    this.#closers.push(() => network.close());
+    const peerHosts = boxes.map((name) => network.host(name));
+    const agentHosts = nodes.map((name) => network.host(name));
+    if (setup === 'named') machines.startNameServer(network.host('client-1'), peerHosts);
+    const fleet = new Fleet({
+      folder: this.#folder,
+      network,
+      machines,
+      peerHosts,
+      agentHosts,
+      mainFile,
+      history: this.history,
+      patienceMs: bounds.recoveryMs,
+      signal,
+    });
+    this.#closers.push(() => fleet.close());
+    await fleet.start({ isLocked: setup === 'locked' });
+    await fleet.untilHealthy();
+    await fleet.until('the highest level is active', async () => {
+      const views = await Promise.all(fleet.peers.map((peer) => fleet.view(peer)));
+      return views.every(({ level }) => level?.active === level?.supported);
+    });
+    return fleet;
+  }
+
+  async #deploy(fleet: Fleet): Promise<void> {
+    const body = manifestOf(this.#application, firstSpec);
+    await fleet.insist({ method: 'POST', path: '/api/apply', headers: { 'idempotency-key': 'first' }, body });
+    await settledServices(fleet, this.history, this.#application);
+  }
+
+  #startClients(fleet: Fleet): readonly ClientProcess[] {
+    const { seed, rate, watchers } = this.#options;
+    const application = this.#application;
+    const directory = (): Directory => ({
+      peers: fleet.peers.map((peer) => fleet.urlOf(peer)),
+      proxies: fleet.agents.map(({ host }) => `http://${host.address}:${application.port}`),
+      access: fleet.connections.access,
+    });
+    const clients = clientNames.map((name, i) => {
+      const share = Math.floor((watchers + i) / clientNames.length);
+      const order = { name, seed: seed + i + 1, rate, watchers: share, application, directory: directory() };
+      return new ClientProcess(
+        fleet.network.host(name),
+        { ...order, workloads: this.#workloadsOf(i) },
+        this.history,
+      );
+    });
+    const monitor = new Monitor(fleet, this.history);
+    const timer = setInterval(() => {
+      fleet.refreshAccess();
+      for (const client of clients) client.send(directory());
+      monitor.sample();
+    }, sampleMs);
+    this.#closers.push(...clients.map((client) => () => client.close()), () => clearInterval(timer));
+    return clients;
+  }
+
+  #workloadsOf(client: number): WorkloadName[] {
+    const { isBasic } = this.#application;
+    const hasAgents = this.#options.agents > 0;
+    const names: WorkloadName[] = ['registers', 'set', 'repeats', 'watches'];
+    if (!isBasic) names.push('queues');
+    if (hasAgents && client === 0) names.push('applies');
+    if (hasAgents && client === 1 && !isBasic) names.push('requests', 'jobs');
+    return names;
+  }
+
+  /** Resolves with whether the cluster has recovered from all of them. */
+  async #injectFaults(fleet: Fleet): Promise<boolean> {
+    const { seed, seconds, step: onlyStep, faults, partners, bounds, onStep } = this.#options;
+    const prng = new Prng(seed);
+    const nemesis = new Nemesis(fleet, this.history, bounds);
+    await nemesis.untilWritten();
+    const endMs = nowMs() + (seconds ?? Infinity) * 1_000;
+    do {
+      for (const step of onlyStep === undefined ? drawRound(prng, faults, partners) : [onlyStep]) {
+        const from = this.history.length;
+        const hasRecovered = await nemesis.strike(step, new Prng(prng.next())); // its draws do not shift the plan
+        onStep(this.history.slice(from));
+        if (!hasRecovered || nowMs() > endMs) return hasRecovered;
+      }
+    } while (seconds !== undefined);
+    return true;
+  }
+
+  async #collect(fleet: Fleet, clients: readonly ClientProcess[]): Promise<void> {
+    const { history } = this;
+    const { isBasic } = this.#application;
+    for (const client of clients) client.send('stop');
+    await fleet.until('the clients have finished', () => clients.every(({ isIdle }) => isIdle));
+    await collectSettings(fleet, history);
+    await collectWatches(fleet, history, this.#options.watchers);
+    if (!isBasic) {
+      await fleet.until(
+        'the queue is empty',
+        async () => (await fleet.call<{ items: unknown[] }>({ path: '/api/queues' })).items.length === 0,
+      );
+      history.push({ kind: 'drained' });
+    }
+    await Promise.all(clients.map((client) => client.close()));
+    if (fleet.agents.length > 0) history.push(await settledServices(fleet, history, this.#application));
+    if (fleet.agents.length > 0 && !isBasic) await collectRuns(fleet, history);
+    await collectStates(fleet, history);
+  }
+}
