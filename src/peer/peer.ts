@@ -142,11 +142,20 @@ export class Peer implements ControlPlane {
     return this.#options.log.identity.epoch;
   }
 
-  async propose(body: CommandBody, origin: Origin | undefined, withinMs?: number): Promise<Applied> {
+  async propose(
+    body: CommandBody,
+    origin: Origin | undefined,
+    withinMs: number = limits.requestMs,
+  ): Promise<Applied> {
     assertWritable(this.#life);
     const needed = levelOf(body);
-    if (needed > this.#state.level) assertLevel(needed, this.cluster());
-    return this.#writer.write(this.#encode(body, origin), withinMs);
+    if (needed <= this.#state.level) return this.#writer.write(this.#encode(body, origin), withinMs);
+    // A peer that joins or catches up may not have applied the rise of the level yet.
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + withinMs;
+    await this.readBarrier(withinMs);
+    assertLevel(needed, this.cluster());
+    return this.#writer.write(this.#encode(body, origin), deadlineMs - clock.monotonicMs());
   }
 
   async proposeAsLeader(term: number, body: CommandBody): Promise<Applied> {

@@ -1,0 +1,29 @@
+// A peer judges the feature level of a write by the cluster's state, which its own may lag behind.
+
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { asStoreId } from '../../raft/types.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import type { Peer } from '../../src/peer/peer.ts';
+import { emptyImage, MemoryLogStore } from '../storage/memory-log-store.ts';
+import { LoneTransport, openPeer, peerId } from './lone-peer.ts';
+
+const needsLevel2 = { kind: 'queue.batch', steps: [] } as const;
+
+async function start({ joins }: { readonly joins: boolean }): Promise<Peer> {
+  const log = new MemoryLogStore(emptyImage(peerId, asStoreId('s1')));
+  const peer = await openPeer({ log, clock: systemClock, transport: new LoneTransport(), joins });
+  onTestFinished(() => peer.stop());
+  await peer.start();
+  return peer;
+}
+
+test('a joining peer lets the client try another peer, instead of demanding an upgrade', async () => {
+  const peer = await start({ joins: true });
+  await expect(peer.propose(needsLevel2, undefined, 10)).rejects.toMatchObject({ code: 'NO_LEADER' });
+});
+
+test('a peer that is up to date refuses a write above the level of the cluster', async () => {
+  const peer = await start({ joins: false });
+  await vi.waitFor(() => peer.readBarrier(), 60_000);
+  await expect(peer.propose(needsLevel2, undefined, 60_000)).rejects.toMatchObject({ code: 'LEVEL_TOO_LOW' });
+});
