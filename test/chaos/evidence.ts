@@ -133,7 +133,8 @@ export async function collectStates(fleet: Fleet, history: Entry[]): Promise<voi
   await leader.stop(); // last, so that no election adds an entry
   for (const { id, program } of fleet.peers) {
     const storage = await openStorage({ directory: program.dataDir, peerId: asPeerId(id) });
-    const { snapshot } = await storage.state.load().finally(() => storage.close());
+    const { snapshot } = await storage.state.load();
+    await storage.close();
     const { index, hash } = present(snapshot, `${id} has a state on its disk`);
     history.push({ kind: 'state', peer: id, source: 'disk', index, hash });
   }

@@ -186,15 +186,15 @@ class Run {
     const nemesis = new Nemesis(fleet, this.history, bounds);
     await nemesis.untilWritten();
     const endMs = nowMs() + (seconds ?? Infinity) * 1_000;
-    do {
+    for (;;) {
       for (const step of onlyStep === undefined ? drawRound(prng, faults, partners) : [onlyStep]) {
         const from = this.history.length;
         const hasRecovered = await nemesis.strike(step, new Prng(prng.next())); // its draws do not shift the plan
         onStep(this.history.slice(from));
         if (!hasRecovered || nowMs() > endMs) return hasRecovered;
       }
-    } while (seconds !== undefined);
-    return true;
+      if (seconds === undefined) return true;
+    }
   }
 
   async #collect(fleet: Fleet, clients: readonly ClientProcess[]): Promise<void> {

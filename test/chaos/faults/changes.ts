@@ -35,18 +35,23 @@ async function remove(fleet: Fleet, peer: Daemon): Promise<void> {
   await fleet.discard(peer);
 }
 
-const installsOf = ({ program }: Daemon): number =>
-  program.log().split('a snapshot took the place of the state').length - 1;
+function makeLeader(fleet: Fleet, peer: Daemon): Promise<unknown> {
+  return fleet.until(
+    `${peer.id} leads`,
+    async () =>
+      (await fleet.view(peer)).leader === peer.id ||
+      fleet.call(post('/api/cluster/transfer', { to: peer.id }), peer),
+  );
+}
 
 export const changes = {
   snapshot: {
     async inject({ fleet, followers: [sleeper] }) {
       const others = fleet.peers.filter((peer) => peer !== sleeper);
-      const installs = installsOf(sleeper);
+
       const resume = sleeper.pause();
-      // A leader keeps its log for the followers that it has heard. So each peer leads once without the sleeper.
-      for (const peer of [...others, ...others.slice(0, 1)])
-        await fleet.insist(post('/api/cluster/transfer', { to: peer.id }), peer);
+      // A leader keeps its log for the followers that it has heard. The last of these has begun to lead without the sleeper.
+      for (const peer of others.slice(0, 2)) await makeLeader(fleet, peer);
       const { log } = await fleet.until('a peer answers', () => fleet.view(others[0]));
       await fleet.until(`no log reaches back to ${sleeper.id}`, async () => {
         for (const name of ['bulk-1', 'bulk-2'])
@@ -56,7 +61,7 @@ export const changes = {
       });
       resume();
       const hasInstalled = async (): Promise<boolean> =>
-        installsOf(sleeper) > installs || (await fleet.view(sleeper)).log.base > log.lastIndex;
+        (await fleet.view(sleeper)).appliedIndex > log.lastIndex;
       return {
         target: sleeper.id,
         heal: () => fleet.until(`${sleeper.id} installs a snapshot`, hasInstalled),
