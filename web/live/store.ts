@@ -1,6 +1,6 @@
 // The cluster as the page knows it: the terminal UI's model, kept current by one watch.
 //
-// S1. Changes enter the model at once, but cause at most one render per `renderMs`, however many arrive.
+// S1. Changes enter the model at once, but renders are paced: the busier the cluster, the longer the pause between two.
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
 import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
@@ -17,7 +17,7 @@ import { describeWrite } from '../../tui/model/writes.ts';
 import { client, may, openClient } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 
-const renderMs = 500;
+const pauseMs = { min: 100, perChange: 20, max: 1_000 };
 
 /** The page draws its own bars. */
 const glyphs = { ...glyphsFor(false), full: '', empty: '' };
@@ -36,7 +36,9 @@ class Store {
   feed: Feed | undefined;
   #clock: number | undefined;
   #render: number | undefined;
-  #renderedMs = 0;
+  #nextRenderMs = 0;
+  /** Since the last render. */
+  #changes = 0;
   #skewMs = 0;
 
   /** The time by the leader's clock, which stamps all objects. */
@@ -87,7 +89,7 @@ class Store {
       kinds: objectKinds.filter(mayRead),
       onInput: (input) => {
         this.outcome.set(this.#take(input));
-        if (input.kind === 'changes') this.#invalidate();
+        if (input.kind === 'changes' || input.kind === 'stats') this.#invalidate();
         else this.#renderNow();
       },
     });
@@ -103,16 +105,15 @@ class Store {
 
   /** S1. */
   #invalidate(): void {
-    this.#render ??= window.setTimeout(
-      () => this.#renderNow(),
-      this.#renderedMs + renderMs - performance.now(),
-    );
+    this.#render ??= window.setTimeout(() => this.#renderNow(), this.#nextRenderMs - performance.now());
   }
 
   #renderNow(): void {
     clearTimeout(this.#render);
     this.#render = undefined;
-    this.#renderedMs = performance.now();
+    this.#nextRenderMs =
+      performance.now() + Math.min(pauseMs.max, pauseMs.min + this.#changes * pauseMs.perChange);
+    this.#changes = 0;
     this.frame.set(this.frame.value + 1);
   }
 
@@ -124,6 +125,7 @@ class Store {
         world.reset(input.items, Number(input.resourceVersion));
         return plans.rebalance.onChange(world);
       case 'changes':
+        this.#changes += input.changes.length;
         world.apply(input.changes, Number(input.resourceVersion));
         return plans.rebalance.onChange(world);
       case 'peer':

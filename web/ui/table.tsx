@@ -11,7 +11,7 @@ import { useParam } from '../router.ts';
 import { Empty } from './parts.tsx';
 import { Badge, capitalized, Link, spans } from './text.tsx';
 
-const pageRows = 50;
+const pageRows = 25;
 /** Columns that the model shows only on terminals wider than this are left to the page of each object. */
 const terminalWidth = 100;
 

@@ -13,7 +13,8 @@ import { Link, minuteText, timeText } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
 const lanesMax = 8;
-const marksMax = 60;
+/** Events of one kind within one slot of a lane share a mark. */
+const slots = 200;
 const rangesMs = new Map([
   ['4m', 240_000],
   ['20m', 1_200_000],
@@ -71,10 +72,24 @@ function laneOf(event: Event): string {
   return event.spec.regarding.kind === 'Assignment' ? 'former replicas' : regardingText(event, store);
 }
 
+const ageOf = ({ status }: Event): number => Math.max(0, store.wallMs - Date.parse(status.lastSeen));
+
+function Lane({ events, spanMs }: { readonly events: readonly Event[]; readonly spanMs: number }): VNode {
+  const marks = new Map<string, VNode>();
+  for (const event of events) {
+    const { spec, status } = event;
+    const tone = isDeployment(event) ? 'accent' : spec.type === 'Warning' ? 'warn' : 'dim';
+    const right = `${(100 * Math.round((slots * ageOf(event)) / spanMs)) / slots}%`;
+    if (marks.has(tone + right)) continue;
+    const title = printable(`${timeText(status.lastSeen)} ${spec.reason}: ${spec.message}`);
+    marks.set(tone + right, <span class={`mark ${tone}`} style={{ right }} title={title} />);
+  }
+  return <div class="lane">{[...marks.values()]}</div>;
+}
+
 function Timeline({ events }: { readonly events: readonly Event[] }): VNode {
   const [range, setRange] = useParam('range');
   const { wallMs } = store;
-  const ageOf = ({ status }: Event): number => wallMs - Date.parse(status.lastSeen);
   const spanMs =
     rangesMs.get(range) ??
     [...rangesMs.values()].find((ms) => events.every((one) => ageOf(one) <= ms)) ??
@@ -109,17 +124,7 @@ function Timeline({ events }: { readonly events: readonly Event[] }): VNode {
             .map(([name, own]) => (
               <>
                 <span>{printable(name)}</span>
-                <div class="lane">
-                  {own.slice(0, marksMax).map((one) => (
-                    <span
-                      class={`mark ${isDeployment(one) ? 'accent' : one.spec.type === 'Warning' ? 'warn' : 'dim'}`}
-                      style={{ right: `${Math.max(0, (100 * ageOf(one)) / spanMs).toFixed(1)}%` }}
-                      title={printable(
-                        `${timeText(one.status.lastSeen)} ${one.spec.reason}: ${one.spec.message}`,
-                      )}
-                    />
-                  ))}
-                </div>
+                <Lane events={own} spanMs={spanMs} />
               </>
             ))}
           <span class="dim">{lanes.length > lanesMax && `and ${lanes.length - lanesMax} more`}</span>
