@@ -5,8 +5,14 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = resolve(import.meta.dirname, '..');
-const pages = ['README.md', 'CHANGELOG.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)];
-const sources = ['src', 'raft', 'agent', 'tui', 'test', 'bench', 'examples'].flatMap((folder) =>
+const pages = [
+  'README.md',
+  'CHANGELOG.md',
+  ...readdirSync(join(root, 'docs'))
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name}`),
+];
+const sources = ['src', 'raft', 'agent', 'tui', 'web', 'test', 'bench', 'examples'].flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name))),
@@ -59,7 +65,7 @@ test('every page, and every section in quotes behind it, that a source file name
 
 test('every source file and folder that a page names is there', () => {
   const missing = pages.flatMap((page) => {
-    const paths = textOf(page).matchAll(/`((?:src|raft|agent|tui|test|bench|examples)\/[\w./-]*)`/g);
+    const paths = textOf(page).matchAll(/`((?:src|raft|agent|tui|web|test|bench|examples)\/[\w./-]*)`/g);
     return [...paths].flatMap(([, path = '']) => (existsSync(join(root, path)) ? [] : [`${page}: ${path}`]));
   });
   expect(missing).toEqual([]);
