@@ -215,6 +215,18 @@ export const limits = {
   linkPingMs: 1_000,
   /** Own pings in a row without a byte from the other side, after which a link is given up. */
   linkSilentPingsMax: 5,
+  /** The same for one connection, while the others of its link are heard and offer detours. */
+  detourSilentPingsMax: 15,
+  /** Between two receipts for the messages of a link, in milliseconds. */
+  detourTickMs: 50,
+  /** Such ticks without a new receipt, after which messages take a detour. */
+  detourAfterTicks: 3,
+  /** Bytes of one connection that are on a detour at once; a larger message takes none. */
+  detourBytesMax: 8 * KiB,
+  /** Bytes of one connection that are kept for a detour; further messages take none. */
+  detourKeptBytesMax: 128 * KiB,
+  /** The pause of a leader in a rehearsal, in seconds. */
+  pauseSecondsMax: 10,
   /** Connections that others opened to one peer; the next is dropped. */
   linkConnectionsMax: 128,
   /** Between two tries to send alarms over a link whose queue is full, in milliseconds. */
