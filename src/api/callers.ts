@@ -126,8 +126,9 @@ export class Callers {
       ? this.#identify(request)
       : this.#session(credential, request.socket));
     if (caller === undefined) {
-      const error = credential === undefined ? unauthenticated(request) : invalidSession(credential.form);
-      // A page asks at its start whether it has a session: the login form must not wait.
+      // Pages do not wait (L4): they would take the peer for dead, and never show the login form.
+      if (credential !== undefined) throw invalidSession(credential.form);
+      const error = unauthenticated(request);
       if (isLogin(request) && request.headers.authorization === undefined) throw error;
       return this.#refuse(request, error);
     }

@@ -60,7 +60,7 @@ export function CodeField({ area, text, onText, schema, badLines }: CodeFieldPro
     <div class="yaml-field mono">
       <div>
         {text.split('\n').map((line, at) => (
-          <div key={at} class={badLines.has(at + 1) ? 'yaml-line invalid' : 'yaml-line'}>
+          <div key={at} class={badLines.has(at + 1) && menu?.line !== at ? 'yaml-line invalid' : 'yaml-line'}>
             <span aria-hidden="true">{coloured(line)}</span>
             {menu?.line === at && <Suggestions menu={menu} onAccept={(chosen) => accept(menu, chosen)} />}
           </div>
@@ -154,7 +154,7 @@ function Suggestions({
       </div>
       <p class="dim">
         {suggestions.length > suggestionsShown && `${chosen + 1} of ${suggestions.length} · `}
-        {suggestions[chosen]?.description}
+        {suggestions[chosen]?.description.replaceAll('`', '')}
       </p>
     </div>
   );

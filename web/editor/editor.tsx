@@ -6,7 +6,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
 import type { ApplyAnswer } from '../../src/protocol/api.ts';
 import type { JsonSchema } from '../../src/protocol/json-schemas.ts';
-import { request } from '../session/session.ts';
+import { read } from '../session/session.ts';
 import { CodeField } from './code-field.tsx';
 import { useDraft } from './draft.ts';
 import { Plan } from './plan.tsx';
@@ -69,7 +69,7 @@ export function Editor({ initial = example }: { readonly initial?: string }): VN
             </p>
           )}
         </div>
-        <label>
+        <label class="editor-option">
           <input type="checkbox" checked={prune} onChange={() => setPrune(!prune)} /> Prune: delete objects
           that this manifest no longer lists
         </label>
@@ -102,15 +102,15 @@ function Problems({
       {issues.length === 0 && <p class="notice bad">{message}</p>}
       {issues.map(({ path, line, message: text }, at) => (
         <div key={at} class="notice bad">
-          <div class="row spread">
-            <code>{printable(path)}</code>
-            {line !== undefined && (
-              <button type="button" class="small" onClick={() => onLine(line)}>
-                Line {line}
-              </button>
-            )}
-          </div>
-          <p>{printable(text)}</p>
+          <p>
+            {path !== '' && <code>{printable(path)}</code>}
+            {printable(text)}
+          </p>
+          {line !== undefined && (
+            <button type="button" class="small" onClick={() => onLine(line)}>
+              Line {line}
+            </button>
+          )}
         </div>
       ))}
     </div>
@@ -148,7 +148,7 @@ function useSchema(isConnected: boolean): JsonSchema | undefined {
   const [schema, setSchema] = useState<JsonSchema>();
   useEffect(() => {
     if (schema !== undefined) return;
-    request('GET', '/api/openapi.json').then(
+    read('/api/openapi.json').then(
       (text) =>
         setSchema(
           (JSON.parse(text) as { components: { schemas: { Manifest: JsonSchema } } }).components.schemas

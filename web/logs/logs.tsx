@@ -1,4 +1,4 @@
-// The merged logs of a service's replicas, or the log of a run.
+// The merged logs of a service's replicas, of a job (`job/NAME`), or of a run.
 
 import './logs.css';
 import type { VNode } from 'preact';
@@ -47,7 +47,7 @@ export function Logs(props: { readonly service: string } | { readonly run: strin
             Replica {replica} ×
           </button>
         )}
-        {'service' in props && (
+        {!source.includes('/') && (
           <select
             aria-label="Kind of log"
             value={kind}

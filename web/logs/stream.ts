@@ -11,7 +11,7 @@ import { LogBuffer } from './buffer.ts';
 const retryMs = 2_000;
 
 interface LogQuery {
-  /** The name of a service, or `run/NAME`. */
+  /** The name of a service, `job/NAME` or `run/NAME`. */
   readonly source: string;
   readonly replica: number | undefined;
   readonly tail: number;

@@ -50,6 +50,7 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
             ref={field}
             type="password"
             name="token"
+            placeholder="From orion token create"
             autocomplete="current-password"
             required
             aria-invalid={problem !== undefined}
@@ -59,8 +60,7 @@ export function Login({ notice }: { readonly notice: string | undefined }): VNod
           Log in
         </button>
         <p class="dim small">
-          Or run <code>orion ui</code>, which opens this page logged in. Administrators make tokens with{' '}
-          <code>orion token create</code>.
+          Or run <code>orion ui</code> to log in with a link.
         </p>
       </form>
     </main>

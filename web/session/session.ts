@@ -24,7 +24,7 @@ const renewEveryMs = limits.sessionIdleMs / 3;
 const renewAgainMs = 15_000;
 const startAgainMs = 1_000;
 /** Above the longest delay with which a peer answers wrong tokens. */
-const loginMs = 10_000;
+const answerMs = 10_000;
 
 export const state = new Signal<SessionState>({ kind: 'starting' });
 let timer: ReturnType<typeof setTimeout> | undefined;
@@ -44,9 +44,9 @@ export const openClient = (peers: readonly string[]): OrionClient => new OrionCl
 
 export const client = openClient([location.origin]);
 
-/** For routes that the client library does not have. It prefers the page's own peer, which alone can set the cookie. */
-export const request = (method: 'GET' | 'POST' | 'DELETE', to: string): Promise<string> =>
-  new Connection({ peers: [location.origin, ...client.peers] }, transport).text({ method, path: to });
+/** Reads a route that the client library does not have. */
+export const read = (route: string): Promise<string> =>
+  new Connection({ peers: client.peers }, transport).text({ method: 'GET', path: route });
 
 /** A WebSocket to a peer that is up. */
 export async function openSocket(to: string): Promise<WebSocket> {
@@ -88,20 +88,25 @@ export const logInWithToken = (token: string): Promise<void> => start({ authoriz
 
 export async function logOut(): Promise<void> {
   clearTimeout(timer);
-  try {
-    await request('DELETE', path);
-    leave(undefined);
-  } catch (error) {
-    if (isOrionError(error, 'UNAUTHENTICATED')) return leave(undefined);
-    const minutes = limits.sessionIdleMs / 60_000;
-    leave(
-      `The cluster could not record the logout. Close its other tabs: the session then ends within ${minutes} minutes.`,
-    );
+  if ((await tellCluster('DELETE')) !== undefined) return leave(undefined);
+  const minutes = limits.sessionIdleMs / 60_000;
+  leave(
+    `The cluster could not record the logout. Close its other tabs: the session then ends within ${minutes} minutes.`,
+  );
+}
+
+/** The answer of the first peer that succeeds, or knows that the session has ended. Only the page's own peer can set the cookie. */
+async function tellCluster(method: 'POST' | 'DELETE'): Promise<string | undefined> {
+  for (const target of new Set([location.origin, ...client.peers.map(originOf)])) {
+    const signal = AbortSignal.timeout(answerMs);
+    const answer = await transport.text({ target }, { method, path, signal }).catch(() => undefined);
+    if (answer !== undefined && (answer.status < 300 || answer.status === 401)) return answer.body;
   }
+  return undefined;
 }
 
 async function start(headers: Readonly<Record<string, string>>): Promise<void> {
-  const sent = { method: 'POST', path, headers, signal: AbortSignal.timeout(loginMs) };
+  const sent = { method: 'POST', path, headers, signal: AbortSignal.timeout(answerMs) };
   const { status, body } = await fetchHttp.text({ target: location.origin }, sent).catch((cause: unknown) => {
     throw new Error(`${location.host} does not answer. Open the dashboard on another peer.`, { cause });
   });
@@ -112,8 +117,8 @@ async function start(headers: Readonly<Record<string, string>>): Promise<void> {
 
 async function renew(): Promise<void> {
   const before = state.value;
-  const answer = await request('POST', path).catch(() => undefined);
-  if (state.value !== before) return;
+  const answer = await tellCluster('POST');
+  if (state.value !== before) return; // The session was refused, or the user logged out.
   if (answer === undefined) schedule(renew, renewAgainMs);
   else enter(answer);
 }
