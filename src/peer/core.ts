@@ -136,6 +136,9 @@ export class Core implements WriteParts {
       clock,
       events: {
         onApplied: (entry, result) => {
+          if (result?.kind === 'refused' && result.code === 'INTERNAL') {
+            options.report({ index: entry.index, error: result.message }, 'a command could not be applied');
+          }
           this.proposals.onApplied(entry, result);
           this.members.onApplied(entry);
           this.barriers.onApplied();

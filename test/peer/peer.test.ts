@@ -1,17 +1,19 @@
-// A peer judges the feature level of a write by the cluster's state, which its own may lag behind.
+// Writes that a peer cannot carry out: its answers, and its log.
 
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { Peer } from '../../src/peer/peer.ts';
+import type { PeerOptions } from '../../src/peer/peer-options.ts';
+import { Overlay } from '../../src/state/overlay.ts';
 import { emptyImage, MemoryLogStore } from '../storage/memory-log-store.ts';
 import { LoneTransport, openPeer, peerId } from './lone-peer.ts';
 
 const needsLevel2 = { kind: 'queue.batch', steps: [] } as const;
 
-async function start({ joins }: { readonly joins: boolean }): Promise<Peer> {
+async function start(options: Partial<PeerOptions>): Promise<Peer> {
   const log = new MemoryLogStore(emptyImage(peerId, asStoreId('s1')));
-  const peer = await openPeer({ log, clock: systemClock, transport: new LoneTransport(), joins });
+  const peer = await openPeer({ log, clock: systemClock, transport: new LoneTransport(), ...options });
   onTestFinished(() => peer.stop());
   await peer.start();
   return peer;
@@ -26,4 +28,19 @@ test('a peer that is up to date refuses a write above the level of the cluster',
   const peer = await start({ joins: false });
   await vi.waitFor(() => peer.readBarrier(), 60_000);
   await expect(peer.propose(needsLevel2, undefined, 60_000)).rejects.toMatchObject({ code: 'LEVEL_TOO_LOW' });
+});
+
+test('a bug in the state machine is logged, as its answer promises', async () => {
+  const report = vi.fn<PeerOptions['report']>();
+  const peer = await start({ report });
+  await vi.waitFor(() => peer.readBarrier(), 60_000);
+  const bug = vi.spyOn(Overlay.prototype, 'put').mockImplementation(() => {
+    throw new Error('boom');
+  });
+  onTestFinished(() => bug.mockRestore());
+  const { index } = await peer.propose({ kind: 'setting.put', name: 'a', data: '' }, undefined, 60_000);
+  expect(report).toHaveBeenCalledWith(
+    { index, error: expect.stringContaining('boom') },
+    'a command could not be applied',
+  );
 });
