@@ -38,11 +38,11 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     fault: 'isolate-leader',
   },
   durability: {
-    description: 'the state machine drops some writes that it acknowledges',
+    description: 'a write deletes a setting with a similar name',
     file: 'src/state/apply/setting.js',
     replace: [
       "overlay.put('setting', setting);",
-      "if (!/^set-.*7$/.test(name)) overlay.put('setting', setting);",
+      "overlay.put('setting', setting); const old = overlay.get('setting', name.slice(0, -1)); if (old) overlay.delete(old);",
     ],
     scenario: 'kill',
     fault: 'kill-leader',

@@ -5,6 +5,7 @@ import { type Entry, nowMs } from './history.ts';
 import type { Host } from './network/network.ts';
 
 const restartMs = 1_000;
+const stopMs = 90_000;
 
 export class Daemon {
   readonly id: string;
@@ -36,7 +37,9 @@ export class Daemon {
   async stop(): Promise<void> {
     this.#isWanted = false;
     if (!this.program.running) return;
+    const overdue = setTimeout(() => void this.program.kill(), stopMs);
     await this.program.kill('SIGTERM');
+    clearTimeout(overdue);
     const status = await this.program.exited;
     if (status !== 'exit code 0') this.#record(status);
   }

@@ -57,7 +57,7 @@ test.each(Object.entries(bugs))('the bug for the check %s still fits the build',
 test('a program sees the clock of its host', () => {
   const folder = mkdtempSync(join(tmpdir(), 'orion-clock-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const machines = new Machines(folder, { hasClocks: true, hasDisks: false });
+  const machines = new Machines(folder, { hasClocks: true, hasDisks: false, hasShortLogs: false });
   const host = { name: 'box', address: '127.0.0.1', prefix: [], reach: async (url: string) => url };
   const [command, ...args] = [
     ...machines.prefixOf(host),

@@ -11,11 +11,17 @@ import { Program, projectRoot } from '../e2e/program.ts';
 import type { Heal, Host } from './network/network.ts';
 
 const diskMegabytes = 2_048;
-const clockUrl = pathToFileURL(join(projectRoot, 'dist/test/chaos/shifted-clock.js')).href;
+
+/** A prefix that loads a module of preload/ into the Node program behind it. */
+function preloading(name: string): string[] {
+  const { href } = pathToFileURL(join(projectRoot, `dist/test/chaos/preload/${name}.js`));
+  return ['sh', '-c', 'export NODE_OPTIONS="$NODE_OPTIONS --import=$0" && exec "$@"', href];
+}
 
 interface Equipment {
   readonly hasClocks: boolean;
   readonly hasDisks: boolean;
+  readonly hasShortLogs: boolean;
 }
 
 export class Machines {
@@ -66,9 +72,9 @@ export class Machines {
     }
     if (this.#equipment.hasClocks) {
       this.setClock(host, 0);
-      const script = 'export NODE_OPTIONS="$NODE_OPTIONS --import=$0" && exec "$@"';
-      prefix.push('env', `CHAOS_CLOCK=${this.#clockFile(host)}`, 'sh', '-c', script, clockUrl);
+      prefix.push('env', `CHAOS_CLOCK=${this.#clockFile(host)}`, ...preloading('shifted-clock'));
     }
+    if (this.#equipment.hasShortLogs) prefix.push(...preloading('short-log'));
     return prefix;
   }
 

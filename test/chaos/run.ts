@@ -105,6 +105,7 @@ class Run {
     const machines = new Machines(this.#folder, {
       hasClocks: used.has('clock-jump'),
       hasDisks: used.has('disk-full'),
+      hasShortLogs: used.has('snapshot'),
     });
     this.#closers.push(() => machines.close());
     const [boxes, nodes] = [numbered('box', peers + 1), numbered('node', agents)];

@@ -18,8 +18,11 @@ export async function breakSyncs(pid: number, how: keyof typeof injections): Pro
   const calls = 'pwrite64,fdatasync,fsync'; // the log is written through, at positions
   const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:${injections[how]}`];
   const tracer = spawn('strace', ['-f', '-q', ...inject, '-o', '/dev/null', '-p', String(pid)]);
-  await until(`process ${pid} is traced`, () =>
-    /^TracerPid:\t[1-9]/mu.test(readFileSync(`/proc/${pid}/status`, 'utf8')),
+  await until(
+    `process ${pid} is traced`,
+    () =>
+      tracer.exitCode === 0 || // the process has ended at its first sync
+      /^TracerPid:\t[1-9]/mu.test(readFileSync(`/proc/${pid}/status`, 'utf8')),
   );
   return tracer;
 }

@@ -53,9 +53,10 @@ export const changes = {
       // A leader keeps its log for the followers that it has heard. The last of these has begun to lead without the sleeper.
       for (const peer of others.slice(0, 2)) await makeLeader(fleet, peer);
       const { log } = await fleet.until('a peer answers', () => fleet.view(others[0]));
+      // Two megabytes fill several segments (preload/short-log.ts), and give the snapshot several chunks.
+      for (const name of ['bulk-1', 'bulk-2'])
+        await fleet.insist(post('/api/apply', largeManifest(name)), others[0]);
       await fleet.until(`no log reaches back to ${sleeper.id}`, async () => {
-        for (const name of ['bulk-1', 'bulk-2'])
-          await fleet.call(post('/api/apply', largeManifest(name)), others[0]);
         const views = await Promise.all(others.map((peer) => fleet.view(peer)));
         return views.every((view) => view.log.base > log.lastIndex);
       });

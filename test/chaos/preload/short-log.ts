@@ -1,0 +1,5 @@
+// Preloaded into peers: they keep only a short log. Compactions and snapshots then happen all the time, and need no flood of writes.
+
+import { limits } from '../../../src/lib/limits.ts';
+
+Object.assign(limits, { logKeepEntries: 50, segmentBytesMax: 256 * 1024 });
