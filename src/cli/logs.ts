@@ -97,10 +97,11 @@ Ends with 1 if the log of a replica is missing because its node is disconnected;
     const shown = (line: string): string =>
       isTerminal(this.context.stdout) ? this.#levelOf(line) + escaped(withoutColours(line)) : line;
     let isEmpty = true;
-    for await (const { index, time, line, skipped, missing } of lines) {
+    for await (const { index, run, time, line, skipped, missing } of lines) {
+      const writer = run === undefined ? index : `${run}/${index}`;
       isEmpty = false;
       if (skipped === undefined && missing === undefined)
-        this.print(access ? `${shown(line)}\n` : `${index} ${time} ${shown(line)}\n`);
+        this.print(access ? `${shown(line)}\n` : `${writer} ${time} ${shown(line)}\n`);
       else this.say(`warning: ${line.replace(/^\[orion\] /, '')}`); // L1
       if (missing?.isReplaced === false) this.exitCode = exitFailed;
     }

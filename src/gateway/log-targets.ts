@@ -12,7 +12,8 @@ export interface LogTarget {
   readonly index: number;
   readonly node: string;
   readonly state: AssignmentState;
-  readonly isAttempt: boolean;
+  /** Of an attempt: the name of its run. */
+  readonly run?: string;
 }
 
 export function logTargets(view: View, subject: string): readonly LogTarget[] {
@@ -23,21 +24,20 @@ export function logTargets(view: View, subject: string): readonly LogTarget[] {
       index,
       node,
       state,
-      isAttempt: false,
     }));
   }
   const runs = kind === 'Job' ? view.runsOf(name) : [view.table('run').get(name)];
   return runs
-    .flatMap((run) => run?.status.history ?? [])
-    .filter(({ node }) => view.nodes.get(node)?.status.capabilities?.includes('jobs') !== false) // Its agent was downgraded.
+    .flatMap((run) => run?.status.history.map((attempt) => ({ run: run.metadata.name, attempt })) ?? [])
     .slice(-jobLimits.logAttemptsMax)
-    .map(({ assignment: id, task: index, node }) => ({
+    .map(({ run, attempt: { assignment: id, task: index, node } }) => ({
       id,
       index,
       node,
       state: view.assignments.get(id)?.status.state ?? 'exited',
-      isAttempt: true,
-    }));
+      run,
+    }))
+    .filter(({ node }) => view.nodes.get(node)?.status.capabilities?.includes('jobs') !== false); // Unless its agent was downgraded.
 }
 
 /** False when no further log can come. */

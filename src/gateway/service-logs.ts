@@ -176,7 +176,7 @@ class Reader {
   }
 
   #openStream(target: LogTarget, isFirst: boolean): void {
-    const { id, index, node, state, isAttempt } = target;
+    const { id, index, node, state, run } = target;
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
     if (streams === undefined) return this.#tellMissing(id, target);
     if (this.#options.openStreams() >= limits.logStreamsMax) {
@@ -196,10 +196,13 @@ class Reader {
       streams,
       (sink) =>
         streams.open(
-          { assignmentId: id, index, ...(isAttempt && { task: index }), tail, follow, select },
+          { assignmentId: id, index, ...(run !== undefined && { task: index }), tail, follow, select },
           sink,
         ),
-      (line) => seen.isNew(line),
+      (lines) =>
+        lines
+          .filter((line) => seen.isNew(line))
+          .map((line) => (run === undefined ? line : Object.assign({ run }, line))),
     );
   }
 
@@ -233,7 +236,7 @@ class Reader {
     { node, index }: { readonly node: string; readonly index: number },
     { canSelect }: LogStreams,
     open: (sink: StreamSink) => () => void,
-    isWanted: (line: LogLine) => boolean = () => true,
+    prepare = (lines: readonly LogLine[]): readonly LogLine[] => lines,
   ): void {
     if (this.#state === 'ended') return; // By a node before this one.
     if (this.#request.select !== undefined && !canSelect) return this.end(cannotSelect(node));
@@ -242,7 +245,7 @@ class Reader {
     if (this.#request.follow && !canSelect) merged.onCurrent();
     let hasEnded = false; // A session that does not take the request ends within the call.
     const close = open({
-      onLines: (lines) => merged.add(lines.filter(isWanted)),
+      onLines: (lines) => merged.add(prepare(lines)),
       onCurrent: () => merged.onCurrent(),
       onEnd: (error) => {
         hasEnded = true;

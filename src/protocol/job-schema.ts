@@ -96,7 +96,7 @@ export const jobStatusSchema = z.strictObject({
     .describe('Jobs in `after` that have succeeded since they last started this one.'),
 });
 
-export const runInputSchema = z.strictObject({
+const runInputSchema = z.strictObject({
   data: z.string().describe('The text, or the encoded bytes.'),
   encoding: z.literal('base64').optional().describe('Absent: `data` is the text itself.'),
 });

@@ -7,6 +7,8 @@ import type { LogSelection } from './log-selection.ts';
 export interface LogLine {
   /** Index of the replica that wrote it. */
   readonly index: number;
+  /** In the logs of jobs: the name of the run. `index` is then that of its task. */
+  readonly run?: string;
   /** RFC 3339: when the agent read it. */
   readonly time: string;
   readonly line: string;

@@ -84,6 +84,8 @@ test('runs fail and are cancelled, and their logs live as long as they do', asyn
   });
   await client.runJob('shell', { args: ['echo two; sleep 600'] });
   await cluster.until('both have written', async () => (await output('job/shell')).join() === 'one,two');
+  const printed = await orion(['logs', 'job/shell', '--peers', cluster.peerUrls().join(',')]);
+  expect(printed.stdout).toMatch(/^shell-1\/0 \S+ one\nshell-2\/0 \S+ two\n$/);
   await client.cancelRun('shell-2');
   await reaches('shell-2', 'cancelled');
   await client.runJob('shell', { args: ['echo three'] });
