@@ -10,6 +10,7 @@ import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
 import { benchLocked } from './locked.ts';
 import { benchLostBox } from './lost-box.ts';
+import { benchLoss, benchOutages } from './outages/outages.ts';
 import { benchPm2 } from './pm2.ts';
 import { benchProxy } from './proxy.ts';
 import { benchReads } from './reads.ts';
@@ -39,7 +40,12 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
   locked: { usage: 'locked [PAIRS] [FAILOVERS]', run: () => benchLocked(count(5), count(20, 4)) },
+  loss: {
+    usage: 'loss [ROUNDS] [PERCENT] [MAIN.JS...]',
+    run: () => benchLoss(count(10), count(30, 4), process.argv.slice(5)),
+  },
   'lost-box': { usage: 'lost-box [RUNS]', run: () => benchLostBox(count(20)) },
+  outages: { usage: 'outages [ROUNDS]', run: () => benchOutages(count(3)) },
   pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },
   proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
   reads: { usage: 'reads', run: benchReads },
