@@ -36,6 +36,7 @@ import { countRequests, metricRoutes } from './metrics.ts';
 import { nodeRoutes } from './nodes.ts';
 import { rebalanceRoutes } from './rebalance.ts';
 import { operationRoutes } from './operations.ts';
+import { pauseRoutes } from './pause.ts';
 import { queueRoutes } from './queues/queues.ts';
 import { PluginRequests } from './plugin-requests.ts';
 import { readRoutes } from './reading.ts';
@@ -172,6 +173,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   archiveRoutes(app, context);
   backupRoutes(app, context);
   clusterRoutes(app, context);
+  pauseRoutes(app, context);
   securityRoutes(app, context);
   lockingRoutes(app, context);
   metricRoutes(app, context);

@@ -343,6 +343,7 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./cluster-transfer.ts')).ClusterTransferCommand,
     words: ['peer'],
   },
+  { path: 'rehearse', load: async () => (await import('./rehearse.ts')).RehearseCommand },
   {
     path: 'cluster recover',
     load: async () => (await import('./cluster-recover.ts')).ClusterRecoverCommand,

@@ -13,6 +13,7 @@ import type {
   List,
   LossAnswer,
   MembersAnswer,
+  PauseAnswer,
   ReadyAnswer,
   RevisionView,
   TransferAnswer,
@@ -441,6 +442,11 @@ export class OrionClient {
   /** Has leadership handed over to the voter called `to`, or to the one that holds most. */
   async transferLeadership(to?: string): Promise<TransferAnswer> {
     return this.#json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
+  }
+
+  /** Freezes the leader, which resumes by itself. Throws QUORUM_AT_RISK unless the cluster can do without it. */
+  async pauseLeader(seconds: number): Promise<PauseAnswer> {
+    return this.#json({ method: 'POST', path: '/api/cluster/pause', ...jsonBody({ seconds }) });
   }
 
   /** Whether the cluster is locked, and its certificates. */

@@ -196,6 +196,12 @@ export const transferAnswerSchema = z.strictObject({
 });
 export type TransferAnswer = z.infer<typeof transferAnswerSchema>;
 
+export const pauseAnswerSchema = z.strictObject({
+  peer: z.string().describe('the leader that pauses'),
+  seconds: z.int(),
+});
+export type PauseAnswer = z.infer<typeof pauseAnswerSchema>;
+
 const peerViewSchema = z.strictObject({
   id: z.string(),
   storeId: z.string().nullable().describe('null while its disk has not been heard of'),

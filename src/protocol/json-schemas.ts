@@ -13,6 +13,7 @@ import {
   liveAnswerSchema,
   lossAnswerSchema,
   membersAnswerSchema,
+  pauseAnswerSchema,
   problemSchema,
   readyAnswerSchema,
   revisionListSchema,
@@ -77,6 +78,7 @@ const given = {
   ServiceUsage: serviceUsageSchema,
   NodeHistory: nodeHistorySchema,
   MembersAnswer: membersAnswerSchema,
+  PauseAnswer: pauseAnswerSchema,
   TransferAnswer: transferAnswerSchema,
   SecurityAnswer: securityAnswerSchema,
   InviteAnswer: inviteAnswerSchema,
@@ -135,6 +137,7 @@ const taken = {
   OfferBody: offerBodySchema,
   NewMachine: newMachineSchema,
   AddPeerBody: addSchema,
+  PauseBody: z.strictObject({ seconds: z.int().min(1).max(limits.pauseSecondsMax) }),
   TransferBody: z.strictObject({
     to: z.string().min(1).optional().describe('id of a voter; absent: the one that holds most'),
   }),

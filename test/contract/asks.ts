@@ -97,6 +97,7 @@ export function soundAsks(facts: {
     'post /api/cluster/peers': { body: { ...joiner, as: 'learner' } },
     'delete /api/cluster/peers/{id}': { path: { id: joiner.id } },
     'post /api/cluster/peers/{id}/promote': { path: { id: joiner.id } },
+    'post /api/cluster/pause': { body: { seconds: 1 } },
     'post /api/cluster/transfer': { body: {} },
   };
 }

@@ -238,6 +238,7 @@ test('a backup is whole, and the next one at the same time is busy', async () =>
 const add = 'post /api/cluster/peers';
 const promote = 'post /api/cluster/peers/{id}/promote';
 const remove = 'delete /api/cluster/peers/{id}';
+const pause = 'post /api/cluster/pause';
 const transfer = 'post /api/cluster/transfer';
 
 test('members come, change and go', async () => {
@@ -326,12 +327,22 @@ test('without a majority every peer says so, and does nothing', async () => {
   expect(contract.answering(503).length).toBeGreaterThan(10);
 });
 
+test('the leader pauses, and returns by itself', async () => {
+  const paused = await cluster.until('the leader pauses', async () => {
+    const { api } = await cluster.leader();
+    return (await contract.ask(api, pause, sound[pause])).status === 202 && api;
+  });
+  await untilAnswered(paused, 'get /api/settings', 200);
+  await cluster.ready();
+});
+
 test('the last voter stays', async () => {
   const leader = await cluster.leader();
   for (const { id } of await cluster.followers()) {
     await contract.expect(leader.api, remove, '200', { path: { id } });
   }
   await contract.expect(leader.api, remove, '409 LAST_VOTER', { path: { id: leader.id } });
+  await untilAnswered(leader.api, pause, 409);
 });
 
 test('every answer was one of the document, and everything in it was answered', () => {

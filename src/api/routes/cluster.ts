@@ -63,6 +63,16 @@ const members: readonly Route[] = [
     answers: { 200: jsonAnswer('TransferAnswer', 'another peer leads') },
     errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
+  {
+    method: 'post',
+    path: '/api/cluster/pause',
+    access: 'admin',
+    tag: 'cluster',
+    summary: 'Pause the leader for a rehearsal; other peers refuse',
+    body: { schema: 'PauseBody', required: true },
+    answers: { 202: jsonAnswer('PauseAnswer', 'the pause begins, and ends by itself') },
+    errors: ['INVALID', 'QUORUM_AT_RISK', 'NO_LEADER'],
+  },
 ];
 
 const live = (path: string): Route => ({
