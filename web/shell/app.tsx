@@ -55,7 +55,7 @@ export function App(): VNode {
           <span>Search or run a command</span> <kbd>Ctrl K</kbd>
         </button>
         <Liveness />
-        {may('developer') && (
+        {may('developer') && place.section !== 'apply' && (
           <a class="button primary" href="/apply">
             Apply
           </a>
