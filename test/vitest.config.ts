@@ -23,10 +23,9 @@ const ignored = ['dist/**', 'node_modules/**'];
 
 /**
  * These tests share their processes: to load the sources anew for each file takes longer than the tests. Files that replace modules or
- * change their process stay apart.
+ * change their process stay apart, as do folders whose harness registers its hooks when it is imported.
  */
-const sharedFolders =
-  'api|cli|client|config|control|gateway|importing|lib|packing|peer|protocol|raft|starting|state|tui';
+const sharedFolders = 'cli|client|config|control|importing|lib|packing|peer|protocol|raft|starting|state|tui';
 const shared = [`test/@(${sharedFolders})/**/*.test.ts`];
 const isolated = [
   'test/state/{hash-portions,stored}.test.ts',
