@@ -153,9 +153,9 @@ export class Fleet {
       const leader = this.peers.find(({ id }) => views.every((view) => view.leader === id));
       if (leader === undefined)
         throw new Error(`the peers follow ${views.map((view) => String(view.leader)).join(', ')}`);
-      for (const { self, alarms, peers, quorum } of views) {
+      for (const { self, alarms, peers } of views) {
         if (alarms.length > 0) throw new Error(`${self} has the alarms ${JSON.stringify(alarms)}`);
-        if (quorum.voters !== this.peers.length)
+        if (peers.length !== this.peers.length || peers.some(({ voter }) => !voter))
           throw new Error(`${self} has the members ${JSON.stringify(peers)}`);
       }
       const ready = (await this.list('nodes')).filter(({ status }) => status.state === 'ready');

@@ -13,19 +13,25 @@ import { anyPeer, type Fault, labelOf } from './fault.ts';
 
 const post = (path: string, body: object = {}): Request => ({ method: 'POST', path, body });
 
-/** Repeats a change of members until it succeeds, or `doneCode` says that an earlier attempt did. */
-function changeMembers(fleet: Fleet, request: Request, doneCode: string): Promise<unknown> {
-  return fleet.until('the members change', () =>
-    fleet.call(request).catch((error: unknown) => {
-      if (!messageOf(error).includes(doneCode)) throw error;
-    }),
-  );
+/** Repeats a change of members until it succeeds, or a refusal with `doneText` shows that an earlier attempt did. */
+function changeMembers(fleet: Fleet, request: Request, doneText: string): Promise<unknown> {
+  return fleet.until('the members change', async () => {
+    // After a committed write, an earlier attempt is either committed or gone.
+    await fleet.call({ method: 'PUT', path: '/api/settings/barrier', body: { data: '' } });
+    await fleet.call(request).catch((error: unknown) => {
+      if (!messageOf(error).includes(doneText)) throw error;
+    });
+  });
 }
 
 async function add(fleet: Fleet, joiner: Daemon, { replace }: { readonly replace: boolean }): Promise<void> {
   await fleet.until(`${joiner.id} listens`, () => fleet.view(joiner));
   const body = { id: joiner.id, ...fleet.addressesOf(joiner.host), replace };
-  await changeMembers(fleet, post('/api/cluster/peers', body), 'ALREADY_MEMBER');
+  await changeMembers(
+    fleet,
+    post('/api/cluster/peers', body),
+    replace ? 'nothing to replace' : 'ALREADY_MEMBER',
+  );
 }
 
 const removal = ({ id }: Daemon): Request => ({ method: 'DELETE', path: `/api/cluster/peers/${id}` });

@@ -14,7 +14,7 @@ const liveKeys = 3;
 const keyLifePeriods = 15;
 const unknownWritesMax = 2;
 
-export type RegisterRequest =
+type RegisterRequest =
   | { readonly kind: 'read' }
   | { readonly kind: 'put'; readonly condition: Condition; readonly value: string }
   | { readonly kind: 'delete'; readonly condition: Condition };
