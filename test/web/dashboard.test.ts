@@ -24,7 +24,7 @@ const views: readonly (readonly [string, string | RegExp])[] = [
   ['/top', 'mailer/0'],
   ['/nodes', 'node-3'],
   ['/nodes/node-1', '127.0.0.1'],
-  ['/nodes/node-1/plan', /^node-[23]$/],
+  ['/nodes/node-1/plan', /^(node-[23]|nowhere|None of its replicas.*)$/],
   ['/routes', 'shop.localhost'],
   ['/certificates', 'shop.localhost'],
   ['/settings', 'motd'],

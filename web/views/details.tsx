@@ -27,6 +27,17 @@ function sectionsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
   return sections;
 }
 
+/** Only in fields that hold times: commands and output stay as they are. A field without a name continues the one before. */
+function localized(fields: readonly Line[]): readonly Line[] {
+  let name = '';
+  return fields.map((line) => {
+    name = line[0]?.text.trim() || name;
+    return /tick|^Started$/i.test(name)
+      ? line.map(({ text, tone }) => ({ text: withLocalTimes(text), tone }))
+      : line;
+  });
+}
+
 export function Details({ subject }: About): VNode {
   const object = objectOf(store.world, subject);
   useCurrentUsage(object?.kind === 'Node' && object.status.capacity.gpus !== undefined);
@@ -36,9 +47,9 @@ export function Details({ subject }: About): VNode {
     <div class="cards wide">
       <Panel title="Details">
         <dl class="facts">
-          {fields.map(([name, ...value]) => [
+          {localized(fields).map(([name, ...value]) => [
             name?.text.trim() && <dt>{printable(name.text)}</dt>,
-            <dd>{spans(value.map(({ text, tone }) => ({ text: withLocalTimes(text), tone })))}</dd>,
+            <dd>{spans(value)}</dd>,
           ])}
         </dl>
       </Panel>
