@@ -128,7 +128,9 @@ function Suggestions({
 }): VNode {
   const { suggestions, chosen, column } = menu;
   const box = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => void box.current?.scrollIntoView({ block: 'nearest' }), [menu]);
+  useLayoutEffect(() => {
+    box.current?.scrollIntoView({ block: 'nearest' });
+  }, [menu]);
   const first = Math.max(0, chosen + 1 - suggestionsShown);
   return (
     <div

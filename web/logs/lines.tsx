@@ -1,7 +1,7 @@
 // The scrolling list of a log. Rows have one height, and only those near the viewport are in the document.
 
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
 import { levelOf, type LogLevel } from '../../src/protocol/log-level.ts';
 import type { LogLine } from '../../src/protocol/logs.ts';
@@ -81,6 +81,10 @@ export function Lines({ buffer, isFollowing, onFollow, emptyText }: LinesProps):
 }
 
 function Line({ line, buffer }: { readonly line: LogLine; readonly buffer: LogBuffer }): VNode {
+  return useMemo(() => rowOf(line, buffer), [line, buffer.shown]); // A new search replaces `shown`.
+}
+
+function rowOf(line: LogLine, buffer: LogBuffer): VNode {
   const { index, time, skipped, missing } = line;
   const date = new Date(time);
   const tone = (skipped ?? missing) === undefined ? levelTones[levelOf(line.line) ?? 'info'] : 'warn';

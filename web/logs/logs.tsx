@@ -72,9 +72,6 @@ export function Logs(props: { readonly service: string } | { readonly run: strin
         <button type="button" aria-pressed={isFollowing} onClick={() => setFollowing(!isFollowing)}>
           Follow
         </button>
-        <button type="button" disabled={shown.length === 0} onClick={() => download(source, shown)}>
-          Download
-        </button>
       </div>
       {problem !== undefined && (
         <p class="notice warn" role="alert">
@@ -87,11 +84,21 @@ export function Logs(props: { readonly service: string } | { readonly run: strin
         onFollow={setFollowing}
         emptyText={all.length === 0 ? noLines : 'No line matches the search.'}
       />
-      <p class="dim small">
-        {search !== '' && `${shown.length.toLocaleString()} of `}
-        {all.length.toLocaleString()} {all.length === 1 ? 'line' : 'lines'}
-        {buffer.dropped > 0 && ', older ones were dropped'}
-      </p>
+      <div class="row spread small">
+        <p class="dim">
+          {search !== '' && `${shown.length.toLocaleString()} of `}
+          {all.length.toLocaleString()} {all.length === 1 ? 'line' : 'lines'}
+          {buffer.dropped > 0 && ', older ones were dropped'}
+        </p>
+        <button
+          type="button"
+          class="quiet"
+          disabled={shown.length === 0}
+          onClick={() => download(source, shown)}
+        >
+          Download
+        </button>
+      </div>
     </section>
   );
 }

@@ -20,7 +20,11 @@ export function redirectInlineStyles(): () => void {
 function asStyleSheet(element: HTMLElement): HTMLElement {
   const sheet = new CSSStyleSheet();
   document.adoptedStyleSheets.push(sheet);
-  return Object.defineProperty(element, 'textContent', { set: (css: string) => sheet.replaceSync(css) });
+  return Object.defineProperty(element, 'textContent', {
+    set: (css: string) => {
+      sheet.replaceSync(css);
+    },
+  });
 }
 
 function setAttribute(this: HTMLElement, name: string, value: string): void {

@@ -1,0 +1,215 @@
+// The dashboard's side of the API: its files, the pages that may call a peer, and sessions.
+
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import type { FastifyInstance } from 'fastify';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { buildApi } from '../../src/api/api.ts';
+import { createBodies } from '../../src/api/bodies.ts';
+import { everyone } from '../../src/api/callers.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Token } from '../../src/protocol/objects.ts';
+import { loginFragment } from '../../src/protocol/sessions.ts';
+import type { LoginLink, SessionAnswer } from '../../src/protocol/tokens.ts';
+import { SessionSeal } from '../../src/security/session-seal.ts';
+import { setting } from '../cli/objects.ts';
+import { FakeClock } from '../lib/fake-clock.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+import { FakeControlPlane } from './fake-control-plane.ts';
+import { noArchives } from './no-archives.ts';
+import { noPlan } from './no-plan.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
+
+type Headers = Record<string, string>;
+
+const token: Token = { ...setting('ann', ''), kind: 'Token', spec: { role: 'developer' } };
+const bearer = { authorization: 'Bearer good' };
+
+let peer: FakeControlPlane;
+let clock: FakeClock;
+let app: FastifyInstance;
+let keys: Buffer[];
+let isLocked: boolean;
+
+beforeEach(async () => {
+  const folder = await tempDirectory();
+  mkdirSync(join(folder, 'web/assets'), { recursive: true });
+  writeFileSync(join(folder, 'web/index.html'), 'page');
+  writeFileSync(join(folder, 'web/assets/a.js'), 'script');
+  writeFileSync(join(folder, 'outside.js'), 'outside');
+  peer = new FakeControlPlane();
+  peer.view.tableOf('token').rows.set('ann', token);
+  clock = new FakeClock();
+  keys = [randomBytes(32)];
+  isLocked = true;
+  ({ app } = buildApi({
+    access: {
+      ...everyone,
+      isLocked: () => isLocked,
+      verifyToken: async (text) => (text === 'good' ? { name: 'ann', uid: token.metadata.uid } : undefined),
+      sessionSeal: new SessionSeal(() => keys),
+    },
+    dashboardFolder: join(folder, 'web'),
+    controlPlane: peer,
+    bodies: createBodies(),
+    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
+    logs: { open: () => () => {} },
+    planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
+    allowedHosts: [],
+    clock,
+    log: () => {},
+  }));
+  // Injected requests never close their sockets, which cannot be cut.
+  app.addHook('onResponse', async ({ raw }) => void raw.socket.emit('close'));
+});
+
+afterEach(() => app.close());
+
+const get = (url: string, headers: Headers = {}) => app.inject({ url, headers });
+const post = (url: string, headers: Headers) => app.inject({ method: 'POST', url, headers });
+const statusFor = async (headers: Headers): Promise<number> => (await get('/api/whoami', headers)).statusCode;
+
+async function logIn(headers: Headers = bearer): Promise<{ cookie: Headers; ticket: Headers }> {
+  const answer = await post('/api/session', headers);
+  expect(answer.statusCode).toBe(200);
+  return {
+    cookie: { cookie: `other=1; ${String(answer.headers['set-cookie']).split(';')[0]}` },
+    ticket: { authorization: `Ticket ${answer.json<SessionAnswer>().ticket}` },
+  };
+}
+
+const linkCode = async (): Promise<string> =>
+  (await post('/api/session/links', bearer)).json<LoginLink>().path.replace(`/${loginFragment}`, '');
+
+describe('files', () => {
+  test.each([
+    ['/', '*/*', 200],
+    ['/services/web.js/logs?search=x', '*/*', 200],
+    ['/unknown', 'text/html', 200],
+    ['/unknown', '*/*', 404],
+    ['/api/unknown', 'text/html', 404],
+    ['/assets/old.js', 'text/html', 404],
+    ['/assets/..%2f..%2foutside.js', '*/*', 404],
+  ])('without a token, %s for %s gives %i', async (url, accept, status) => {
+    const { statusCode, body } = await get(url, { accept });
+    expect([statusCode, body === 'page']).toEqual([status, status === 200]);
+  });
+
+  test('assets are compressed and cached; the page is revalidated, with the current peers in its policy', async () => {
+    const asset = await get('/assets/a.js', { 'accept-encoding': 'gzip, br' });
+    expect(gunzipSync(asset.rawPayload).toString()).toBe('script');
+    expect(asset.headers['cache-control']).toContain('immutable');
+    const { etag } = (await get('/')).headers;
+    peer.peerApis = () => ['http://pi-2:6060', 'http://[fd00::3]:7070'];
+    const { statusCode, headers } = await get('/', { 'if-none-match': String(etag) });
+    expect([statusCode, headers['cache-control']]).toEqual([304, 'no-cache']);
+    expect(headers['content-security-policy']).toContain(
+      "connect-src 'self' https://pi-2:6060 wss://pi-2:6060 https://*:7070 wss://*:7070;",
+    );
+  });
+});
+
+describe('origins', () => {
+  test.each([
+    ['http://localhost:9000', 'Mozilla/5.0', 200, false], // its own page, through a forwarded port
+    ['http://localhost:6061', 'Mozilla/5.0', 200, true],
+    ['http://localhost:3000', 'Mozilla/5.0', 403, false],
+    ['http://other.example:6061', 'Mozilla/5.0', 403, false],
+    ['null', 'Mozilla/5.0', 403, false],
+    ['http://localhost:3000', 'a-program', 200, false],
+  ])('an open cluster answers %s in %s with %i', async (origin, agent, status, isShared) => {
+    isLocked = false;
+    const { statusCode, headers } = await post('/api/session', {
+      host: 'localhost:9000',
+      origin,
+      'user-agent': agent,
+    });
+    expect([statusCode, 'access-control-allow-origin' in headers]).toEqual([status, isShared]);
+  });
+
+  test('a locked cluster accepts the ticket from the page of another peer, and never the cookie', async () => {
+    const { cookie, ticket } = await logIn();
+    const origin = 'https://pi-2.local:6061';
+    const { statusCode, headers } = await get('/api/whoami', { ...ticket, origin });
+    expect([statusCode, headers['access-control-allow-origin']]).toEqual([200, origin]);
+    expect(await statusFor({ ...cookie, origin })).toBe(401);
+    expect(await statusFor({ ...cookie, 'sec-fetch-site': 'same-site' })).toBe(401);
+    expect(await statusFor({ ...cookie, 'sec-fetch-site': 'same-origin' })).toBe(200);
+  });
+});
+
+describe('sessions', () => {
+  test('a session ends without renewal, and with renewals after its life; neither needs a quorum', async () => {
+    peer.barrierFailure = 'NO_QUORUM';
+    const first = await logIn();
+    let { cookie } = first;
+    const stepMs = limits.sessionIdleMs / 2;
+    for (let ageMs = stepMs; ageMs < limits.sessionLifeMs; ageMs += stepMs) {
+      clock.skip(stepMs);
+      ({ cookie } = await logIn(cookie));
+    }
+    expect([await statusFor(first.cookie), await statusFor(first.ticket)]).toEqual([401, 401]);
+    clock.skip(stepMs);
+    expect(await statusFor(cookie)).toBe(401);
+    expect(peer.proposed).toEqual([]);
+  });
+
+  test('a logout removes the cookie, even if the cluster cannot record it', async () => {
+    const { cookie } = await logIn();
+    peer.failures.push('NO_QUORUM');
+    const { statusCode, headers } = await app.inject({
+      method: 'DELETE',
+      url: '/api/session',
+      headers: cookie,
+    });
+    expect([statusCode, headers['set-cookie']]).toEqual([503, expect.stringContaining('=; Max-Age=0;')]);
+  });
+
+  test('a page hears without delay that its session has ended, however often it asks', async () => {
+    for (let i = 0; i < 10; i += 1) expect(await statusFor({ authorization: 'Ticket old' })).toBe(401);
+  });
+
+  test('a link does nothing but log in, and a session makes no links', async () => {
+    const code = await linkCode();
+    for (const scheme of ['Link', 'Ticket'])
+      expect(await statusFor({ authorization: `${scheme} ${code}` })).toBe(401);
+    peer.answer = () => ({ kind: 'done' });
+    const { ticket } = await logIn({ authorization: `Link ${code}` });
+    expect((await post('/api/session/links', ticket)).statusCode).toBe(403);
+  });
+
+  test('a link is refused when another request used it first, and after its time', async () => {
+    const link = { authorization: `Link ${await linkCode()}` };
+    peer.answer = () => ({ kind: 'refused', code: 'CONFLICT', message: '', issues: [] });
+    expect((await post('/api/session', link)).statusCode).toBe(401);
+    peer.answer = () => ({ kind: 'done' });
+    clock.skip(limits.loginLinkMs);
+    expect((await post('/api/session', link)).statusCode).toBe(401);
+  });
+
+  test('a session outlives a rotation of keys until the earlier key is forgotten', async () => {
+    const { ticket } = await logIn();
+    keys.push(randomBytes(32));
+    expect(await statusFor(ticket)).toBe(200);
+    keys.shift();
+    expect(await statusFor(ticket)).toBe(401);
+  });
+
+  test('a peer that lacks the token or the keys after a restart logs nobody out', async () => {
+    const { ticket } = await logIn();
+    peer.view.tableOf('token').rows.clear();
+    peer.barrierFailure = 'NO_LEADER';
+    expect(await statusFor(ticket)).toBe(503);
+    peer.barrierFailure = undefined;
+    expect(await statusFor(ticket)).toBe(401);
+    keys = [];
+    expect(await statusFor(ticket)).toBe(503);
+  });
+});

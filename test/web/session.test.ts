@@ -1,0 +1,304 @@
+// Login, editor, logs, terminal and failover of the dashboard, in Chromium against a locked cluster.
+// Each peer has an address of its own, so that the browser treats them as different sites.
+//
+// WEB_LOG_LINES=100000 runs the test of logs with that many lines. WEB_FIGURES=1 prints frame and failover times.
+// WEB_SHOTS=FOLDER saves each checked screen in light, dark and at 360 px.
+
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { OrionClient } from '../../src/client/index.ts';
+import { present } from '../../src/lib/assert.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { orion } from '../cli/terminal.ts';
+import type { Cluster } from '../e2e/cluster.ts';
+import { startLocked, tokenFor } from '../e2e/locked.ts';
+import { hasChromium, launchBrowser, openTab, type Tab, violations } from './browser.ts';
+
+const { WEB_LOG_LINES = '4000', WEB_FIGURES, WEB_SHOTS } = process.env;
+const logLines = Number(WEB_LOG_LINES);
+const replicas = Math.max(2, Math.ceil(logLines / limits.logTailLinesMax));
+
+/** Writes its share of the lines, and replica 0 then whatever a test puts into the file `say`. */
+const talker = `
+  import { existsSync, readFileSync, rmSync } from 'node:fs';
+  for (let i = 1; i <= ${logLines / replicas}; i += 1) console.log('GET /orders/' + i + ' 200 in ' + (i % 37) + ' ms');
+  setInterval(() => {
+    const text = process.env.ORION_REPLICA_INDEX === '0' && existsSync('say') && readFileSync('say', 'utf8');
+    if (text) { rmSync('say'); console.log(text); }
+  }, 20);`;
+
+let cluster: Cluster;
+let browser: Browser;
+let client: OrionClient;
+let credentials: { readonly ca: string; readonly token: string };
+let home: string;
+const tabs: Tab[] = [];
+
+const say = (text: string): void => writeFileSync(join(cluster.folder, 'services/talk/say'), text);
+const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+const statusOf = (page: Page, path: string, method = 'GET'): Promise<number> =>
+  page.evaluate(`fetch('${path}', { method: '${method}' }).then(({ status }) => status)`);
+
+function figure(text: string): void {
+  if (WEB_FIGURES !== undefined) process.stdout.write(`${text}\n`);
+}
+
+async function newPage(): Promise<Page> {
+  const tab = await openTab(browser);
+  tabs.push(tab);
+  return tab.page;
+}
+
+async function logIn(page: Page, token: string): Promise<void> {
+  await page.getByLabel('Access token').fill(token);
+  await button(page, 'Log in').click();
+}
+
+async function open(path: string, token = credentials.token): Promise<Page> {
+  const page = await newPage();
+  await page.goto(home + path);
+  await logIn(page, token);
+  await button(page, 'Log out').waitFor();
+  return page;
+}
+
+async function checkScreen(page: Page, name: string): Promise<void> {
+  for (const look of WEB_SHOTS === undefined ? [] : ['phone', 'dark', 'light']) {
+    await page.setViewportSize({ width: look === 'phone' ? 360 : 1280, height: 800 });
+    await page.emulateMedia({ colorScheme: look === 'dark' ? 'dark' : 'light' });
+    expect(await violations(page)).toEqual([]);
+    await page.screenshot({ path: `${WEB_SHOTS}/${name}-${look}.png`, fullPage: true });
+  }
+  expect(await violations(page)).toEqual([]);
+}
+
+async function connect(page: Page): Promise<void> {
+  await button(page, 'Connect').click();
+  await see(page, 'Connected to talk/');
+}
+
+describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
+  beforeAll(async () => {
+    const started = await startLocked({ hosts: ['127.0.0.1', '127.0.0.2', '127.0.0.3'] });
+    ({ cluster } = started);
+    credentials = { ca: started.signer.certificate, token: await tokenFor(cluster, 'ann') };
+    client = new OrionClient({ peers: cluster.peerUrls(), ...credentials, deadlineMs: 60_000 });
+    home = cluster.peer('peer-1').api.replace('http:', 'https:');
+    const manifest = cluster.manifest('talk', [
+      { name: 'talk', script: talker, replicas, env: { HISTFILE: '' } },
+    ]);
+    await client.apply(JSON.stringify(manifest), { format: 'json' });
+    browser = await launchBrowser();
+    await cluster.untilRuns('talk', replicas);
+  });
+
+  afterEach(async () => {
+    const closed = tabs.splice(0);
+    await Promise.all(closed.map(({ page }) => page.context().close()));
+    const errors = closed.flatMap((tab) => tab.errors);
+    if (errors.length > 0) throw new Error(errors.join('\n'));
+  });
+
+  afterAll(async () => {
+    await cluster.stop();
+    await browser.close();
+  });
+
+  test('a token starts a session that is renewed and survives a reload, until the logout', async () => {
+    const page = await newPage();
+    const cookies = () => page.context().cookies();
+    await page.clock.install();
+    await page.goto(`${home}/services/talk`);
+    await logIn(page, 'not.a.token');
+    await see(page, 'This token is not valid');
+    await checkScreen(page, 'login');
+    await logIn(page, credentials.token);
+    await page.getByRole('heading', { name: 'talk' }).waitFor();
+    const first = await cookies();
+    expect(first).toMatchObject([{ httpOnly: true, secure: true, sameSite: 'Strict' }]);
+    expect(JSON.stringify(await page.context().storageState())).not.toContain(credentials.token);
+
+    await page.clock.fastForward(limits.sessionIdleMs / 2);
+    await cluster.until('the cookie is renewed', async () => (await cookies())[0]?.value !== first[0]?.value);
+    await page.reload();
+    await button(page, 'Log out').click();
+    await see(page, 'Log in to orion');
+    await page.context().addCookies(first);
+    await cluster.until('a copy of it is refused', async () => (await statusOf(page, '/api/whoami')) === 401);
+  });
+
+  test('the link of `orion ui` logs in once, on whichever peer', async () => {
+    const env = { ORION_TOKEN: credentials.token, ORION_CA: credentials.ca };
+    const { stdout } = await orion(['ui', '--print', '--peers', cluster.peer('peer-2').api], env);
+    const link = new URL(stdout);
+    const page = await newPage();
+    await page.goto(link.href);
+    await button(page, 'Log out').waitFor();
+    expect(page.url()).toBe(`${link.origin}/`);
+    await page.goto(`${home}/${link.hash}`);
+    await see(page, 'This link was used already');
+  });
+
+  test('a read-only session cannot write, and ends when its token is revoked', async () => {
+    const { token } = await client.createToken({ name: 'guest', role: 'readonly' });
+    await new OrionClient({ peers: [home], ...credentials }).get('tokens', 'guest'); // This peer has it now.
+    const page = await open('/services/talk/logs', token);
+    await see(page, 'GET /orders/');
+    expect(await statusOf(page, '/api/services/talk', 'DELETE')).toBe(403);
+    await client.delete('tokens', 'guest');
+    await see(page, 'Your session has ended');
+  });
+
+  test('a page on another port of the same host can neither read nor write with the cookie', async () => {
+    const { certificates = [], privateKey } = present(cluster.security, 'the cluster is locked');
+    const site = createServer({ cert: certificates.join('\n'), key: privateKey }, (_request, response) =>
+      response.end('another site'),
+    );
+    await once(site.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void site.close());
+    const attempts = `Promise.all([
+      fetch('${home}/api/services', { credentials: 'include' }).then(({ ok }) => ok, () => false),
+      new Promise((resolve) => Object.assign(new WebSocket('${home.replace('http', 'ws')}/api/watch'), {
+        onopen: () => resolve(true),
+        onerror: () => resolve(false),
+      })),
+    ])`;
+    const page = await open('/');
+    expect(await page.evaluate(attempts)).toEqual([true, true]);
+    await page.goto(`https://127.0.0.1:${(site.address() as AddressInfo).port}`);
+    expect(await page.evaluate(attempts)).toEqual([false, false]);
+    await page.evaluate(
+      `fetch('${home}/api/services/talk/stop', { method: 'POST', mode: 'no-cors', credentials: 'include' }).catch(() => {})`,
+    );
+    expect((await client.get('services', 'talk')).spec.stopped).toBeUndefined();
+  });
+
+  test('the editor completes and validates, and applies only the plan that the user saw', async () => {
+    const page = await open('/apply');
+    const field = page.getByRole('textbox', { name: 'Manifest' });
+    await see(page, 'Ctrl Space');
+    await field.fill((await field.inputValue()).replace(/\s+replicas: 1\n/, ''));
+    await page.keyboard.type('\nre');
+    await page.getByRole('option', { name: /^resources/ }).waitFor();
+    await checkScreen(page, 'completion');
+    await page.keyboard.type('p\nx');
+    await button(page, 'Line 10').waitFor();
+    await checkScreen(page, 'problems');
+    await page.keyboard.press('Backspace');
+    await page.keyboard.type('0');
+    await button(page, 'Plan').click();
+    await button(page, 'Apply').click();
+    await page.getByRole('link', { name: 'service/clock' }).waitFor();
+
+    await field.fill((await field.inputValue()).replace('replicas: 0', 'replicas: 2'));
+    await button(page, 'Plan').click();
+    await see(page, '- spec.replicas: 0');
+    await checkScreen(page, 'plan');
+    await client.scale('clock', 1);
+    await button(page, 'Apply').click();
+    await see(page, '- spec.replicas: 1');
+    expect((await client.get('services', 'clock')).spec.replicas).toBe(1);
+    await button(page, 'Apply').click();
+    await page.getByRole('heading', { name: 'Applied' }).waitFor();
+    expect((await client.get('services', 'clock')).spec.replicas).toBe(2);
+  });
+
+  test('logs are merged, followed and searched, and show markup and escapes as text', async () => {
+    const page = await open('/services/talk/logs?tail=10000');
+    // At least: an election may add a line of orion's own.
+    const untilLines = (count: number): Promise<boolean> =>
+      cluster.until(`the page has ${count} lines`, async () => {
+        const text = await page.getByText(/^[\d,]+ lines?$/).innerText();
+        return Number(text.replaceAll(/\D/g, '')) >= count;
+      });
+    await untilLines(logLines);
+    say('<img src=x onerror=alert(1)> \x1b[31mred');
+    await see(page, '<img src=x onerror=alert(1)> \\e[31mred');
+    expect(await page.locator('.log-line').count()).toBeLessThan(100);
+
+    await page.getByRole('log').press('Home');
+    await see(page, 'GET /orders/1 200');
+    say('{"level":"error","msg":"late"}');
+    await untilLines(logLines + 2);
+    expect(await button(page, 'Follow').getAttribute('aria-pressed')).toBe('false');
+    for (const pixels of WEB_FIGURES === undefined ? [] : [100, logLines / 4]) {
+      figure(`${(await frameMs(page, pixels)).toFixed(1)} ms per frame of ${pixels} px`);
+    }
+    await button(page, 'Follow').click();
+    await see(page, '"late"');
+
+    await page.getByLabel('Search logs').fill('ORDERS/77 ');
+    await see(page, new RegExp(`^${replicas} of .* lines$`));
+    expect(new Set(await page.locator('.log-replica').allTextContents()).size).toBe(replicas);
+    await checkScreen(page, 'logs');
+  });
+
+  test('the terminal runs a shell with colours under the strict policy, and tells its exit code', async () => {
+    const page = await open('/services/talk/exec?replica=1');
+    await connect(page);
+    await page.keyboard.insertText(
+      String.raw`printf '\033[38;2;255;200;0m%s\033[0m\n' is-$ORION_REPLICA_INDEX`,
+    );
+    await page.keyboard.press('Enter');
+    await see(page, 'is-1');
+    const style = `getComputedStyle([...document.querySelectorAll('.xterm-rows span')].find((one) => one.textContent === 'is-1'))`;
+    expect(await page.evaluate(`[${style}.color, ${style}.display]`)).toEqual([
+      'rgb(255, 200, 0)',
+      'inline-block',
+    ]);
+    await page.keyboard.type('exit 3\n');
+    await see(page, 'exited with code 3');
+    await checkScreen(page, 'terminal');
+  });
+
+  test.each(['pause', 'kill'] as const)(
+    'after a %s of its peer, the page goes on with another one',
+    async (fault) => {
+      await cluster.ready();
+      const peer = cluster.peer('peer-1');
+      const page = await open('/services/talk/exec');
+      await button(page, 'Connect').waitFor();
+      await page.getByRole('link', { name: 'Logs', exact: true }).click();
+      await see(page, 'GET /orders/');
+      const role = (await cluster.leader()) === peer ? 'leader' : 'follower';
+      const startMs = performance.now();
+      page.on('response', (response) => {
+        if (!response.url().includes('/api/watch') || !response.ok()) return;
+        figure(`watch moved ${Math.round(performance.now() - startMs)} ms after a ${fault} of the ${role}`);
+      });
+      await peer[fault]();
+      if (fault === 'pause') onTestFinished(() => peer.resume());
+      say(`after the ${fault}`);
+      await see(page, `after the ${fault}`);
+      if (fault === 'pause') return;
+
+      await page.goBack();
+      await connect(page);
+      await button(page, 'Log out').click();
+      await see(page, 'Log in to orion');
+      expect(await page.getByText('could not record').count()).toBe(0);
+    },
+  );
+});
+
+/** Processor time of the page's main thread per frame, while it scrolls by `pixels` in each. */
+async function frameMs(page: Page, pixels: number): Promise<number> {
+  const frames = 50;
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
+  await page.evaluate(`(async () => {
+    for (let i = 0; i < ${frames}; i += 1) {
+      document.querySelector('[role=log]').scrollBy(0, ${pixels});
+      await new Promise(requestAnimationFrame);
+    }
+  })()`);
+  const { metrics } = await devtools.send('Performance.getMetrics');
+  await devtools.detach();
+  return ((metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN) * 1_000) / frames;
+}
