@@ -489,10 +489,10 @@ const bans: readonly Ban[] = [
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
     // Health checks, hooks, webhooks and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
-    // has nothing yet to prove who it is.
+    // has nothing yet to prove who it is. A browser secures its WebSockets itself.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/(http|node-http|sockets)|src\/security\/(peer-call|dialling)|src\/proxy\/dialler|src\/plugins\/notify\/webhook|agent\/(checks\/loopback-probes|containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
+      !/^(src\/lib\/(http|node-http|sockets)|src\/security\/(peer-call|dialling)|src\/proxy\/dialler|web\/session\/session|src\/plugins\/notify\/webhook|agent\/(checks\/loopback-probes|containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
         file,
       ),
     pattern:
