@@ -6,6 +6,7 @@ import { systemClock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
+import { nodeHttp } from '../../lib/node-http.ts';
 import { requireSpareVoter } from '../../protocol/rehearsal.ts';
 import { trackEffects } from './effects.ts';
 import { type ProbeResult, startProbe } from './probe.ts';
@@ -41,11 +42,9 @@ export async function dispensableLeader(client: OrionClient): Promise<string> {
 }
 
 export async function requestUrl(url: string): Promise<void> {
-  const { status, body } = await fetch(url, {
-    redirect: 'manual',
-    signal: AbortSignal.timeout(urlTimeoutMs),
-  });
-  await body?.cancel();
+  const { origin, pathname, search } = new URL(url);
+  const signal = AbortSignal.timeout(urlTimeoutMs);
+  const { status } = await nodeHttp.text({ target: origin }, { path: pathname + search, signal });
   if (status >= 400) throw new Error(`status ${status}`);
 }
 
