@@ -12,8 +12,9 @@ import type { Clock } from '../lib/clock.ts';
 import { limits } from '../lib/limits.ts';
 import type { PeerIdentity, PeerMessage } from '../peer/ports.ts';
 import type { Connection, EndedBy } from './connection.ts';
+import { Detours } from './detours.ts';
 import { encodeFrame } from './frames.ts';
-import { purposes, queueBytesMax, type Purpose } from './handshake.ts';
+import { hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
 import { asFields } from './shapes.ts';
 import { inProtocol, parsePeerMessage } from './wire.ts';
 
@@ -40,6 +41,8 @@ export class Link {
   readonly sinceMs: number;
   readonly #options: LinkOptions;
   readonly #silentPings: Record<Purpose, number> = { control: 0, data: 0, snapshot: 0 };
+  /** Undefined with an older peer. */
+  readonly #detours: Detours | undefined;
   #cancelPing: () => void = () => {};
   #ended = false;
 
@@ -48,6 +51,13 @@ export class Link {
     this.attempt = options.attempt;
     this.sinceMs = options.clock.monotonicMs();
     this.#options = options;
+    if (!hasDetours(options.protocol)) return;
+    this.#detours = new Detours({
+      clock: options.clock,
+      send: (via, frame) => void options.connections[via].send(frame, limits.detourKeptBytesMax),
+      deliver: (value) => this.#onFrame(value),
+      onInvalid: () => this.close('sent an invalid copy of a message'),
+    });
   }
 
   get isEncrypted(): boolean {
@@ -61,7 +71,8 @@ export class Link {
     this.#pingLater();
     for (const purpose of purposes) {
       connections[purpose].establish({
-        onFrame: (value) => this.#onFrame(value),
+        onFrame: (value) =>
+          this.#detours === undefined ? this.#onFrame(value) : this.#detours.onFrame(purpose, value),
         onEnd: (reason, by) => this.#close(reason, by),
       });
     }
@@ -70,8 +81,10 @@ export class Link {
   /** Queued, or dropped and false. */
   send(message: PeerMessage): boolean {
     const purpose = purposeOf(message);
-    const known = inProtocol(message, this.#options.protocol);
-    return this.#options.connections[purpose].send(encodeFrame(known), queueBytesMax[purpose]);
+    const frame = encodeFrame(inProtocol(message, this.#options.protocol));
+    const isQueued = this.#options.connections[purpose].send(frame, queueBytesMax[purpose]);
+    if (isQueued) this.#detours?.onSent(purpose, frame);
+    return isQueued;
   }
 
   close(reason: string): void {
@@ -82,6 +95,7 @@ export class Link {
     if (this.#ended) return;
     this.#ended = true;
     this.#cancelPing();
+    this.#detours?.stop();
     for (const purpose of purposes) this.#options.connections[purpose].close(reason);
     this.#options.onEnd(reason, by);
   }
@@ -107,12 +121,19 @@ export class Link {
   #ping(): void {
     for (const purpose of purposes) {
       const connection = this.#options.connections[purpose];
-      const silent = connection.takeHeard() ? 0 : this.#silentPings[purpose] + 1;
-      if (silent >= limits.linkSilentPingsMax) return this.close('silent for too long');
-      this.#silentPings[purpose] = silent;
-      connection.send(ping, queueBytesMax[purpose]);
+      this.#silentPings[purpose] = connection.takeHeard() ? 0 : this.#silentPings[purpose] + 1;
     }
+    if (this.#isSilent()) return this.close('silent for too long');
+    const frame = this.#detours?.ping() ?? ping;
+    for (const purpose of purposes) this.#options.connections[purpose].send(frame, queueBytesMax[purpose]);
     this.#pingLater();
+  }
+
+  /** Under packet loss a new link takes many tries, so a link that still has a detour is kept for longer. */
+  #isSilent(): boolean {
+    const counts = Object.values(this.#silentPings);
+    const hasDetour = this.#detours !== undefined && Math.min(...counts) < limits.linkSilentPingsMax;
+    return Math.max(...counts) >= (hasDetour ? limits.detourSilentPingsMax : limits.linkSilentPingsMax);
   }
 }
 

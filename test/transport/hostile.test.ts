@@ -105,7 +105,7 @@ test('a message in the name of another store ends the link unread', async () => 
 });
 
 test('a peer that does not read costs no more than the bound of its queue', async () => {
-  const { a, b, proxy } = await throughProxy();
+  const { a, b, proxy } = await throughProxy(new ManualClock()); // silence must not end the link
   proxy.freeze();
   const bytes = 1024 * 1024;
   // What a kernel and a proxy may hold of one connection beside the queue; far below what is offered.

@@ -103,7 +103,9 @@ export class Rehearsal {
       say(`${fault}; observing`);
       await sleep(forMs, undefined, { signal });
     } finally {
-      probes = await Promise.all(running.map(async ({ target, stop }) => ({ target, ...(await stop()) })));
+      probes = await Promise.all(
+        running.map(async ({ target, stop }) => Object.assign({ target }, await stop())),
+      );
     }
     const effects = await this.#write()
       .then(effectsUntil)

@@ -1,0 +1,193 @@
+// Both ends of a link over connections that the test stalls, as TCP does under packet loss. No sockets and no real time.
+
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
+import type { PeerMessage } from '../../src/peer/ports.ts';
+import type { Connection, ConnectionHandlers } from '../../src/transport/connection.ts';
+import { encodeFrame, FrameDecoder } from '../../src/transport/frames.ts';
+import { protocol } from '../../src/transport/handshake.ts';
+import { Link } from '../../src/transport/link.ts';
+import { ManualClock } from './manual-clock.ts';
+import { append, heartbeat, TestPeer } from './rig.ts';
+
+const [a, b] = ['a', 'b'].map((id) => new TestPeer({ id, ports: new Map() })) as [TestPeer, TestPeer];
+
+/** One direction of a connection. */
+class Pipe {
+  /** 0 stalls it. */
+  framesPerTick = Infinity;
+  isFull = false;
+  isHeard = false;
+  bytes = 0;
+  copies = 0;
+  reader: ConnectionHandlers | undefined;
+  readonly #decoder = new FrameDecoder();
+
+  write(frame: Uint8Array): boolean {
+    if (this.isFull) return false;
+    this.bytes += frame.length;
+    this.#decoder.push(Buffer.from(frame));
+    return true;
+  }
+
+  flow(): void {
+    for (let i = 0; i < this.framesPerTick; i += 1) {
+      const decoded = this.#decoder.next();
+      if (decoded.kind !== 'frame') return;
+      this.isHeard = true;
+      if ((decoded.value as { kind: string }).kind === 'copy') this.copies += 1;
+      this.reader?.onFrame(decoded.value);
+    }
+  }
+}
+
+const connectionOf = (out: Pipe, back: Pipe): Connection =>
+  ({
+    send: (frame) => out.write(frame),
+    establish: (handlers) => void (back.reader = handlers),
+    takeHeard() {
+      const { isHeard } = back;
+      back.isHeard = false;
+      return isHeard;
+    },
+    close() {},
+  }) satisfies Partial<Connection> as unknown as Connection;
+
+class Pair {
+  readonly forth = { control: new Pipe(), data: new Pipe(), snapshot: new Pipe() };
+  readonly back = { control: new Pipe(), data: new Pipe(), snapshot: new Pipe() };
+  readonly pipes = [...Object.values(this.forth), ...Object.values(this.back)];
+  readonly sent: PeerMessage[] = [];
+  readonly delivered: PeerMessage[] = [];
+  readonly ends: string[] = [];
+  readonly #clock = new ManualClock();
+  readonly #links: readonly Link[];
+
+  constructor(version: number = protocol.max) {
+    const sides = [
+      [a, b, this.forth, this.back],
+      [b, a, this.back, this.forth],
+    ] as const;
+    this.#links = sides.map(
+      ([self, other, out, back]) =>
+        new Link({
+          clock: this.#clock,
+          self: self.storeId,
+          identity: other.identity,
+          attempt: 1,
+          protocol: version,
+          connections: {
+            control: connectionOf(out.control, back.control),
+            data: connectionOf(out.data, back.data),
+            snapshot: connectionOf(out.snapshot, back.snapshot),
+          },
+          onMessage: (message) => this.delivered.push(message),
+          onEnd: (reason) => this.ends.push(reason),
+        }),
+    );
+    for (const link of this.#links) link.start();
+  }
+
+  send(message: PeerMessage): void {
+    if (this.#links[0]!.send(message)) this.sent.push(message);
+  }
+
+  append(count: number, bytes = 100): void {
+    for (let i = 0; i < count; i += 1) this.send(append(a, b, this.sent.length + 1, bytes));
+  }
+
+  pass(ms: number): void {
+    for (let passed = 0; passed < ms; passed += limits.detourTickMs) {
+      this.#clock.advance(limits.detourTickMs);
+      for (const pipe of this.pipes) pipe.flow();
+    }
+  }
+}
+
+function stall(...pipes: readonly Pipe[]): void {
+  for (const pipe of pipes) pipe.framesPerTick = 0;
+}
+
+test('messages keep arriving while one connection works in each direction', () => {
+  const pair = new Pair();
+  stall(pair.forth.control, pair.forth.data, pair.back.data, pair.back.snapshot);
+  for (let round = 1; round <= 40; round += 1) {
+    pair.send(heartbeat(a, b, round));
+    pair.append(5);
+    pair.pass(200);
+    expect(pair.delivered).toHaveLength(pair.sent.length);
+  }
+  expect(pair.delivered).toEqual(pair.sent);
+  expect(pair.ends).toEqual([]);
+});
+
+test('messages arrive once and in order, whatever stalls or overflows (D1)', () => {
+  const state = fc.record({
+    framesPerTick: fc.constantFrom(0, 0, 1, Infinity),
+    isFull: fc.constantFrom(false, false, true),
+  });
+  const step = fc.tuple(fc.nat(5), state, fc.constantFrom(1, 10, 100, 3_000, limits.detourBytesMax));
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 20, maxLength: 35 }), (steps) => {
+      const pair = new Pair();
+      for (const [i, change, bytes] of steps) {
+        Object.assign(pair.pipes[i]!, change);
+        pair.append(1, bytes);
+        pair.pass(100);
+      }
+      for (const pipe of pair.pipes) pipe.framesPerTick = Infinity;
+      pair.pass(100);
+      expect(Buffer.compare(encodeFrame(pair.delivered), encodeFrame(pair.sent))).toBe(0);
+    }),
+  );
+});
+
+test('a paused peer gets one window of copies, and keeps its link (D2)', () => {
+  const pair = new Pair();
+  stall(...pair.pipes);
+  pair.append(1_000);
+  pair.pass(4_000);
+  expect(pair.forth.control.bytes).toBeLessThan(1.5 * limits.detourBytesMax);
+  expect(pair.ends).toEqual([]);
+});
+
+test('a slow connection that advances causes no copies (D3)', () => {
+  const pair = new Pair();
+  pair.forth.data.framesPerTick = 1;
+  pair.append(100);
+  pair.pass(6_000);
+  expect(pair.delivered).toHaveLength(100);
+  expect(pair.forth.control.copies).toBe(0);
+});
+
+test('a peer of the first release gets no copies', () => {
+  const pair = new Pair(protocol.min);
+  stall(pair.forth.data);
+  pair.append(1);
+  pair.pass(1_000);
+  expect(pair.forth.control.copies).toBe(0);
+});
+
+test.each([
+  [protocol.min, limits.linkSilentPingsMax],
+  [protocol.max, limits.detourSilentPingsMax],
+])('in protocol %i, one silent connection ends the link after %i pings', (version, pings) => {
+  const pair = new Pair(version);
+  stall(pair.forth.data);
+  pair.pass((pings - 1) * limits.linkPingMs);
+  expect(pair.ends).toEqual([]);
+  pair.pass(limits.linkPingMs);
+  expect(pair.ends).toEqual(['silent for too long']);
+});
+
+test.each([{ of: 'other' }, { number: -1 }, { frame: 'text' }, { frame: new Uint8Array(20) }])(
+  'an invalid copy ends the link: %#',
+  (flaw) => {
+    const pair = new Pair();
+    const copy = { kind: 'copy', of: 'control', number: 1, frame: encodeFrame(heartbeat(a, b, 1)) };
+    pair.forth.data.write(encodeFrame({ ...copy, ...flaw }));
+    pair.pass(50);
+    expect(pair.ends).toEqual(['sent an invalid copy of a message']);
+  },
+);
