@@ -64,6 +64,10 @@ export class Testbed {
     await sleep(warmUpMs);
     const leader = (await this.untilHealthy()).process;
     const processes = this.#servers.map((server) => server.process);
+    // The client starts first: a firewall rule acts before its command returns.
+    const beginMs = nowMs();
+    const sent = [this.#write()];
+    const pace = setInterval(() => sent.push(this.#write()), writeEveryMs).unref();
     const heal = await fault({
       network: present(this.#network, 'the testbed has started'),
       hosts: processes.map(({ host }) => host),
@@ -73,9 +77,6 @@ export class Testbed {
         'there are three servers',
       ),
     });
-    const beginMs = nowMs();
-    const sent = [this.#write()];
-    const pace = setInterval(() => sent.push(this.#write()), writeEveryMs);
     await sleep(holdMs);
     clearInterval(pace);
     const endMs = nowMs();
