@@ -140,14 +140,12 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
 
 function queueMetrics({ peer: { view } }: MetricSources): readonly Metric[] {
   const read = (): Reading =>
-    view.queues
-      .names()
-      .flatMap((queue) =>
-        Object.entries(view.queues.counts(queue)).map(([state, value]) => ({
-          labels: { queue, state },
-          value,
-        })),
-      );
+    view.queues.names().flatMap((queue) =>
+      Object.entries(view.queues.counts(queue)).map(([state, value]) => ({
+        labels: { queue, state },
+        value,
+      })),
+    );
   return [
     { ...gauge('queue_messages', 'Messages in each queue that has any.', read), labels: ['queue', 'state'] },
   ];

@@ -15,7 +15,7 @@ const long = [
   'test/{bitflip,contract,crash,fuzz,hosts,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
-  'test/sim/whole/{mutations,survival,whole}.test.ts',
+  'test/sim/whole/{mutations,schedules,survival,whole}.test.ts',
   'test/storage/state-{crash,damage}.test.ts',
 ];
 

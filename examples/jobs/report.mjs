@@ -5,5 +5,7 @@ import { statfsSync } from 'node:fs';
 const folders = process.argv.length > 2 ? process.argv.slice(2) : ['/'];
 for (const folder of folders) {
   const { bavail, bsize } = statfsSync(folder);
-  console.log(`${process.env.ORION_NODE_ID}: ${Math.round((bavail * bsize) / 2 ** 20)} MiB free in ${folder}`);
+  console.log(
+    `${process.env.ORION_NODE_ID}: ${Math.round((bavail * bsize) / 2 ** 20)} MiB free in ${folder}`,
+  );
 }

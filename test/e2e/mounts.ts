@@ -14,7 +14,8 @@ function run(command: string, args: readonly string[]): void {
 export function mountTmpfs(path: string, megabytes: number): () => void {
   mkdirSync(path, { recursive: true, mode: 0o700 });
   run('mount', ['-t', 'tmpfs', '-o', `size=${megabytes}m,mode=700`, 'orion-test', path]);
-  return () => unmount(path);
+  // Lazily: a process that was just killed may still have files open there.
+  return () => run('umount', ['--lazy', path]);
 }
 
 /** Mounts the ext4 in the file `image`, made there when it is absent, at `path`, which exists. */

@@ -27,7 +27,11 @@ const report = await runEvents({
   seed,
   engine,
   onRound: (done) => void (done % 100 === 0 && write(`${done} events`)),
-}).finally(() => engine?.remove());
+}).catch(async (error: unknown) => {
+  await engine?.remove();
+  throw error;
+});
+await engine?.remove();
 const failures = [...report.failures];
 const tenth = Math.ceil(report.footprints.length / 10);
 for (const figure of ['megabytes', 'files'] as const) {

@@ -4,7 +4,7 @@ import { type Explained, explainPath } from '../../src/cli/schema-path.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { JsonSchema } from '../../src/protocol/json-schemas.ts';
 
-export interface Suggestion {
+interface Suggestion {
   readonly label: string;
   readonly type: string;
   readonly description: string;
