@@ -198,8 +198,14 @@ test('what changed so long ago, or so much, that it is not kept; a watcher that 
   const api = await anyApi();
   const watcher = await slowWatcher(api);
   const names = ['large-a', 'large-b', 'large-c'];
-  for (const name of names)
-    await contract.expect(api, 'post /api/apply', '202', { body: largeManifest(name) });
+  for (const name of names) {
+    // A peer that cannot read a large body within the time of its request answers BUSY, and has applied nothing.
+    const { status } = await cluster.until('the peer has time for a large manifest', async () => {
+      const answer = await contract.ask(api, 'post /api/apply', { body: largeManifest(name) });
+      return !answer.text.includes('"code":"BUSY"') && answer;
+    });
+    expect(status).toBe(202);
+  }
   const nothing = names.map((name) => Object.assign(largeManifest(name), { spec: { services: [] } }));
   await contract.expect(api, 'post /api/apply', '202', { body: nothing, query: 'prune=true' });
   for (const name of contract.refusing('EXPIRED')) {
