@@ -1,16 +1,25 @@
 // Refusals: who is not let in, that both sides say why, once, and that it can change.
 
 import { expect, test } from 'vitest';
+import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import { limits } from '../../src/lib/limits.ts';
 import { purposes } from '../../src/transport/handshake.ts';
 import { allUp, linked, once, portsFor, storeOf, TestPeer, type PeerOptions } from './rig.ts';
 
-/** Two peers that both try, until each has been told of a refusal. */
+/** After a while `b` would dial as well, and be refused for another reason than the one under test. */
+const neverDialsBack: Clock = {
+  ...systemClock,
+  after: (ms, act) => (ms === limits.patientDialMs ? () => {} : systemClock.after(ms, act)),
+};
+
+/** Two peers that try to link, until each has been told of a refusal. */
 async function refused(
   left: Partial<PeerOptions>,
   right: Partial<PeerOptions>,
 ): Promise<{ a: TestPeer; b: TestPeer }> {
   const ports = await portsFor('a', 'b');
-  const [a, b] = [new TestPeer({ id: 'a', ports, ...left }), new TestPeer({ id: 'b', ports, ...right })];
+  const a = new TestPeer({ id: 'a', ports, ...left });
+  const b = new TestPeer({ id: 'b', ports, clock: neverDialsBack, ...right });
   await Promise.all([a.start(), b.start()]);
   await Promise.all([a, b].map((peer) => peer.until(() => peer.of('refused').length > 0)));
   expect([...a.of('up'), ...b.of('up')]).toEqual([]);
