@@ -148,8 +148,12 @@ export class Callers {
 
   async #bearer(text: string, socket: IncomingMessage['socket']): Promise<Caller | undefined> {
     const token = await this.#facts.verifyToken(text);
-    const role = token && this.#roleOf(token);
-    if (token === undefined || role === undefined) return undefined;
+    if (token === undefined) return undefined;
+    // A follower may not have applied a new token yet. Without a leader, its own state decides.
+    if (this.#controlPlane.view.table('token').get(token.name) === undefined)
+      await this.#controlPlane.readBarrier().catch(() => {});
+    const role = this.#roleOf(token);
+    if (role === undefined) return undefined;
     this.#connections.onRequest(socket, token); // L5
     return { kind: 'person', name: token.name, role, token };
   }

@@ -24,6 +24,8 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     queryOf(request, []);
     const fields = { required: ['name', 'role'], optional: ['ttlSeconds'] };
     const asked = askedToken(await context.bodies.fields(bodyTextOf(request), fields));
+    // A peer that has just restarted may not have applied the locking of its cluster yet.
+    if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
     const sign = context.access.tokenSigner();
     if (sign === undefined && context.controlPlane.view.security.cluster !== undefined) {
       throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');

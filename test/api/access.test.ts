@@ -28,11 +28,13 @@ const accessTokens = new AccessTokens(() => keys);
 
 let peer: FakeControlPlane;
 let clock: FakeClock;
+let hasKeys: boolean;
 let app: FastifyInstance;
 
 beforeEach(() => {
   peer = new FakeControlPlane();
   clock = new FakeClock();
+  hasKeys = true;
   const access: CallerFacts = {
     isLocked: () => true,
     verifyToken: (token) => accessTokens.verify(token),
@@ -40,7 +42,7 @@ beforeEach(() => {
       const role = machines[remoteAddress as keyof typeof machines];
       return role === undefined ? undefined : { role, name: 'pi-1' };
     },
-    tokenSigner: () => tokenOf,
+    tokenSigner: () => (hasKeys ? tokenOf : undefined),
   };
   ({ app } = buildApi({
     access,
@@ -120,6 +122,21 @@ test('without a token there is nothing but health, and what has a proof of its o
   const open = routes.filter(({ access }) => access === 'public').map(({ path }) => path);
   const proving = ['/api/certificates/renew', '/api/join', '/api/security/offer'];
   expect(open.toSorted()).toEqual([...proving, '/health', '/hooks/{name}', '/livez', '/ready', '/readyz']);
+});
+
+test('a follower catches up before it refuses a token that the cluster has signed', async () => {
+  const object = tokenObject('new', 'readonly');
+  peer.readBarrier = async () => void peer.view.tableOf('token').rows.set('new', object);
+  expect((await read('/api/whoami', `Bearer ${await tokenOf(object)}`)).statusCode).toBe(200);
+});
+
+test('a restarted peer does not call its cluster open before it has caught up', async () => {
+  hasKeys = false;
+  peer.barrierFailure = 'NO_LEADER';
+  const headers = { authorization: await bearer('admin') };
+  const payload = { name: 'ci', role: 'developer' };
+  const answer = await app.inject({ method: 'POST', url: '/api/tokens', headers, payload });
+  expect(answer.json()).toMatchObject({ code: 'NO_LEADER' });
 });
 
 test('a token that is altered, unsigned, foreign, expired or revoked is refused', async () => {

@@ -35,6 +35,7 @@ async function startOpen(options: ClusterOptions): Promise<Opened> {
     orionCluster: (...args) => orion(['cluster', ...args], env),
     secureClient: async () => {
       const created = await orion(['token', 'create', '--role', 'admin'], env);
+      expect(created.exitCode, created.stderr).toBe(0);
       return new OrionClient({
         peers: cluster.peerUrls(),
         token: created.stdout.trim(),
@@ -130,6 +131,7 @@ test('peers that were off, or die meanwhile, get their certificates when they re
   leader.start();
   await first?.kill();
   first?.start();
+  await cluster.ready();
   await cluster.until('all have certificates', async () => {
     const { stdout, stderr } = await orionCluster('status');
     if (stdout.includes('all machines have certificates')) return true;
