@@ -35,7 +35,7 @@ async function startOpen(options: ClusterOptions): Promise<Opened> {
     orionCluster: (...args) => orion(['cluster', ...args], env),
     secureClient: async () => {
       const created = await orion(['token', 'create', '--role', 'admin'], env);
-      expect(created.exitCode, created.stderr).toBe(0);
+      if (created.exitCode !== 0) throw new Error(created.stderr);
       return new OrionClient({
         peers: cluster.peerUrls(),
         token: created.stdout.trim(),
