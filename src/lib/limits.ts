@@ -779,6 +779,8 @@ export const queueLimits = {
   /** Of all queues together: every peer keeps them in memory. */
   totalMax: { messages: 100_000, bytes: 64 * MiB },
   queuesMax: 1_000,
+  /** Deleted messages that the state remembers, so that a repeated push does not add them again. */
+  tombstonesMax: 20_000,
   /** The data of one message, as JSON. */
   messageBytesMax: 64 * KiB,
   priorityMax: 1_000_000,

@@ -20,7 +20,9 @@ export type MessageStatus =
   | { readonly state: 'ready' | 'dead' }
   | { readonly state: 'delayed'; readonly timer: MessageTimer }
   /** `receipt` identifies the delivery. A delivery to a run has no timer: it ends with the run. */
-  | { readonly state: 'hidden'; readonly receipt: string; readonly timer?: MessageTimer };
+  | { readonly state: 'hidden'; readonly receipt: string; readonly timer?: MessageTimer }
+  /** A tombstone: it has only a digest of the data, and only a repeated push sees it. */
+  | { readonly state: 'deleted'; readonly digest: string };
 
 export interface MessageKey {
   readonly queue: string;
@@ -39,7 +41,7 @@ interface NewMessage {
 
 export interface MessageRow extends MessageKey, Omit<NewMessage, 'delaySeconds'> {
   readonly kind: 'Message';
-  /** Order of arrival: the log index of its entry, and its position in that entry. */
+  /** Order of arrival, or of deletion for a tombstone: the log index of its entry, and its position in that entry. */
   readonly index: number;
   readonly position: number;
   /** RFC 3339. */
@@ -54,7 +56,7 @@ export interface MessageRow extends MessageKey, Omit<NewMessage, 'delaySeconds'>
 type Delivery = MessageKey & { readonly receipt: string };
 
 export type QueueStep =
-  /** All or nothing. Skips a message whose id is in the queue already. */
+  /** All or nothing. Skips a message whose id is in the queue already, or has a tombstone. */
   | { readonly kind: 'push'; readonly queue: string; readonly messages: readonly NewMessage[] }
   /** Hides the first ready message under this receipt, unless the receipt has one already. */
   | { readonly kind: 'take'; readonly queue: string; readonly receipt: string; readonly hideSeconds: number }

@@ -1,5 +1,7 @@
 // The queues as one command sees them: reads go through to the stored messages, and writes stay here until the entry is kept.
 
+import { hash128 } from '../lib/hash.ts';
+import { queueLimits } from '../lib/limits.ts';
 import { type MessageKey, type MessageRow, receiptOf } from '../protocol/queue-records.ts';
 import { bytesOf, deliveryOrder, type MessageWrite, type Queues, type QueueSize } from './queues.ts';
 import { messageKey, type RowKey, type RowWrite } from './row.ts';
@@ -14,6 +16,7 @@ export class QueueOverlay {
   #totalSize: QueueSize;
   #queueCount: number;
   #pushed = 0;
+  #deleted = 0;
 
   constructor(base: Queues) {
     this.#base = base;
@@ -34,8 +37,16 @@ export class QueueOverlay {
   }
 
   get(key: MessageKey): MessageRow | undefined {
-    const write = this.#writes.get(messageKey(key));
-    return write === undefined ? this.#base.get(key) : write.after;
+    const row = this.#row(key);
+    return row?.status.state === 'deleted' ? undefined : row;
+  }
+
+  /** Whether this id is unknown, or was pushed before with the same or with other data. */
+  compare(key: MessageKey, json: string): 'new' | 'same' | 'other' {
+    const row = this.#row(key);
+    if (row === undefined) return 'new';
+    const isSame = row.status.state === 'deleted' ? row.status.digest === hash128(json) : row.json === json;
+    return isSame ? 'same' : 'other';
   }
 
   /** The hidden message with this receipt. */
@@ -70,18 +81,31 @@ export class QueueOverlay {
     this.#write(row, row);
   }
 
-  delete(row: MessageRow): void {
-    this.#write(row, undefined);
+  /** Leaves a tombstone, which displaces the oldest one at the bound. `index`: of this entry. */
+  delete(row: MessageRow, index: number): void {
+    const { reason: _reason, ...kept } = row;
+    const status = { state: 'deleted', digest: hash128(row.json) } as const;
+    // Without a priority, tombstones sort by age alone.
+    this.#write(row, { ...kept, json: '', priority: 0, index, position: this.#deleted, status });
     this.#count(row, -1);
+    const { tombstones } = this.#base;
+    const displaced = tombstones[tombstones.length + this.#deleted - queueLimits.tombstonesMax];
+    if (displaced !== undefined) this.#write(displaced, undefined);
+    this.#deleted += 1;
   }
 
   writes(): readonly (RowWrite & MessageWrite)[] {
     return [...this.#writes.values()].filter(({ before, after }) => before !== after);
   }
 
+  #row(key: MessageKey): MessageRow | undefined {
+    const write = this.#writes.get(messageKey(key));
+    return write === undefined ? this.#base.row(key) : write.after;
+  }
+
   #write(message: MessageKey, after: MessageRow | undefined): void {
     const key = messageKey(message);
-    const before = this.#base.get(message);
+    const before = this.#base.row(message);
     if (before !== undefined) this.#outdated.add(before);
     this.#writes.set(key, { key, before, after });
   }

@@ -2,6 +2,7 @@
 // Owns: the rows and their order. Does not own: the rules of delivery (apply/queue.ts).
 //
 // U1. Every index follows from the rows alone, so a peer that loaded a snapshot delivers in the same order as the others.
+// U2. Tombstones are rows too, but belong to no queue: they count towards no size, and the view does not show them.
 
 import { present } from '../lib/assert.ts';
 import {
@@ -12,7 +13,7 @@ import {
   receiptOf,
   timerOf,
 } from '../protocol/queue-records.ts';
-import { byCodeUnits } from './row.ts';
+import { byCodeUnits, messageKey, type RowKey } from './row.ts';
 import type { QueuesView } from './view.ts';
 
 export interface QueueSize {
@@ -20,7 +21,7 @@ export interface QueueSize {
   readonly bytes: number;
 }
 
-/** `before` or `after` is undefined for a message that was pushed or deleted. */
+/** `before` or `after` is undefined for a row that was created or removed. */
 export interface MessageWrite {
   readonly before: MessageRow | undefined;
   readonly after: MessageRow | undefined;
@@ -43,6 +44,8 @@ export class Queues implements QueuesView {
   readonly #queues = new Map<string, Queue>();
   readonly #byReceipt = new Map<string, MessageRow>();
   readonly #timed = new Set<MessageRow>();
+  readonly #tombstonesByKey = new Map<RowKey, MessageRow>();
+  readonly #tombstones: MessageRow[] = [];
   readonly #total = { messages: 0, bytes: 0 };
   /** Log index of the last entry that changed a message since this state was loaded. */
   changedAt = 0;
@@ -53,6 +56,11 @@ export class Queues implements QueuesView {
 
   get totalSize(): QueueSize {
     return this.#total;
+  }
+
+  /** Oldest first. */
+  get tombstones(): readonly MessageRow[] {
+    return this.#tombstones;
   }
 
   size(queue: string): QueueSize {
@@ -77,6 +85,11 @@ export class Queues implements QueuesView {
     return this.#queues.get(queue)?.byId.get(id);
   }
 
+  /** The message or its tombstone. */
+  row(key: MessageKey): MessageRow | undefined {
+    return this.get(key) ?? this.#tombstonesByKey.get(messageKey(key));
+  }
+
   delivered(receipt: string): MessageRow | undefined {
     return this.#byReceipt.get(receipt);
   }
@@ -87,6 +100,7 @@ export class Queues implements QueuesView {
 
   *values(): Generator<MessageRow> {
     for (const { byId } of this.#queues.values()) yield* byId.values();
+    yield* this.#tombstones;
   }
 
   /** Keeps the writes of the entry at `index`. */
@@ -97,11 +111,14 @@ export class Queues implements QueuesView {
   }
 
   add(row: MessageRow): void {
+    if (row.status.state === 'deleted') {
+      this.#tombstonesByKey.set(messageKey(row), row); // U2
+      return insertSorted(this.#tombstones, row);
+    }
     const queue = this.#queues.get(row.queue) ?? emptyQueue();
     this.#queues.set(row.queue, queue);
     queue.byId.set(row.id, row);
-    const rows = queue.byState[row.status.state];
-    rows.splice(positionOf(rows, row), 0, row);
+    insertSorted(queue.byState[row.status.state], row);
     const receipt = receiptOf(row);
     if (receipt !== undefined) this.#byReceipt.set(receipt, row);
     if (timerOf(row) !== undefined) this.#timed.add(row);
@@ -109,11 +126,14 @@ export class Queues implements QueuesView {
   }
 
   #remove(row: MessageRow): void {
+    if (row.status.state === 'deleted') {
+      this.#tombstonesByKey.delete(messageKey(row));
+      return removeSorted(this.#tombstones, row);
+    }
     const queue = present(this.#queues.get(row.queue), 'a stored message has a queue');
     queue.byId.delete(row.id);
     if (queue.byId.size === 0) this.#queues.delete(row.queue);
-    const rows = queue.byState[row.status.state];
-    rows.splice(positionOf(rows, row), 1);
+    removeSorted(queue.byState[row.status.state], row);
     const receipt = receiptOf(row);
     if (receipt !== undefined) this.#byReceipt.delete(receipt);
     this.#timed.delete(row);
@@ -130,6 +150,14 @@ export class Queues implements QueuesView {
 
 function emptyQueue(): Queue {
   return { byId: new Map(), byState: { ready: [], hidden: [], delayed: [], dead: [] }, bytes: 0 };
+}
+
+function insertSorted(rows: MessageRow[], row: MessageRow): void {
+  rows.splice(positionOf(rows, row), 0, row);
+}
+
+function removeSorted(rows: MessageRow[], row: MessageRow): void {
+  rows.splice(positionOf(rows, row), 1);
 }
 
 /** The position that `row` has, or would have, in the sorted `rows`. */

@@ -20,9 +20,18 @@ const pushing = (queue: string, ids: readonly string[], more: object = {}): Queu
 
 const ids = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at));
 
+/** Loads the rows in reverse, since no index may depend on their order. */
+function restarted({ state }: Lab, rows = rowsOf(state)): Lab {
+  const { appliedIndex: applied, clusterId } = state;
+  return new Lab(
+    new State({ applied, clusterId, rows: new Map([...rows].toReversed()), hash: state.hash() }),
+  );
+}
+
 /** One queue as a plain list, sorted after each push. */
 class Model {
   messages: { id: string; priority: number; attempts: number; state: string; receipt?: string }[] = [];
+  readonly #pushed = new Set<string>();
 
   apply(step: QueueStep): void {
     const held = this.messages.find(
@@ -30,8 +39,8 @@ class Model {
     );
     if (step.kind === 'push') {
       const { id, priority } = step.messages[0]!;
-      if (this.messages.every((one) => one.id !== id))
-        this.messages.push({ id, priority, attempts: 0, state: 'ready' });
+      if (!this.#pushed.has(id)) this.messages.push({ id, priority, attempts: 0, state: 'ready' });
+      this.#pushed.add(id);
       this.messages.sort((a, b) => b.priority - a.priority);
     } else if (step.kind === 'take') {
       const first = this.messages.find(({ state }) => state === 'ready');
@@ -46,7 +55,7 @@ class Model {
 }
 
 test('any steps in any batches agree with the model, also after a restart from the flushed rows', () => {
-  const id = fc.constantFrom(...ids(4));
+  const id = fc.constantFrom(...ids(24));
   const receipt = fc.constantFrom('a', 'b');
   const queue = 'mail';
   const step = fc
@@ -74,9 +83,7 @@ test('any steps in any batches agree with the model, also after a restart from t
         }
         const hash = hashOfRows(disk);
         expect(lab.state.hash()).toBe(hash);
-        const { appliedIndex: applied, clusterId } = lab.state;
-        if (restarts)
-          lab = new Lab(new State({ applied, clusterId, rows: new Map([...disk].toReversed()), hash }));
+        if (restarts) lab = restarted(lab, disk);
         expect(
           messageStates.map((state) =>
             lab.state.queues.messages(queue, state).map((one) => [one.id, one.attempts]),
@@ -105,6 +112,18 @@ test('the expiry of an old timer leaves an extended message hidden', () => {
   ).toEqual(['done', 'skipped']);
 });
 
+test('the state forgets the oldest deletions beyond its bound, also after a restart', () => {
+  const first = new Lab();
+  const remove = (id: string): QueueStep => ({ kind: 'delete', queue: 'mail', id });
+  const all = ids(queueLimits.tombstonesMax);
+  apply(first, [pushing('mail', [...all, 'a', 'b']), ...all.map(remove)]);
+  const lab = restarted(first);
+  apply(lab, [remove('a'), pushing('mail', ['0', '1', '2', 'a']), remove('b'), remove('0')]);
+  apply(lab, [pushing('mail', ['0', '1', '2', '3', 'a', 'b'])]);
+  expect(lab.state.queues.messages('mail', 'ready').map(({ id }) => id)).toEqual(['1', '2']);
+  expect([...lab.state.rows()].filter(({ kind }) => kind === 'Message')).toHaveLength(all.length + 2);
+});
+
 test('a full queue refuses a whole push, and the other steps of the batch go on', () => {
   const json = `"${'x'.repeat(queueLimits.messageBytesMax - 2)}"`;
   const full = ids(queueLimits.queueMax.bytes / json.length);
@@ -127,8 +146,10 @@ test('an emptied queue makes room for another', () => {
     ids(queueLimits.queuesMax).map((queue) => pushing(queue, ['0'])),
   );
   const more = pushing('more', ['0']);
-  expect(apply(lab, [more, { kind: 'delete', queue: '0', id: '0' }, more])).toEqual([
+  const repeated = pushing('0', ['0']);
+  expect(apply(lab, [more, { kind: 'delete', queue: '0', id: '0' }, more, repeated])).toEqual([
     'clusterFull',
+    'done',
     'done',
     'done',
   ]);

@@ -110,12 +110,19 @@ test('a purge takes several audited entries, and one that breaks off says how fa
   expect(rig.lab.state.operationCountBefore(Infinity)).toBe(4);
 });
 
-test('a push with the same key adds one message', async () => {
+test('a push with the same key adds one message, even after that message was deleted', async () => {
   const rig = await Rig.start();
   const ask = { body: { data: 'a' }, headers: { 'idempotency-key': 'k' } };
-  expect(await rig.ask(push, '201', ask)).toEqual(await rig.ask(push, '201', ask));
-  await rig.ask(push, '422 IDEMPOTENCY_MISMATCH', { ...ask, body: { data: 'b' } });
+  const path = await rig.ask<{ id: string }>(push, '201', ask);
+  const repeat = async (): Promise<void> => {
+    expect(await rig.ask(push, '201', ask)).toEqual(path);
+    await rig.ask(push, '422 IDEMPOTENCY_MISMATCH', { ...ask, body: { data: 'b' } });
+  };
+  await repeat();
   expect(rig.lab.state.queues.counts('mail').ready).toBe(1);
+  await rig.ask(ack, '204', { path });
+  await repeat();
+  expect(await rig.ask('get /api/queues', '200')).toEqual({ items: [] });
 });
 
 test('bad requests, HEAD and foreign pages write nothing', async () => {

@@ -1,6 +1,7 @@
 // Parts that the routes of queues share: the name in the path, and messages as clients see them.
 
 import type { FastifyRequest } from 'fastify';
+import { assert } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../protocol/names.ts';
 import type { MessageKey, MessageRow } from '../../protocol/queue-records.ts';
@@ -27,6 +28,7 @@ export function messageView({
   createdAt,
   reason,
 }: MessageRow): Message {
+  assert(status.state !== 'deleted', 'the view shows no tombstones');
   const data: unknown = JSON.parse(json);
   return {
     id,

@@ -22,7 +22,10 @@ const push = {
   ...common,
   method: 'post',
   headers: [
-    { ...idempotencyKey, description: 'a repeated request adds nothing while its message is in the queue' },
+    {
+      ...idempotencyKey,
+      description: `a repeated request adds nothing while its message is in the queue, or among the last ${queueLimits.tombstonesMax} deleted ones`,
+    },
   ],
   errors: [...writeErrors, 'IDEMPOTENCY_MISMATCH'],
 } as const;

@@ -3,6 +3,7 @@
 // M1. A message leaves its queue only when it is deleted. A full queue refuses new messages, and never drops old ones.
 // M2. A step that names a receipt or a timer does nothing once that delivery or timer has ended.
 // M3. A failed delivery returns the message to its old place, or makes it a dead letter when it has no retries left.
+// M4. A repeated push adds nothing, even if a consumer has deleted its message meanwhile: the message leaves a tombstone.
 
 import { unreachable } from '../../lib/assert.ts';
 import { queueLimits } from '../../lib/limits.ts';
@@ -32,15 +33,17 @@ function applyStep(overlay: Overlay, step: QueueStep): StepOutcome {
   const row = overlay.queues.get(step);
   if (row === undefined || !appliesTo(step, row)) return 'skipped';
   const after = changed(overlay, row, step);
-  if (after === undefined) overlay.queues.delete(row);
+  if (after === undefined) overlay.queues.delete(row, overlay.index);
   else overlay.queues.update(after);
   return 'done';
 }
 
 function push(overlay: Overlay, { queue, messages }: StepOf<'push'>): StepOutcome {
   const { queues, index, time: createdAt } = overlay;
-  if (messages.some(({ id, json }) => (queues.get({ queue, id })?.json ?? json) !== json)) return 'mismatch';
-  const added = messages.filter(({ id }) => queues.get({ queue, id }) === undefined);
+  const known = messages.map(({ id, json }) => queues.compare({ queue, id }, json));
+  if (known.includes('other')) return 'mismatch';
+  const added = messages.filter((_, at) => known[at] === 'new');
+  if (added.length === 0) return 'done'; // M4
   const bytes = added.reduce((sum, message) => sum + bytesOf(message), 0);
   const exceeds = (size: QueueSize, max: QueueSize): boolean =>
     size.messages + added.length > max.messages || size.bytes + bytes > max.bytes;

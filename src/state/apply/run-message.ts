@@ -16,7 +16,7 @@ export function settleMessage(overlay: Overlay, run: Run): void {
   const row = overlay.queues.delivered(receiptOfRun(run));
   if (row === undefined) return;
   const { state, exitCode = 0, message = state, lastLines = [] } = run.status;
-  if (state === 'succeeded') return overlay.queues.delete(row);
+  if (state === 'succeeded') return overlay.queues.delete(row, overlay.index);
   const delaySeconds = state === 'failed' && exitCode <= signalBase ? retryDelaySeconds(row.attempts) : 0;
   // A dead letter outlives its run, so it keeps the last line of the output.
   const reason = [`run ${run.metadata.name}`, message, ...lastLines.slice(-1)]

@@ -51,14 +51,12 @@ export function* queues(history: History): Iterable<string> {
   const deliveries = groupBy(only(history, 'take'), ({ message }) => message);
   const acks = groupBy(only(history, 'ack'), ({ message }) => message);
   const isDrained = only(history, 'drained').length > 0;
-  for (const { message, outcome, endMs: pushedMs } of only(history, 'push')) {
+  for (const { message, outcome } of only(history, 'push')) {
     const taken = deliveries.get(message) ?? [];
     const deletions = acks.get(message) ?? [];
     if (outcome === 'ok' && isDrained && deletions.length === 0)
       yield `${message} is gone, and no consumer deleted it`;
     if (outcome === 'refused' && taken.length > 0) yield `${message} was refused, and delivered`;
-    // At least once: a peer repeats a push until it has an answer, which adds the message again if a consumer was faster.
-    if (deletions.some(({ beginMs }) => outcome === 'unknown' || beginMs < pushedMs)) continue;
     const deletedMs = Math.min(...deletions.filter(isOk).map(({ endMs }) => endMs));
     if (new Set(taken.map(({ attempts }) => attempts)).size < taken.length)
       yield `one attempt of ${message} was delivered twice`;
