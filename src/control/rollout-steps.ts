@@ -149,6 +149,7 @@ function replace(
   if (mayStart) {
     const placement = pass.place(service, index, [...live, ...succeeded]);
     if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
+    if (placement.isDeferred === true) return { commands: [], obstacle: { index, ...placement } };
   }
   return mayStop || (mayStart && isFirst) ? makeRoom(slot, live, planning) : none; // S3
 }

@@ -13,8 +13,8 @@
 // D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and there to a node by the
 //     strategy. Nodes without the label count as one value.
 // D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
-// D9. A replica waits for a node whose agent may return any moment, if it would be spread better there: the first agents that find a new
-//     leader do not take everything. The wait ends when the node is connected, or is not ready any more. Rollouts do not wait.
+// D9. A replica waits for a node whose agent may return any moment, if it fits only there or would be spread better: the first agents
+//     that find a new leader do not take everything. The wait ends when the node is connected, or is not ready any more.
 // D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
 
 import { unreachable } from '../lib/assert.ts';
@@ -49,6 +49,8 @@ interface Unplaced {
   readonly lacksRoom: boolean;
   /** The agent of some ready node may connect any moment: a new leader has no sessions yet. */
   readonly isProvisional: boolean;
+  /** Such a node will take the replica (D9): nothing has to make room for it. */
+  readonly isDeferred?: true;
 }
 
 /** A replica that was planned, and whose command has not settled. */
@@ -218,10 +220,12 @@ export class SchedulingPass {
   /** A node for replica `index` of `service` in the place of `replaced`; it counts as placed from here on. */
   place(service: Service, index: number, replaced: readonly Assignment[] = []): Placement {
     const search = this.#searchFor(service);
-    const chosen = this.#choose(search, service, { index, replaced });
-    if (chosen === undefined || this.#isBetterSoon(search, chosen, service, { index, replaced })) {
-      return this.#unplaced(search, service, index);
+    const wanted = { index, replaced };
+    const chosen = this.#choose(search, service, wanted);
+    if (this.#isBetterSoon(search, chosen, service, wanted)) {
+      return { ...this.#unplaced(search, service, index), isDeferred: true };
     }
+    if (chosen === undefined) return this.#unplaced(search, service, index);
     this.#add(chosen.candidate, service);
     count(chosen, 1);
     search.counted.push(chosen);
@@ -292,31 +296,36 @@ export class SchedulingPass {
   }
 
   /** D9. */
-  #isBetterSoon({ awaited }: Search, chosen: Place, service: Service, { index, replaced }: Wanted): boolean {
-    if (awaited.length === 0 || replaced.length > 0) return false;
+  #isBetterSoon(search: Search, chosen: Place | undefined, service: Service, wanted: Wanted): boolean {
+    if (search.awaited.length === 0) return false;
+    const awaited = permitted(search.awaited, service, wanted.index).filter(isOpen);
+    if (chosen === undefined) return awaited.length > 0;
     const score = this.#options.scores?.of(service);
     const spreads = service.spec.placement.strategy === 'spread';
     const order = (place: Place): number =>
       (score === undefined ? 0 : byScore(score)(place, chosen)) || (spreads ? bySpread(place, chosen) : 0);
-    return permitted(awaited, service, index).some((place) => isOpen(place) && order(place) < 0);
+    return this.#withoutReplaced(search, service, wanted, () => awaited.some((place) => order(place) < 0));
   }
 
-  /** Of the places `fitting`. Replicas that are to be replaced do not count (D4). */
-  #best(
-    search: Search,
-    fitting: readonly Place[],
-    service: Service,
-    { index, replaced }: Wanted,
-  ): Place | undefined {
+  /** Of the places `fitting`. */
+  #best(search: Search, fitting: readonly Place[], service: Service, wanted: Wanted): Place | undefined {
+    const { index } = wanted;
+    const score = this.#options.scores?.of(service);
+    return this.#withoutReplaced(search, service, wanted, () =>
+      choose(highestScored(permitted(fitting, service, index), score), service, index),
+    );
+  }
+
+  /** D4: while `judge` runs, replicas that are to be replaced do not count. */
+  #withoutReplaced<T>(search: Search, service: Service, { replaced }: Wanted, judge: () => T): T {
     const left = replaced.flatMap((row) => {
       const isOwn = row.spec.service === service.metadata.name && isLive(row);
       return (isOwn && this.#placeOn(search, row.spec.node)) || [];
     });
     for (const place of left) count(place, -1);
-    const highest = highestScored(permitted(fitting, service, index), this.#options.scores?.of(service));
-    const best = choose(highest, service, index);
+    const verdict = judge();
     for (const place of left) count(place, 1);
-    return best;
+    return verdict;
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {

@@ -200,3 +200,36 @@ test('a replica goes where the version of its runtime is', async () => {
   expect(world.replicas('web')).toEqual(['0@b', '1@b']);
   expect(world.condition('api', 'Placed')).toMatch(/2 node\(s\) lack the runtime node 22.5/);
 });
+
+test('a rollout under a new leader does not give all replicas to the first agent that connects', async () => {
+  const world = worldOf({ a: 'east', b: 'east', c: 'east' });
+  const web = { replicas: 3, rollout: { surge: 3, healthySeconds: 0 } };
+  world.run(applying('shop', { web }));
+  await world.settle();
+  world.newTerm(['a']);
+  world.run(applying('shop', { web: { ...web, args: ['v2'] } }));
+  for (let round = 0; round < 5; round += 1) {
+    await world.tick();
+    while ((await world.commit()) || world.agent('a'));
+  }
+  expect(world.replicas('web')).toEqual(['0@a', '1@b', '2@c']); // and none has stopped to make room
+  for (const node of ['b', 'c']) world.connect(node);
+  await world.settle();
+  expect(world.replicas('web')).toEqual(['0@a', '1@b', '2@c']);
+  expect(world.running('web').map(({ spec }) => spec.revision)).toEqual([2, 2, 2]);
+});
+
+test('a rollout stops no replica for its port while the agent of a free node may return any moment', async () => {
+  const world = worldOf({ a: 'east', b: 'east' });
+  const web = { replicas: 1, ports: [{ name: 'http', port: 80 }] };
+  world.run(applying('shop', { web }));
+  await world.settle();
+  world.newTerm(['a']);
+  world.run(applying('shop', { web: { ...web, args: ['v2'] } }));
+  await world.tick();
+  while (await world.commit());
+  expect(world.replicas('web')).toEqual(['0@a']);
+  world.connect('b');
+  await world.settle();
+  expect(world.replicas('web')).toEqual(['0@b']);
+});
