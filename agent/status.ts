@@ -3,7 +3,7 @@
 
 import { limits } from '../src/lib/limits.ts';
 import { unreachable } from '../src/lib/assert.ts';
-import type { AgentUp } from '../src/protocol/agent.ts';
+import type { AgentUp, Assigned } from '../src/protocol/agent.ts';
 import type { Replica } from '../src/protocol/agent-directory.ts';
 import type { ReplicaReason } from '../src/protocol/replica.ts';
 import type { HealthReport } from './checks/replica-health.ts';
@@ -56,6 +56,16 @@ export function statusOf(
     default:
       return unreachable(phase);
   }
+}
+
+/**
+ * `desired`: what the leader asks of the replica. One that only the end of the lease has stopped will start again, so the leader must not
+ * take its report for the answer to a stop.
+ */
+export function withIsolation(status: Status, { assigned }: Replica, desired: Assigned['desired']): Status {
+  const isHeldBack = status.reason === 'STOPPED' && desired === 'running' && assigned.onIsolation === 'stop';
+  if (!isHeldBack || assigned.workload.restart === 'never') return status;
+  return { ...status, reason: 'ISOLATED' satisfies ReplicaReason };
 }
 
 /** For a peer that does not take `ready`. */

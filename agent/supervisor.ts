@@ -28,7 +28,7 @@ import type { Lease } from './lease.ts';
 import { untilReached } from './network/reaching.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { isSameHandle, type Handle, type Runtime } from './runtime.ts';
-import { statusOf, type Status } from './status.ts';
+import { statusOf, type Status, withIsolation } from './status.ts';
 import type { AgentTiming } from './timing.ts';
 
 const lastLinesMax = 10;
@@ -573,6 +573,7 @@ export class Supervisor {
       const isWaiting = unit.replica.phase.kind === 'new' && unit.desired === 'running';
       if (isWaiting || this.#hasJustEnded(unit)) return;
     }
+    if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 
@@ -609,7 +610,8 @@ export class Supervisor {
   #report(unit: Unit): void {
     const { replica, ports } = unit;
     const health = this.#checks.reportOf(replica.assigned.assignmentId);
-    unit.status = statusOf(replica, ports, this.#options.nextSequence(), health);
+    const status = statusOf(replica, ports, this.#options.nextSequence(), health);
+    unit.status = withIsolation(status, replica, unit.desired);
     this.#options.onStatus(unit.status);
   }
 

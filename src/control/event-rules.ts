@@ -186,6 +186,9 @@ function ofState(assignment: Assignment): readonly EventSpec[] {
       return [normal(subject, 'Running', `${where} runs`)];
     case 'exited':
       if (status.reason === 'STOPPED') return []; // told when its row goes
+      if (status.reason === 'ISOLATED') {
+        return [warning(subject, 'Isolated', `${where} was stopped: its node did not reach the leader`)];
+      }
       return [normal(subject, 'Completed', `${where} ended: exit code ${status.exitCode ?? 'unknown'}`)];
     case 'failed': {
       if (status.reason === 'OOM') {

@@ -5,7 +5,7 @@ import type { Assignment, Service, ServiceSpec } from './objects.ts';
 
 /** Its program ended, and its policy does not start it again: it keeps its slot, but reserves nothing. */
 export function isEnded({ spec, status }: Assignment): boolean {
-  if (status.state === 'exited') return spec.workload.restart !== 'always';
+  if (status.state === 'exited') return spec.workload.restart !== 'always' && status.reason !== 'ISOLATED';
   if (status.state === 'failed') return spec.workload.restart === 'never';
   return false;
 }
@@ -113,6 +113,8 @@ type AroundWorkload =
 const replicaReasons = {
   /** It ended because the cluster asked it to. */
   STOPPED: { cause: 'request' },
+  /** Its agent stopped it for `onIsolation: stop`, and starts it again once the leader answers. */
+  ISOLATED: { cause: 'request' },
   /** Its program ended with exit code 0. */
   COMPLETED: { cause: 'program' },
   /** Its program ended with another exit code, or was killed. */

@@ -47,6 +47,17 @@ test('it stops when the node loses contact, others run on, and both run once the
   expect(isPidAlive(other)).toBe(true);
 });
 
+test('it is reported as isolated while it may start again, and as stopped once the leader asks for that', async () => {
+  const leader = await gateway();
+  leader.desire(once('single'));
+  await agentFor(leader, { timing: { ...quick, lease: { ...lease, overMs: 0 } } });
+  await leader.status('single', { state: 'exited', reason: 'ISOLATED' });
+  leader.desire({ ...once('single'), desired: 'stopped' });
+  await leader.status('single', { state: 'exited', reason: 'STOPPED' });
+  expect(leader.statuses.at(-1)).toMatchObject({ assignmentId: 'single', reason: 'STOPPED' });
+  for (const agentId of leader.agentIds) rmSync(new Lease(agentId, lease, () => {}).file, { force: true });
+});
+
 test('a changed `onIsolation` applies to the process that runs', async () => {
   const leader = await gateway();
   const { onIsolation: _onIsolation, ...free } = once('former');

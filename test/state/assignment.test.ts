@@ -156,6 +156,61 @@ test('a recreated replica that crashes while it is asked to stop may run again: 
   expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBeUndefined();
 });
 
+const placed = (fields: object): Partial<ServiceSpec> => ({
+  placement: { labels: {}, strategy: 'spread', ...fields },
+});
+
+test.each([
+  ['its node, with `apart`', placed({ apart: true })],
+  ['its graphics processor', placed({ gpus: 1 })],
+  ['its fixed port', { ports: [{ name: 'http', port: 80 }] }],
+  ['its memory', { resources: { cpu: 0, memory: 600 } }],
+])('a crash-looping replica that is asked to stop keeps %s until its agent answers', (_what, spec) => {
+  const lab = new Lab();
+  lab.raiseLevel(2);
+  const gpus = [{ id: 'GPU-1', vendor: 'nvidia', model: 'T4', memory: 1_000 }] as const;
+  const facts = { arch: 'x64', disks: [], runtimes: [], gpus: [...gpus] };
+  lab.register('node1', { facts });
+  lab.run(applying('shop', { web: { replicas: 2, ...spec } }));
+  const id = lab.place('web', 0, 'node1');
+  const next = (): string | undefined => lab.refusal(lab.creation('web', 1, 'node1'));
+  lab.report(id, 'failed', { reason: 'CRASH_LOOP' });
+  lab.run(lab.stopping(id)); // Its agent has no session, and starts it again.
+  expect(next()).toBe('STALE');
+  lab.register('node1', { facts, running: [] });
+  lab.report(id, 'failed', { reason: 'CRASH_LOOP' });
+  expect(next()).toBe('STALE');
+  lab.report(id, 'exited', { reason: 'STOPPED' });
+  expect(next()).toBeUndefined();
+});
+
+test('a recreated service that was deleted and applied again waits for its crashed replica', () => {
+  const spec = { rollout: { strategy: 'recreate' } } as const;
+  const lab = labWith(spec);
+  lab.raiseLevel(2);
+  const id = lab.place('web', 0, 'node1');
+  lab.report(id, 'running');
+  lab.run({ kind: 'service.delete', name: 'web' });
+  lab.report(id, 'failed', { reason: 'CRASHED' });
+  lab.run(applying('shop', { web: spec }));
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBe('STALE');
+  lab.report(id, 'exited', { reason: 'STOPPED' });
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBeUndefined();
+});
+
+test('a replica that its isolation has stopped will start again: its report does not answer a stop', () => {
+  const lab = labWith({ restart: 'on-failure', onIsolation: 'stop', rollout: { strategy: 'recreate' } });
+  lab.raiseLevel(2);
+  for (const node of ['node1', 'node10']) lab.register(node); // with the capabilities of its agent
+  const id = lab.place('web', 0, 'node1');
+  lab.report(id, 'exited', { reason: 'ISOLATED' });
+  lab.run(lab.stopping(id));
+  lab.report(id, 'exited', { reason: 'ISOLATED' });
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBe('STALE');
+  lab.report(id, 'exited', { reason: 'STOPPED' });
+  expect(lab.refusal(lab.creation('web', 0, 'node10'))).toBeUndefined();
+});
+
 test('a stop that was planned before its service changed is refused: the replica may be wanted again', () => {
   const lab = labWith();
   const id = lab.place('web', 0, 'node1');

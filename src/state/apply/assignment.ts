@@ -3,13 +3,13 @@
 // A1. A slot (service uid, revision, index) is held by at most one live assignment. One that it replaces may run beside it
 //     (succession.ts).
 // A2. What runs is what an agent reported, and nothing else; an older report than the last is ignored.
-// A3. An assignment that was asked to stop stays until its end is reported: its ports and room are in use till then.
+// A3. An assignment that was asked to stop stays until its end is reported: its ports and room are in use till then. From
+//     level 2 on, a crash does not count as that end: its agent may have started it again before it heard of the stop.
 // A4. A lost assignment comes back only when its node registers (node.ts): until then its reports are ignored.
 // A5. Changed health checks and a changed `onIsolation` apply to the replicas of the current revision, without a restart.
 // A6. From level 2 on, an assignment says whether it is ready, and since when by the clock of the leader.
 // A7. A replica gives its room up to a service of higher priority alone.
-// A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision. So even a
-//     crashed replica, which its agent may have started again, stays until it is reported as stopped.
+// A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision.
 
 import { isAskedFor } from '../../protocol/every-node.ts';
 import { misfit, roomOf } from '../../protocol/fit.ts';
@@ -190,7 +190,7 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
   return { kind: 'done' };
 }
 
-/** A3. Where nothing runs by the last report, or nobody is left to report, the row goes at once. */
+/** A3. Where nothing can run any more, or nobody is left to report, the row goes at once. */
 export function askToStop(overlay: Overlay, assignment: Assignment): void {
   const { state } = assignment.status;
   const alone = withdrawn(overlay, assignment);
@@ -206,9 +206,9 @@ export function askToStop(overlay: Overlay, assignment: Assignment): void {
   }
 }
 
-/** A8. Its agent may have started it since its last report. */
+/** A3. Its agent may have started it since its last report. */
 export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
-  isReserving(assignment) && isRecreated(overlay.get('service', assignment.spec.service));
+  overlay.level >= 2 && isReserving(assignment);
 
 /** What agents have to know beside the workload. */
 const careOf = ({
@@ -240,7 +240,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
       continue;
     }
     const isOver = report.state === 'exited' || report.state === 'failed';
-    // A8: a crash may be on its way here when the replica is asked to stop.
+    // A3: a crash may be on its way here when the replica is asked to stop.
     const isStopped =
       assignment.spec.desired === 'stopped' &&
       (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));

@@ -7,8 +7,8 @@
 //     another one would run it again. Its agent is told to stop it, and answers how it ended.
 // N5. Cordon, drain and labels of a node (maintenance.ts) stay when its agent registers again.
 // N6. The architecture of a node is its label `arch`, unless its agent or a person gives it another one.
-// N7. What should stop is gone if the node registers without it. Its agent may be starting it, however: where two must not run at once (A8
-//     of assignment.ts), it stays until the agent answers.
+// N7. What should stop is gone if the node registers without it. Its agent may be starting it, however: from level 2 on, it stays until
+//     the agent answers (A3 of assignment.ts).
 
 import { unreachable } from '../../lib/assert.ts';
 import type { CommandResult } from '../../protocol/command.ts';

@@ -21,9 +21,6 @@ interface Order {
 /** A run of so many seeds meets every situation. */
 const longRun = 1_000;
 
-/** An open defect of `apart` (README, "Limits"). A run of several seeds reports it and counts it as skipped; alone, its seed fails. */
-const knownDefect = { seed: 2_034_199_944, violation: 'apart: shard-2-5f' };
-
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
@@ -54,7 +51,6 @@ async function runOrder(order: Order): Promise<number> {
   let messages = 0;
   let ran = 0;
   let failed = 0;
-  let skipped = 0;
   const seeds = Array.from({ length: order.seeds }, (_, i) => order.from + i);
   const first = order.regressions ? wholeRegressionSeeds : [];
   for (const seed of new Set([...first, ...seeds])) {
@@ -63,10 +59,7 @@ async function runOrder(order: Order): Promise<number> {
     messages += result.messages;
     situations.merge(result.situations);
     if (result.failure === undefined) continue;
-    if (order.seeds > 1 && seed === knownDefect.seed && result.failure.includes(knownDefect.violation)) {
-      skipped += 1;
-      write('known defect, not fixed:');
-    } else failed += 1;
+    failed += 1;
     write(`seed ${seed} failed (trace ${result.traceHash}) ${result.failure}`);
     write(`repeat it: npm run sim:whole -- --seed ${seed} --verbose`);
   }
@@ -76,9 +69,7 @@ async function runOrder(order: Order): Promise<number> {
   const missing = ran >= longRun ? situations.missing('all') : [];
   for (const situation of missing) write(`never met in ${ran} runs: ${situation}`);
   failed += missing.length;
-  write(
-    `${ran + missing.length - failed - skipped} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`,
-  );
+  write(`${ran + missing.length - failed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
 

@@ -19,4 +19,6 @@ export const wholeRegressionSeeds: readonly number[] = [
   1795276016,
   // An alarm that a full queue dropped was not sent again: a leader refused all writes because of a disk that had room.
   1795276046,
+  // A crashed replica gave up its node as soon as it was asked to stop, while its disconnected agent started it again.
+  2034199944,
 ];

@@ -14,7 +14,7 @@ import {
   type ReplicaInput,
   step,
 } from '../../../agent/replica.ts';
-import { type Status, statusOf } from '../../../agent/status.ts';
+import { type Status, statusOf, withIsolation } from '../../../agent/status.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
@@ -228,6 +228,7 @@ export class SimSupervisor {
     const wanted = isHeldBack ? 'stopped' : unit.desired;
     const isNewAttempt = isAttempt(unit.replica.assigned) && unit.replica.phase.kind === 'new';
     if (isNewAttempt && wanted !== unit.desired) return; // It waits for the lease.
+    if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 
@@ -257,7 +258,7 @@ export class SimSupervisor {
       isOverdue: program.wasReady,
     };
     const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
-    unit.status = statusOf(replica, ports, nextSequence(), health);
+    unit.status = withIsolation(statusOf(replica, ports, nextSequence(), health), replica, unit.desired);
     onStatus(unit.status);
   }
 }
