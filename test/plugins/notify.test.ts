@@ -87,6 +87,14 @@ test('a repeated event is acknowledged without a message until its time has pass
   ]);
 });
 
+test('a warning is reported again after its recovery was, so that the last message is true', () => {
+  const outbox = new Outbox({ charsMax: 1_000, repeatMs: 100 });
+  const [down, late] = [notice('down'), notice('late')];
+  const up: Notice = { ...notice('up'), type: 'Normal' };
+  for (const one of [down, late, down, up, up, down]) outbox.add(one);
+  expect(outbox.take(0)?.notices).toEqual([down, late, up, down]);
+});
+
 /** The program's answer to two events. */
 async function mail(port: number, env: Readonly<Record<string, string>> = {}): Promise<unknown> {
   const account = { user: 'me', password: 'pw', from: 'a@example.org', to: ['b@example.org'] };
