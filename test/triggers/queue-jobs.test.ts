@@ -29,11 +29,11 @@ function place({ lab }: Rig, run: string): string {
   return lab.state.table('run').get(run)!.status.history[0]!.assignment;
 }
 
-function finish(rig: Rig, run: string, exitCode: number): void {
+function finish(rig: Rig, run: string, exitCode: number, output = 'starting\nno server'): void {
   const end =
     exitCode === 0
       ? ({ state: 'exited', reason: 'COMPLETED' } as const)
-      : ({ state: 'failed', message: `code ${exitCode}\nstarting\nno server` } as const);
+      : ({ state: 'failed', message: `code ${exitCode}\n${output}` } as const);
   const reports = [{ assignmentId: place(rig, run), sequence: 1, ports: {}, restarts: 0, exitCode, ...end }];
   rig.lab.run({ kind: 'assignment.report', fence: rig.lab.fence, node: 'pi', reports });
 }
@@ -76,6 +76,14 @@ test("a failing program gets its message again after a delay, until the job's re
   finish(rig, 'send-2', 3);
   expect(rig.lab.state.queues.messages('mail', 'dead')).toMatchObject([
     { attempts: 2, reason: 'run send-2: code 3: no server' },
+  ]);
+});
+
+test('a dead letter keeps the error of a stack trace instead of its last line', async () => {
+  const rig = await start({}, [{ data: 'a', retries: 0 }]);
+  finish(rig, 'send-1', 1, 'TypeError: no address\n    at new NodeError (a.js:1)\n\nNode.js v20.19.0');
+  expect(rig.lab.state.queues.messages('mail', 'dead')).toMatchObject([
+    { reason: 'run send-1: code 1: TypeError: no address' },
   ]);
 });
 
