@@ -3,9 +3,10 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
 import { queueLimits } from '../lib/limits.ts';
+import type { PushBody } from '../protocol/queues.ts';
 import { textOfFile, textOfInput } from './input-text.ts';
 import { parseCount } from './arguments.ts';
-import { category, QueueCommand, secondsOf } from './queue.ts';
+import { category, inRange, QueueCommand, secondsOf } from './queue.ts';
 
 export class QueuePushCommand extends QueueCommand {
   static override paths = [['queue', 'push']];
@@ -35,10 +36,11 @@ export class QueuePushCommand extends QueueCommand {
     if (!/^-?\d+$/.test(this.priority)) {
       throw new OrionError('USAGE', `--priority is a whole number, not "${this.priority}"`);
     }
+    const { priorityMax, retriesMax, timerSecondsMax } = queueLimits;
     const options = {
-      priority: Number(this.priority),
-      retries: parseCount(this.retries, '--retries'),
-      delaySeconds: secondsOf(this.delay, '--delay'),
+      priority: inRange(Number(this.priority), '--priority', [-priorityMax, priorityMax]),
+      retries: inRange(parseCount(this.retries, '--retries'), '--retries', [0, retriesMax]),
+      delaySeconds: secondsOf(this.delay, '--delay', [0, timerSecondsMax]),
     };
     const text = await this.#given();
     const ids = this.lines ? await this.#pushLines(text, options) : [await this.queue().push(text, options)];
@@ -56,7 +58,7 @@ export class QueuePushCommand extends QueueCommand {
     return (file === '-' ? await textOfInput(this.context.stdin) : textOfFile(file)).text;
   }
 
-  async #pushLines(text: string, options: object): Promise<readonly string[]> {
+  async #pushLines(text: string, options: Omit<PushBody, 'data'>): Promise<readonly string[]> {
     const ids: string[] = [];
     try {
       for (const batch of batchesOf(text)) {

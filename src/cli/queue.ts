@@ -17,7 +17,16 @@ import { ageOf } from './text.ts';
 
 export const category = 'Queues';
 
-export const secondsOf = (text: string, what: string): number => Math.ceil(parseDuration(text, what) / 1_000);
+type Range = readonly [min: number, max: number];
+
+/** Throws USAGE, which names the option: the peer would name the field of its request. */
+export function inRange(value: number, option: string, [min, max]: Range, unit = ''): number {
+  if (value >= min && value <= max) return value;
+  throw new OrionError('USAGE', `${option} is from ${min} to ${max}${unit}, not ${value}`);
+}
+
+export const secondsOf = (text: string, option: string, range: Range): number =>
+  inRange(Math.ceil(parseDuration(text, option) / 1_000), option, range, ' seconds');
 
 const queueColumns: readonly Column<Queue>[] = [
   { title: 'NAME', cell: ({ name }) => name },
@@ -78,7 +87,10 @@ abstract class MessageListCommand extends QueueCommand {
 
   protected async list(which: 'peek' | 'dead'): Promise<void> {
     const format = this.outputFormat();
-    const page = { limit: parseCount(this.limit, '--limit', 1), offset: parseCount(this.offset, '--offset') };
+    const page = {
+      limit: inRange(parseCount(this.limit, '--limit'), '--limit', [1, queueLimits.listedMax]),
+      offset: inRange(parseCount(this.offset, '--offset'), '--offset', [0, queueLimits.queueMax.messages]),
+    };
     const list = await this.queue()[which](page);
     await this.show(format, list, {
       table: ({ items }, style) => renderTable(messageColumns, items, style),
@@ -126,8 +138,8 @@ export class QueueNextCommand extends QueueCommand {
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     const message = await this.queue().next({
-      waitSeconds: secondsOf(this.wait, '--wait'),
-      hideSeconds: secondsOf(this.hide, '--hide'),
+      waitSeconds: secondsOf(this.wait, '--wait', [0, queueLimits.waitSecondsMax]),
+      hideSeconds: secondsOf(this.hide, '--hide', [1, queueLimits.timerSecondsMax]),
     });
     if (message === undefined)
       throw new OrionError('NOT_FOUND', `The queue "${this.name}" has no ready message.`);

@@ -2,6 +2,7 @@
 // message returns after a delay that doubles with each attempt.
 
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
+import { queueLimits } from '../lib/limits.ts';
 import { retryDelaySeconds } from '../protocol/queue-records.ts';
 import type { Delivery } from '../protocol/queues.ts';
 import { passingCodes } from './failures.ts';
@@ -24,6 +25,8 @@ export interface ConsumeOptions {
 const waitSeconds = 20;
 /** After a request that no peer served. */
 const outagePauseMs = 1_000;
+/** With three, a message stays hidden although one renewal fails. */
+const renewalsPerTimeout = 3;
 
 /** Throws the errors that waiting does not cure, such as a revoked token. */
 export async function consume(queue: QueueClient, handler: Handler, options: ConsumeOptions): Promise<void> {
@@ -59,13 +62,14 @@ async function handle(
   const { id, hideSeconds, attempts } = message;
   const renewal = setInterval(
     () => void queue.extend(message, hideSeconds).catch(onError),
-    (hideSeconds * 1_000) / 2,
+    (hideSeconds * 1_000) / renewalsPerTimeout,
   );
   try {
     await handler(message);
   } catch (error) {
     onError(error);
-    await queue.release(message, { delaySeconds: retryDelaySeconds(attempts), reason: messageOf(error) });
+    const reason = messageOf(error).slice(0, queueLimits.reasonCharsMax);
+    await queue.release(message, { delaySeconds: retryDelaySeconds(attempts), reason });
     return;
   } finally {
     clearInterval(renewal);

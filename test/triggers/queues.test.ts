@@ -201,7 +201,7 @@ test('consume keeps a slow message hidden, deletes it when done, and delays one 
   await mail.pushBatch([{ data: 'bad' }, { data: 'slow' }]);
   const stop = new AbortController();
   const handler = async ({ id, data }: Delivery): Promise<void> => {
-    if (data === 'bad') throw new Error('no such address');
+    if (data === 'bad') throw new Error('no such address'.padEnd(limits.bodyBytesMax));
     const row = (): unknown => rig.lab.state.queues.get({ queue: 'mail', id });
     const taken = row();
     await until('its timer restarts', () => row() !== taken);
@@ -209,7 +209,7 @@ test('consume keeps a slow message hidden, deletes it when done, and delays one 
   };
   await mail.consume(handler, { concurrency: 2, hideSeconds: 1, signal: stop.signal });
   expect((await mail.peek()).items).toMatchObject([
-    { data: 'bad', state: 'delayed', reason: 'no such address' },
+    { data: 'bad', state: 'delayed', reason: 'no such address'.padEnd(queueLimits.reasonCharsMax) },
   ]);
   await expect(mail.consume(handler, { hideSeconds: 0 })).rejects.toMatchObject({ code: 'MALFORMED' });
 });
@@ -227,6 +227,14 @@ test('the command line pushes, lists, takes, requeues and purges', async () => {
   expect((await run('requeue mail')).stdout).toBe('queue/mail: 1 message requeued\n');
   expect((await run(`ack mail ${id}`)).exitCode).toBe(0);
   expect((await run('push mail --lines -f -', `c\n${'x'.repeat(70_000)}`)).stderr).toContain('line 2 has');
+  for (const [line, problem] of [
+    ['push mail a --delay 13h', '--delay is from 0 to 43200 seconds, not 46800'],
+    ['push mail a --priority 1000001', '--priority is from -1000000 to 1000000, not 1000001'],
+    ['next mail --hide 0', '--hide is from 1 to 43200 seconds, not 0'],
+    ['peek mail --limit 1001', '--limit is from 1 to 1000, not 1001'],
+  ] as const) {
+    expect((await run(line)).stderr).toContain(problem);
+  }
   expect((await run('purge mail')).stderr).toContain('--yes');
   expect((await run('purge mail --yes')).stdout).toBe('queue/mail: 2 messages deleted\n');
 });
