@@ -29,7 +29,7 @@ export function hookIssues(
       const message =
         overlay.security.cluster?.mode === 'locked'
           ? `there is no secret "${secret}": create it with \`orion secret set ${secret} -f FILE\``
-          : `an open cluster keeps the secret of a hook in a setting: create it with \`orion setting set ${secret} TEXT\``;
+          : `an open cluster keeps the secret of a hook in a setting: create it with \`orion setting set ${secret} -f FILE\``;
       issues.push({ path: `triggers[${at}].secret`, message });
     }
   }
