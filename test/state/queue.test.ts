@@ -55,26 +55,25 @@ class Model {
 }
 
 test('any steps in any batches agree with the model, also after a restart from the flushed rows', () => {
-  const id = fc.constantFrom(...ids(24));
-  const receipt = fc.constantFrom('a', 'b');
   const queue = 'mail';
-  const step = fc
-    .tuple(id, receipt, fc.nat(2))
-    .chain(([id, receipt, priority]) =>
-      fc.constantFrom<QueueStep>(
-        pushing(queue, [id], { priority }),
-        { kind: 'take', queue, receipt, hideSeconds: 1 },
-        { kind: 'release', queue, id, receipt, delaySeconds: 0, reason: '' },
-        { kind: 'delete', queue, id },
-      ),
-    );
-  const batches = fc.array(fc.tuple(fc.array(step), fc.boolean()), { minLength: 20 });
+  const draw = fc.tuple(fc.nat(3), fc.nat(3), fc.constantFrom('a', 'b'), fc.nat(2));
+  const batches = fc.array(fc.tuple(fc.array(draw), fc.boolean()), { minLength: 20 });
+  const stepsFor = (id: string, receipt: string, priority: number): readonly QueueStep[] => [
+    pushing(queue, [id], { priority }),
+    { kind: 'take', queue, receipt, hideSeconds: 1 },
+    { kind: 'release', queue, id, receipt, delaySeconds: 0, reason: '' },
+    { kind: 'delete', queue, id },
+  ];
   fc.assert(
     fc.property(batches, (all) => {
       let lab = new Lab();
       const model = new Model();
       const disk = rowsOf(lab.state);
-      for (const [steps, restarts] of all) {
+      for (const [at, [draws, restarts]] of all.entries()) {
+        // Few ids are in use at a time, so that steps meet. They move on, because an id is pushed only once.
+        const steps = draws.map(
+          ([kind, id, ...rest]) => stepsFor(String(id + Math.floor(at / 3)), ...rest)[kind]!,
+        );
         apply(lab, steps);
         for (const one of steps) model.apply(one);
         for (const [key, row] of lab.state.takeDirty()) {
