@@ -1,4 +1,4 @@
-// Writes down which build this is, as the last step of `npm run build`: a digest of the program's files, so that two builds of one
+// Writes down which build this is, as a step of `npm run build`: a digest of the program's files, so that two builds of one
 // version differ (lib/build.ts).
 
 import { createHash } from 'node:crypto';

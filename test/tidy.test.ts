@@ -25,6 +25,7 @@ const everything = ['src/', 'raft/', 'agent/', 'tui/', 'web/', 'bench/', 'test/'
 const rules: readonly Rule[] = [
   { from: 'src/lib/build.ts', may: [], packages: ['node:fs', 'node:path'] },
   { from: 'src/bundle.ts', may: [], packages: ['node:*', 'vite'] },
+  { from: 'src/bundle-programs.ts', may: ['src/lib/build.ts'], packages: ['node:*', 'vite'] },
   { from: 'src/stamp.ts', may: ['src/lib/build.ts'], packages: ['node:*'] },
   { from: 'src/lib/bound-log.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/clock.ts', may: ['src/lib/'], packages: ['node:perf_hooks'] },
@@ -328,12 +329,13 @@ const rules: readonly Rule[] = [
     may: ['src/discovery/', 'src/lib/', 'src/peer/peer.ts', 'src/transport/', 'raft/types.ts'],
     packages: [],
   },
+  { from: 'src/main.ts', may: ['src/programs.ts'], packages: ['node:fs', 'node:url'] },
   { from: 'src/server.ts', may: ['src/', 'raft/'], packages: ['node:*'] },
   { from: 'src/peer-security.ts', may: ['src/'], packages: [] },
   { from: 'src/scaling.ts', may: ['src/'], packages: [] },
   { from: 'src/route-certificates.ts', may: ['src/'], packages: ['node:timers/promises'] },
   {
-    from: 'src/main.ts',
+    from: 'src/programs.ts',
     may: ['src/cli/', 'src/lib/', 'src/server.ts', 'src/offline/', 'agent/', 'tui/main.ts'],
     packages: ['node:*', 'clipanion'],
   },

@@ -1,5 +1,5 @@
 // What commands get from outside: the standard streams, and the programs that only some commands need.
-// The programs come by dynamic import in src/main.ts, so that `orion get` loads neither server nor agent.
+// The programs come by dynamic import in src/programs.ts, so that `orion get` loads neither server nor agent.
 
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { BaseContext } from 'clipanion';

@@ -29,6 +29,7 @@ const markOf = (folder: string): string => join(folder, 'copied-by-orion');
 const parts = [
   'package.json',
   'dist/agent',
+  'dist/bundle',
   'dist/raft',
   'dist/src',
   'dist/tui',

@@ -124,7 +124,7 @@ export function brokenText({ file, replace: [correct, wrong] }: Bug): string {
   return parts.join(wrong);
 }
 
-/** Returns the main file. `folder` is inside the project, so that the copy finds its packages. */
+/** Returns the main file. `folder` is inside the project, so that the copy finds its packages. The copy has no bundle, so it runs the patched file. */
 export function buildWith(bug: Bug, folder: string): string {
   for (const part of ['package.json', 'dist/src', 'dist/raft', 'dist/agent']) {
     cpSync(join(projectRoot, part), join(folder, part), { recursive: true });

@@ -22,7 +22,7 @@ const loadedBy = (file: string): readonly string[] =>
   [...staticallyLoaded(resolve(root, file))].map((name) => name.replace(`${root}/`, ''));
 
 test('what runs before the command is known loads no command', () => {
-  const loaded = loadedBy('src/main.ts');
+  const loaded = loadedBy('src/programs.ts');
   expect(loaded).toContain('src/cli/commands.ts');
   const commandFiles = loaded.filter((name) => /^export class \w+Command /m.test(textOf(name)));
   expect([

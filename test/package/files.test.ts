@@ -19,6 +19,8 @@ test('the package holds the program and its documentation, but no tests and no b
       'README.md',
       'docs/operations.md',
       'dist/agent/main.js',
+      'dist/bundle/programs.js',
+      'dist/bundle/licenses.txt',
       'dist/src/main.js',
       'dist/src/client/index.d.ts',
       'dist/src/client/index.js',
