@@ -3,6 +3,7 @@
 //
 // N1. Names begin with `orion_`; units are seconds and bytes; names of counters end in `_total`.
 // N2. A metric that is not known (a follower's view of another follower) is absent, never zero.
+// N3. The event loop and the garbage collector are watched from the first scrape on: that wakes the process 100 times per second.
 
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
@@ -29,6 +30,9 @@ const requestBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
 /** Gauges of the library whose names say that they only grow. */
 const misnamed = ['handles', 'requests', 'resources'];
 
+/** Between two measurements of the event loop's delay, in milliseconds. */
+const loopLookMs = 10;
+
 export interface EndedRequest {
   readonly method: string;
   /** The pattern, as `/api/settings/:name`; never the path, of which there is no end. */
@@ -42,11 +46,10 @@ export class Metrics {
   readonly #requests: Histogram<'method' | 'route' | 'status'>;
   /** The series that were met already: looking one up by its labels is what costs. */
   readonly #series = new Map<string, { observe(seconds: number): void }>();
+  #watchingProcess: Promise<void> | undefined;
 
   constructor(options: { readonly about: Labels; readonly metrics: readonly (Metric | HistogramMetric)[] }) {
     const registers = [this.#registry];
-    collectDefaultMetrics({ register: this.#registry, prefix: 'orion_' });
-    for (const name of misnamed) this.#registry.removeSingleMetric(`orion_nodejs_active_${name}_total`);
     const info = new Gauge({
       name: 'orion_info',
       help: 'Which peer this is, and what it runs.',
@@ -68,7 +71,8 @@ export class Metrics {
     return this.#registry.contentType;
   }
 
-  text(): Promise<string> {
+  async text(): Promise<string> {
+    await (this.#watchingProcess ??= this.#watchProcess());
     return this.#registry.metrics();
   }
 
@@ -80,6 +84,20 @@ export class Metrics {
       this.#series.set(key, series);
     }
     series.observe(milliseconds / 1_000);
+  }
+
+  /** N3. */
+  async #watchProcess(): Promise<void> {
+    const { user, system } = process.cpuUsage();
+    const register = this.#registry;
+    collectDefaultMetrics({ register, prefix: 'orion_', eventLoopMonitoringPrecision: loopLookMs });
+    for (const name of misnamed) register.removeSingleMetric(`orion_nodejs_active_${name}_total`);
+    // The library counts from now on.
+    for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system })) {
+      (register.getSingleMetric(`orion_process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
+    }
+    // The first delay is known after two looks.
+    for (let look = 0; look < 3; look += 1) await new Promise((resolve) => setTimeout(resolve, loopLookMs));
   }
 
   #add(metric: Metric | HistogramMetric): void {

@@ -14,6 +14,14 @@ const metricsOf = (...metrics: Metric[]): Metrics =>
 const linesOf = async (metrics: Metrics, name: string): Promise<readonly string[]> =>
   (await metrics.text()).split('\n').filter((line) => line.startsWith(name));
 
+test('the first scrape has the delay of the event loop, and the processor time since the start of the process', async () => {
+  const { user } = process.cpuUsage();
+  const text = await new Metrics({ about: {}, metrics: [] }).text();
+  const valueOf = (name: string): number => Number(new RegExp(`^orion_${name} (.+)$`, 'm').exec(text)?.[1]);
+  expect(valueOf('process_cpu_user_seconds_total')).toBeGreaterThanOrEqual(user / 1e6);
+  expect(valueOf('nodejs_eventloop_lag_mean_seconds')).not.toBeNaN();
+});
+
 test('a metric is read anew by each scrape', async () => {
   let bytes = 7;
   const metrics = metricsOf(metric({ read: () => bytes }));
