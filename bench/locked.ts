@@ -1,10 +1,10 @@
 // What encryption costs: an open and a locked cluster side by side, measured in turn, so that ratios are of one machine at one moment.
 
-import { readFileSync } from 'node:fs';
 import { renderTable } from '../src/cli/table.ts';
 import { measure } from './failover.ts';
 import { median } from './median.ts';
 import { startOrion } from './orion-target.ts';
+import { memoryMiB } from './process-use.ts';
 import { runLoad } from './run-load.ts';
 import type { FailoverTarget } from './target.ts';
 
@@ -34,7 +34,7 @@ export async function benchLocked(pairs: number, failovers: number): Promise<voi
         results[at]?.push(result);
       }
     }
-    const memory = targets.map((target) => target.pids().reduce((sum, pid) => sum + memoryOf(pid), 0));
+    const memory = targets.map((target) => target.pids().reduce((sum, pid) => sum + memoryMiB(pid), 0));
     const pauses = targets.map((): number[] => []);
     for (let i = 0; i < failovers; i += 1) {
       for (const [at, target] of targets.entries()) {
@@ -65,6 +65,3 @@ export async function benchLocked(pairs: number, failovers: number): Promise<voi
     for (const target of targets) await target.stop();
   }
 }
-
-const memoryOf = (pid: number): number =>
-  Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;

@@ -8,6 +8,7 @@ import { benchChecks } from './checks.ts';
 import { benchCrossing } from './crossing.ts';
 import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
+import { benchIdle } from './idle.ts';
 import { benchLocked } from './locked.ts';
 import { benchLostBox } from './lost-box.ts';
 import { benchLoss, benchOutages } from './outages/outages.ts';
@@ -15,6 +16,7 @@ import { benchPm2 } from './pm2.ts';
 import { benchProxy } from './proxy.ts';
 import { benchReads } from './reads.ts';
 import { benchScheduler } from './scheduler.ts';
+import { benchStartUp } from './start-up.ts';
 import { benchSteady } from './steady.ts';
 import { benchStorage } from './storage.ts';
 import { benchTui } from './tui.ts';
@@ -39,6 +41,7 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   crossing: { usage: 'crossing', run: benchCrossing },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
+  idle: { usage: 'idle [SECONDS] [MAIN.JS...]', run: () => benchIdle(count(120), process.argv.slice(4)) },
   locked: { usage: 'locked [PAIRS] [FAILOVERS]', run: () => benchLocked(count(5), count(20, 4)) },
   loss: {
     usage: 'loss [ROUNDS] [PERCENT] [MAIN.JS...]',
@@ -52,6 +55,10 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   scheduler: {
     usage: 'scheduler [RUNS] [NODES]',
     run: () => benchScheduler(count(5), process.argv[4] === undefined ? [10, 100, 1_000] : [count(0, 4)]),
+  },
+  'start-up': {
+    usage: 'start-up [OBJECTS] [MAIN.JS...]',
+    run: () => benchStartUp(count(100_000), process.argv.slice(4)),
   },
   steady: { usage: 'steady [MINUTES]', run: () => benchSteady(count(10)) },
   storage: { usage: 'storage [ENTRIES]', run: () => benchStorage(count(1_000_000)) },

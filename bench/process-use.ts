@@ -1,0 +1,20 @@
+// What a running process uses of the machine, as Linux reports it.
+
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** `VmRSS`: resident now. `RssAnon`: the part of it that no other process shares. `VmHWM`: the most that was ever resident. */
+export function memoryMiB(pid: number, field: 'VmRSS' | 'RssAnon' | 'VmHWM' = 'VmRSS'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return Number(new RegExp(String.raw`^${field}:\s+(\d+)`, 'm').exec(status)?.[1]) / 1_024;
+}
+
+/** Of all threads that the process has now: the time on a core, and how often they got one. */
+export function processorUse(pid: number): { readonly ms: number; readonly wakeUps: number } {
+  let [ms, wakeUps] = [0, 0];
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    const [ns, , slices] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ');
+    ms += Number(ns) / 1e6;
+    wakeUps += Number(slices);
+  }
+  return { ms, wakeUps };
+}
