@@ -280,13 +280,19 @@ export class Control {
     for (const name of names) {
       const room = limits.controlCommandsMax - run.commandsInFlight; // K4
       if (room === 0) return;
-      if (this.#options.nowMs() >= endMs) return this.#wake(run, this.#options.soon); // K5
+      if (this.#options.nowMs() >= endMs) return this.#wake(run, (work) => this.#afterTurn(work)); // K5
       if (run.inFlight.has(name) || run.retries.get(name)?.dueMs !== undefined) continue; // K2
       run.queue.delete(name);
       const commands = this.#plan(run, name, pass).slice(0, room);
       if (commands.length > 0) void this.#execute(run, name, commands);
       else if (run.retries.get(name)?.dueMs === undefined) run.retries.delete(name);
     }
+  }
+
+  /** K5. Planning that a change has woken runs early in a turn of the event loop, and one `soon` would continue it in the same turn. */
+  #afterTurn(work: () => void): void {
+    const { soon } = this.#options;
+    soon(() => soon(work));
   }
 
   /** K8. */

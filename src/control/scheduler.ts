@@ -68,6 +68,8 @@ interface Standing {
   readonly assignments: readonly Assignment[];
   readonly room: Room;
   readonly replicasTotal: number;
+  /** The key of the last search that it fitted: later passes do not judge it again. */
+  fitted: string | undefined;
 }
 
 /** A node as this pass goes on (D1). */
@@ -360,7 +362,7 @@ export class SchedulingPass {
     if (this.#search?.service === service) return this.#search;
     const { name } = service.metadata;
     const key = `${priorityOf(service)} ${fitKey(service)}`;
-    const search = this.#searches.get(key) ?? this.#newSearch(service);
+    const search = this.#searches.get(key) ?? this.#newSearch(service, key);
     this.#searches.set(key, search);
     this.#search = search;
     if (search.service === service) return search;
@@ -389,7 +391,8 @@ export class SchedulingPass {
     if (place.barrier !== undefined) search.barred.push(place);
   }
 
-  #newSearch(service: Service): Search {
+  #newSearch(service: Service, key: string): Search {
+    const { liveNodes, claims } = this.#options;
     const { spreadBy } = service.spec.placement;
     const places: Place[] = [];
     const fitting: Place[] = [];
@@ -407,9 +410,12 @@ export class SchedulingPass {
       const value = spreadBy === undefined ? everywhere : valueOf(standing.node, spreadBy);
       const place = { candidate, room, own: 0, value, barrier: undefined };
       places.push(place);
-      const reason = this.#commonMisfit(service, candidate, room);
+      const isUntouched = room === standing.room && (claims?.size ?? 0) === 0;
+      const fitsAgain = isUntouched && standing.fitted === key && liveNodes.has(standing.node.metadata.name);
+      const reason = fitsAgain ? undefined : this.#commonMisfit(service, candidate, room);
       if (reason === undefined) fitting.push(place);
       else addTo(reasons, reason);
+      if (reason === undefined && isUntouched) standing.fitted = key;
       if (reason === hasSession && this.#misfitOfNode(service, candidate, room) === undefined)
         awaited.push(place);
     }
@@ -540,7 +546,7 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
 
 function standingOf(node: Node, assignments: readonly Assignment[]): Standing {
   const replicasTotal = assignments.filter(isLive).length;
-  return { node, assignments, room: roomOf(node, assignments), replicasTotal };
+  return { node, assignments, room: roomOf(node, assignments), replicasTotal, fitted: undefined };
 }
 
 function fulfils({ spec }: Assignment, reservation: Reservation): boolean {

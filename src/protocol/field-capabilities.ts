@@ -65,13 +65,22 @@ const essentialIn = (workload: ServiceSpec | Workload): readonly (EssentialField
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
 ];
 
+/** Found once for each stored spec, because every node is judged. */
+const demanding = new WeakMap<ServiceSpec, readonly Field[]>();
+
 /** Fields of a service that not every agent supports. */
-export const demandingFields = (spec: ServiceSpec): readonly Field[] => [
-  ...outerFields.filter((field) => Object.hasOwn(spec, field)),
-  ...essentialIn(spec),
-  ...(spec.resources.limits === undefined ? [] : (['resources.limits'] as const)),
-  ...(spec.placement.gpus === undefined ? [] : (['placement.gpus'] as const)),
-];
+export function demandingFields(spec: ServiceSpec): readonly Field[] {
+  const known = demanding.get(spec);
+  if (known !== undefined) return known;
+  const fields = [
+    ...outerFields.filter((field) => Object.hasOwn(spec, field)),
+    ...essentialIn(spec),
+    ...(spec.resources.limits === undefined ? [] : (['resources.limits'] as const)),
+    ...(spec.placement.gpus === undefined ? [] : (['placement.gpus'] as const)),
+  ];
+  demanding.set(spec, fields);
+  return fields;
+}
 
 /** F2: those that an agent with `capabilities` does not support. */
 export const unsupportedFields = (spec: ServiceSpec, known: readonly string[] = []): readonly Field[] =>

@@ -212,10 +212,11 @@ test('planning that takes long lets everything else have its turn between two se
   world.run(applying('shop', services));
   for (let turn = 0; turn < 100 && kinds(world).length < 10; turn += 1) {
     planned.push(kinds(world).length);
+    await Promise.resolve(); // Planning begins first, so this turn also has what it asks for with `soon`.
     await new Promise((resolve) => setImmediate(resolve));
   }
   const steps = planned.map((count, turn) => count - (planned[turn - 1] ?? 0));
-  expect(Math.max(...steps)).toBeLessThanOrEqual(4); // two services, each with a replica and its conditions
+  expect(Math.max(...steps)).toBeLessThanOrEqual(2); // one service, with a replica and its conditions
   expect(kinds(world).filter((kind) => kind === 'assignment.create')).toHaveLength(5);
 });
 
