@@ -102,7 +102,7 @@ class SimulatedAgent {
       type: 'status',
       assignmentId,
       sequence: this.#sequence,
-      state: desired === 'running' ? 'running' : 'exited',
+      ...(desired === 'running' ? { state: 'running' } : { state: 'exited', reason: 'STOPPED' }),
       ports: {},
       restarts: 0,
     });

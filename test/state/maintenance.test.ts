@@ -148,6 +148,13 @@ test('a node that returns without a program that runs at most once does not have
   );
 });
 
+test('a replica is replaced even if a new leader hears of its stop before it hears of the shutdown', () => {
+  const { lab, id } = labWithReplica({ restart: 'on-failure' });
+  lab.report(id, 'exited', { reason: 'STOPPED' });
+  lab.run({ kind: 'node.evict', fence: lab.fence, node: 'node1', cause: 'shutdown' });
+  expect(lab.refusal(lab.creation('web', 0, 'node2'))).toBeUndefined();
+});
+
 test('a machine that shuts down takes nothing until its agent returns', () => {
   const { lab, id } = labWithReplica();
   lab.run({ kind: 'node.evict', fence: lab.fence, node: 'node1', cause: 'shutdown' });

@@ -3,6 +3,7 @@
 // M1. All that is known of a drain stands in the node, so that the next leader continues it.
 // M2. A label that people gave takes precedence over the agent's. Labels of the agent are removed where it is started.
 // M3. A replica that runs at most once and is evicted keeps its slot, so that it does not run a second time.
+// M4. An agent may report a replica as stopped before the leader hears of the shutdown. Its program has not ended by itself, so it moves.
 
 import type { CommandResult } from '../../protocol/command.ts';
 import type { Node } from '../../protocol/objects.ts';
@@ -97,8 +98,9 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
     }
   }
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
-    if (!isLive(assignment) || isEnded(assignment)) continue;
-    const { spec } = assignment;
+    const { spec, status } = assignment;
+    const isInterrupted = status.reason === 'STOPPED' && spec.workload.restart !== 'never'; // M4
+    if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted)) continue;
     const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
     if (isOnEveryNode && command.cause === 'deadline') continue;
     if (spec.workload.restart !== 'never') askToStop(overlay, assignment);
