@@ -9,6 +9,8 @@ export class ReplyStream {
   readonly #reply: FastifyReply;
   readonly #socket: ClientSocket;
   readonly #clients: Clients;
+  /** Shared by all writes that wait: a log has one for each replica. */
+  #drained: Promise<void> | undefined;
 
   /** Throws RATE_LIMITED or BUSY. */
   constructor(request: FastifyRequest, reply: FastifyReply, clients: Clients) {
@@ -34,8 +36,9 @@ export class ReplyStream {
     const { raw } = this.#reply;
     if (raw.destroyed || raw.write(chunk)) return Promise.resolve();
     this.#clients.onWaiting(this.#socket, true);
-    return new Promise((resolve) => {
+    this.#drained ??= new Promise((resolve) => {
       const done = (): void => {
+        this.#drained = undefined;
         this.#clients.onWaiting(this.#socket, false);
         raw.off('drain', done);
         raw.off('close', done);
@@ -44,6 +47,7 @@ export class ReplyStream {
       raw.on('drain', done);
       raw.on('close', done);
     });
+    return this.#drained;
   }
 
   /** An end is an end; a stream that broke off is cut, so that no reader takes it for whole. */
