@@ -1,4 +1,6 @@
 // What the watchers of one selection are told of the changes: each change is put into text once for all of them.
+//
+// Why not in a worker thread: cloning an object for it takes the main thread longer than serialising the object.
 
 import type { OrionObject } from '../protocol/objects.ts';
 import type { WatchChange, WatchMessage } from '../protocol/watch.ts';
@@ -54,7 +56,7 @@ export class WatchFeed {
   readonly #selects: Selector;
   readonly #sight: Sight | undefined;
   readonly #kept: WatchTexts;
-  /** Of the newest changes; none while a single reader would look at each only once. */
+  /** Of the changes that are being told; none while a single reader would look at each only once. */
   readonly #texts: TextsOfFeed = new Map();
 
   constructor({ key, selects, sight }: Selection, kept: WatchTexts) {
@@ -67,32 +69,34 @@ export class WatchFeed {
   /** Undefined when nothing of `change` is selected. */
   textOf(change: Change): WatchText | undefined {
     const { index } = change;
-    if (this.#texts.has(index)) return this.#texts.get(index);
+    const kept = this.#texts.get(index);
+    if (kept !== undefined || this.#texts.has(index)) return kept;
     const text = this.#made(change);
     if (this.readers > 1) this.#kept.keep(this.#texts, index, text);
-    else this.forget();
     return text;
   }
 
-  /** Nobody else will want a text of it. */
-  forget(): void {
-    this.#kept.clear(this.#texts);
-  }
-
   #made({ index, changes }: Change): WatchText | undefined {
-    const told = changes.flatMap(({ before, after }) => this.#seen(before, after));
+    const told: WatchChange[] = [];
+    for (const { before, after } of changes) {
+      const seen = this.#seen(before, after);
+      if (seen !== undefined) told.push(seen);
+    }
     if (told.length === 0) return undefined;
     const id = String(index);
     return new WatchText({ event: 'change', id, data: { resourceVersion: id, changes: told } });
   }
 
-  #seen(wholeBefore: OrionObject | undefined, wholeAfter: OrionObject | undefined): WatchChange[] {
-    const [before, after] = [wholeBefore, wholeAfter].map((whole) =>
-      whole === undefined || this.#sight === undefined ? whole : this.#sight(whole),
-    );
-    const was = before !== undefined && this.#selects(before);
-    if (after !== undefined && this.#selects(after))
-      return [{ type: was ? 'MODIFIED' : 'ADDED', object: after }];
-    return was ? [{ type: 'DELETED', object: before }] : [];
+  #seen(wholeBefore: OrionObject | undefined, wholeAfter: OrionObject | undefined): WatchChange | undefined {
+    const before = this.#selected(wholeBefore);
+    const after = this.#selected(wholeAfter);
+    if (after !== undefined) return { type: before === undefined ? 'ADDED' : 'MODIFIED', object: after };
+    return before === undefined ? undefined : { type: 'DELETED', object: before };
+  }
+
+  /** The object as its watchers see it, if they selected it. */
+  #selected(whole: OrionObject | undefined): OrionObject | undefined {
+    const object = whole === undefined || this.#sight === undefined ? whole : this.#sight(whole);
+    return object !== undefined && this.#selects(object) ? object : undefined;
   }
 }

@@ -29,6 +29,8 @@ export class WatchHub {
   readonly #texts: WatchTexts;
   /** Those who may have something to hear. */
   readonly #due = new Set<Watcher>();
+  /** All watchers become due at the next turn: a write sets only this, however many there are. */
+  #areAllDue = false;
   #isDue = false;
   #stop: (() => void) | undefined;
   #stats: { readonly value: LeaderStats; readonly heardMs: number } | undefined;
@@ -82,10 +84,7 @@ export class WatchHub {
     watcher.gone();
     this.#due.delete(watcher);
     watcher.feed.readers -= 1;
-    if (watcher.feed.readers === 0) {
-      watcher.feed.forget();
-      this.#feeds.delete(watcher.feed.key); // H1
-    }
+    if (watcher.feed.readers === 0) this.#feeds.delete(watcher.feed.key); // H1
     if (this.#watchers.size > 0) return;
     this.#stop?.();
     this.#stop = undefined;
@@ -98,7 +97,7 @@ export class WatchHub {
   }
 
   #wakeAll(): void {
-    for (const watcher of this.#watchers) this.#due.add(watcher);
+    this.#areAllDue = true;
     this.#soon();
   }
 
@@ -114,6 +113,7 @@ export class WatchHub {
     return () => {
       this.#cancelTick();
       for (const end of ends) end();
+      this.#texts.clear();
       this.#stats = undefined;
       this.#ticks = 0;
     };
@@ -141,6 +141,8 @@ export class WatchHub {
     const nowMs = this.#clock.monotonicMs();
     const untilMs = nowMs + this.#bounds.watchTurnMs;
     if (nowMs - this.#countedMs >= this.#bounds.watchCountMs) this.#count(nowMs);
+    if (this.#areAllDue) for (const watcher of this.#watchers) this.#due.add(watcher);
+    this.#areAllDue = false;
     for (const watcher of this.#due) {
       this.#due.delete(watcher);
       const turnMs = this.#clock.monotonicMs();
@@ -148,6 +150,7 @@ export class WatchHub {
       if (turnMs > untilMs) break;
     }
     if (this.#due.size > 0) this.#soon();
+    else this.#texts.clear();
   }
 
   /** H5. */

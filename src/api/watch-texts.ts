@@ -1,7 +1,8 @@
-// The texts of the newest changes, kept for the watchers of one selection while they are several: of all selections together.
+// The texts of changes, kept while several watchers of one selection are being told of them.
 //
-// X1. At most `watchTextsMax` of one selection, and `watchTextsBytesMax` of all; the oldest go first. A text that is larger
-//     than that is not kept: whoever needs it again makes it again.
+// X1. At most `watchTextsBytesMax` are kept for all selections together. Beyond that all are dropped, and made again where needed.
+//
+// Why no bound on their number: watchers take turns, so with fewer texts than one turn tells, each watcher makes all of them again.
 
 import type { ServingLimits } from '../lib/limits.ts';
 import type { WatchText } from './watch-feed.ts';
@@ -9,50 +10,32 @@ import type { WatchText } from './watch-feed.ts';
 /** By index; undefined where nothing was selected. */
 export type TextsOfFeed = Map<number, WatchText | undefined>;
 
-interface Kept {
-  readonly texts: TextsOfFeed;
-  readonly index: number;
-  readonly bytes: number;
-}
+/** Memory of an entry, beside its text. */
+const entryBytes = 128;
 
 export class WatchTexts {
-  readonly #bounds: Pick<ServingLimits, 'watchTextsMax' | 'watchTextsBytesMax'>;
-  /** Oldest first, of every feed. */
-  readonly #kept = new Set<Kept>();
+  readonly #bytesMax: number;
+  readonly #feeds = new Set<TextsOfFeed>();
   #bytes = 0;
 
-  constructor(bounds: Pick<ServingLimits, 'watchTextsMax' | 'watchTextsBytesMax'>) {
-    this.#bounds = bounds;
+  constructor(bounds: Pick<ServingLimits, 'watchTextsBytesMax'>) {
+    this.#bytesMax = bounds.watchTextsBytesMax;
   }
 
-  /** X1. `texts`: those of one feed; `text` is the newest of them. */
+  /** X1. `texts`: those of one feed. */
   keep(texts: TextsOfFeed, index: number, text: WatchText | undefined): void {
-    const { watchTextsMax, watchTextsBytesMax } = this.#bounds;
-    const kept = { texts, index, bytes: text?.size ?? 0 };
-    if (kept.bytes > watchTextsBytesMax) return;
+    const bytes = entryBytes + (text?.size ?? 0);
+    if (bytes > this.#bytesMax) return;
+    if (this.#bytes + bytes > this.#bytesMax) this.clear();
     texts.set(index, text);
-    this.#kept.add(kept);
-    this.#bytes += kept.bytes;
-    if (texts.size > watchTextsMax) this.#forgetOldestOf(texts);
-    for (const oldest of this.#kept) {
-      if (this.#bytes <= watchTextsBytesMax) return;
-      this.#forget(oldest);
-    }
+    this.#feeds.add(texts);
+    this.#bytes += bytes;
   }
 
-  /** Nobody watches by them any more, or only one does. */
-  clear(texts: TextsOfFeed): void {
-    if (texts.size === 0) return;
-    for (const kept of this.#kept) if (kept.texts === texts) this.#forget(kept);
-  }
-
-  #forgetOldestOf(texts: TextsOfFeed): void {
-    for (const kept of this.#kept) if (kept.texts === texts) return this.#forget(kept);
-  }
-
-  #forget(kept: Kept): void {
-    this.#kept.delete(kept);
-    kept.texts.delete(kept.index);
-    this.#bytes -= kept.bytes;
+  clear(): void {
+    if (this.#bytes === 0) return;
+    for (const texts of this.#feeds) texts.clear();
+    this.#feeds.clear();
+    this.#bytes = 0;
   }
 }

@@ -62,7 +62,7 @@ export function watchUpgrade(app: FastifyInstance, context: ApiContext, hub: Wat
     const answer = request.socket;
     context.clients.openStream({ socket: answer, answer, onStop: (error) => watcher?.end(error) });
     server.handleUpgrade(request, socket, head, (webSocket) => {
-      const opened = hub.open(watch, new SocketSink(webSocket, () => hub.wake(opened)));
+      const opened = hub.open(watch, new SocketSink(webSocket, socket, () => hub.wake(opened)));
       watcher = opened;
       webSocket.on('message', () => webSocket.close(1008, 'a watcher has nothing to say'));
       webSocket.on('error', () => webSocket.terminate());

@@ -18,7 +18,8 @@ export interface WatchSink {
   readonly form: WatchForm;
   /** Bytes that its reader has not taken yet. */
   readonly waiting: number;
-  send(bytes: Uint8Array): void;
+  /** The messages of one turn, at least one. They go out in one write: a system call costs more than many messages. */
+  send(messages: readonly Uint8Array[]): void;
   /** The last message; a reader that does not take it is cut off. */
   end(bytes: Uint8Array): void;
 }
@@ -81,17 +82,25 @@ export class Watcher {
       this.end(fellBehind(this.#view.windowStart, 'EXPIRED'));
       return false;
     }
-    let sent = 0;
+    const messages: Uint8Array[] = [];
+    const hasMore = this.#advance(messages);
+    if (messages.length > 0) this.#sink.send(messages);
+    return hasMore;
+  }
+
+  /** Moves on by one turn, and adds what it passes to `messages`; true when changes are left. */
+  #advance(messages: Uint8Array[]): boolean {
+    let size = 0;
     let looked = 0;
     const { watchTurnBytes, watchTurnObjects } = this.#bounds;
     for (const change of this.#view.changesSince(this.#position)) {
-      if (sent >= watchTurnBytes || looked >= watchTurnObjects) return true;
+      if (size >= watchTurnBytes || looked >= watchTurnObjects) return true;
       this.#position = change.index; // N1
       looked += change.changes.length;
       const bytes = this.feed.textOf(change)?.bytes(this.#sink.form);
       if (bytes === undefined) continue;
-      this.#sink.send(bytes);
-      sent += bytes.length;
+      messages.push(bytes);
+      size += bytes.length;
     }
     this.#position = this.#view.appliedIndex;
     return false;
@@ -106,7 +115,7 @@ export class Watcher {
   /** What is worth nothing later: left out while something waits. */
   tell(text: WatchText): void {
     const mayTell = this.#isGreeted && !this.#isEnded && this.#stalledMs === undefined;
-    if (mayTell && this.#sink.waiting <= this.#queueMax()) this.#sink.send(text.bytes(this.#sink.form));
+    if (mayTell && this.#sink.waiting <= this.#queueMax()) this.#sink.send([text.bytes(this.#sink.form)]);
   }
 
   /** N3. */

@@ -684,9 +684,7 @@ export const servingLimits = {
   watchWaitingBytesMax: 64 * MiB,
   /** Between two looks at how much that is, in milliseconds. */
   watchCountMs: 50,
-  /** Texts of the newest changes that are kept for the watchers of one selection, if they are several. */
-  watchTextsMax: 16,
-  /** Bytes of such texts for all selections together. */
+  /** Bytes of texts of changes that are kept for selections with several watchers. */
   watchTextsBytesMax: 32 * MiB,
   /** Between two bookmarks for one watcher, in milliseconds. */
   watchBookmarkMs: 15_000,

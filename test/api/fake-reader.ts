@@ -12,14 +12,18 @@ export class FakeReader implements WatchSink {
   waiting = 0;
   watcher: Watcher | undefined;
 
-  send(bytes: Uint8Array): void {
+  send(messages: readonly Uint8Array[]): void {
+    for (const bytes of messages) this.#hear(bytes);
+  }
+
+  #hear(bytes: Uint8Array): void {
     if (this.isEnded) throw new Error('something is sent behind the end');
     this.heard.push(JSON.parse(Buffer.from(bytes).toString()) as WatchMessage);
     if (this.isStuck) this.waiting += bytes.length;
   }
 
   end(bytes: Uint8Array): void {
-    this.send(bytes);
+    this.#hear(bytes);
     this.isEnded = true;
   }
 

@@ -264,7 +264,7 @@ test('watchers of one selection share its texts, and those of another do not', (
   const open = (name: string, query: Parameters<typeof watch>[0]): Watcher => {
     const reader = watch(query);
     sent.set(name, []);
-    reader.send = (bytes) => void sent.get(name)?.push(bytes);
+    reader.send = (messages) => void sent.get(name)?.push(...messages);
     return reader.watcher as Watcher;
   };
   const watchers = [open('a', { kind: 'Setting' }), open('b', { kind: 'Setting' }), open('c', {})];
@@ -275,4 +275,30 @@ test('watchers of one selection share its texts, and those of another do not', (
   expect(last('c')).not.toBe(last('a'));
   expect(last('c')).toEqual(last('a'));
   for (const watcher of watchers) hub.close(watcher);
+});
+
+test('a burst is put into text once, and reaches each watcher in one piece', () => {
+  const roomy = new WatchHub({ controlPlane: peer, clock, bounds: servingLimits, log: () => {} });
+  const readers = [watch({}, undefined, roomy), watch({}, undefined, roomy)];
+  clock.settle();
+  const sent: (readonly Uint8Array[])[] = [];
+  for (const reader of readers) reader.send = (messages) => void sent.push(messages);
+  for (let i = 0; i < 100; i += 1) put(`s-${i}`);
+  clock.settle();
+  expect(sent.map(({ length }) => length)).toEqual([100, 100]);
+  expect(new Set(sent.flat()).size).toBe(100);
+});
+
+test('without a watcher the hub does not listen to writes', () => {
+  let listeners = 0;
+  peer.onChanges = () => {
+    listeners += 1;
+    return () => (listeners -= 1);
+  };
+  const idle = new WatchHub({ controlPlane: peer, clock, bounds, log: () => {} });
+  expect(listeners).toBe(0);
+  const readers = [watch({}, undefined, idle), watch({}, undefined, idle)];
+  expect(listeners).toBe(1);
+  for (const { watcher } of readers) idle.close(watcher as Watcher);
+  expect(listeners).toBe(0);
 });

@@ -36,24 +36,30 @@ const sinkOf = (raw: Answer): EventSink => new EventSink({ raw } as unknown as F
 test('events go out at once to a reader that keeps up, and joined to one that does not', () => {
   const answer = new Answer();
   const sink = sinkOf(answer);
-  for (const event of ['a', 'b', 'c']) sink.send(Buffer.from(event));
+  for (const event of ['a', 'b', 'c']) sink.send([Buffer.from(event)]);
   expect(answer.writes).toEqual(['a']);
   expect(sink.waiting).toBe(3);
   answer.take();
   expect(answer.writes).toEqual(['a', 'bc']);
   answer.take();
   expect(sink.waiting).toBe(0);
-  sink.send(Buffer.from('d'));
-  sink.send(Buffer.from('e'));
+  sink.send([Buffer.from('d')]);
+  sink.send([Buffer.from('e')]);
   sink.end(Buffer.from('why'));
   expect(answer.writes).toEqual(['a', 'bc', 'd', 'e', 'why!']);
+});
+
+test('the events of one turn are one write', () => {
+  const answer = new Answer();
+  sinkOf(answer).send(['a', 'b', 'c'].map((event) => Buffer.from(event)));
+  expect(answer.writes).toEqual(['abc']);
 });
 
 test('what waits for a reader that has stopped takes few writes, however small the events are', () => {
   const answer = new Answer();
   const sink = sinkOf(answer);
   const event = Buffer.alloc(100, 'x');
-  while (sink.waiting < servingLimits.watchQueueBytesMax) sink.send(event);
+  while (sink.waiting < servingLimits.watchQueueBytesMax) sink.send([event]);
   const needed = servingLimits.watchQueueBytesMax / servingLimits.watchJoinBytes;
   expect(answer.writes.length).toBeLessThanOrEqual(needed + 1);
 });
