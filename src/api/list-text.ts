@@ -2,12 +2,16 @@
 
 import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
+import { present } from '../lib/assert.ts';
 import { hash128 } from '../lib/hash.ts';
 import { servingLimits } from '../lib/limits.ts';
 import type { OrionObject } from '../protocol/objects.ts';
 import { isKnown, sendNotModified } from './entity-tag.ts';
+import { itemBytes, ListItems } from './list-items.ts';
 import type { ListRequest } from './list-request.ts';
 import type { Turns } from './turns.ts';
+
+const listed = new ListItems(servingLimits);
 
 /** `rows`: in the order of their names, all of one version, which is `index`. */
 export async function sendList(
@@ -18,7 +22,12 @@ export async function sendList(
   const { rows, index, turns } = list;
   const page = await turns.run(selectPage(request, rows, index));
   if (isKnown(reply, page.tag)) return sendNotModified(reply);
-  return sendPieces(reply, pagePieces(page, index), turns);
+  const rest = `"resourceVersion":"${index}"${page.end}}`;
+  return sendPieces(
+    reply,
+    listPieces(page.objects, (object) => listed.bytesOf(object), rest),
+    turns,
+  );
 }
 
 /** A list of few that may be large: `{items, ...rest}`. */
@@ -28,28 +37,28 @@ export async function sendItems(
   { rest, turns }: { readonly rest: object; readonly turns: Turns },
 ): Promise<FastifyReply> {
   await turns.take();
-  return sendPieces(reply, itemPieces(items, rest), turns);
+  return sendPieces(reply, listPieces(items, itemBytes, JSON.stringify(rest).slice(1)), turns);
 }
 
 /** `pieces`: of a JSON text, at least one; each takes a millisecond or two to make. The caller has a turn for the first. */
 async function sendPieces(
   reply: FastifyReply,
-  pieces: Iterator<string, void>,
+  pieces: Iterator<Buffer, void>,
   turns: Turns,
 ): Promise<FastifyReply> {
   reply.header('content-type', 'application/json; charset=utf-8');
-  const first = pieces.next().value ?? '';
+  const first = present(pieces.next().value ?? undefined, 'a list has a piece');
   const second = pieces.next();
   if (second.done === true) return reply.send(first);
-  return reply.send(Readable.from(inTurns(first + second.value, pieces, turns), { objectMode: false }));
+  return reply.send(Readable.from(inTurns([first, second.value], pieces, turns), { objectMode: false }));
 }
 
 async function* inTurns(
-  first: string,
-  rest: Iterator<string, void>,
+  first: readonly Buffer[],
+  rest: Iterator<Buffer, void>,
   turns: Turns,
-): AsyncGenerator<string, void, undefined> {
-  yield first;
+): AsyncGenerator<Buffer, void, undefined> {
+  yield* first;
   for (;;) {
     await turns.take();
     const piece = rest.next();
@@ -98,26 +107,26 @@ function* selectPage(
   return { objects, end, tag: `W/"${hash128(versions + end)}"` };
 }
 
-function* pagePieces({ objects, end }: Page, index: number): Generator<string, void, undefined> {
-  let piece = '{"items":[';
-  for (const [at, object] of objects.entries()) {
-    piece += `${at === 0 ? '' : ','}${JSON.stringify(object)}`;
-    if (piece.length < servingLimits.listPieceBytes) continue;
-    yield piece;
-    piece = '';
-  }
-  yield `${piece}],"resourceVersion":"${index}"${end}}`;
-}
+const listStart = Buffer.from('{"items":[');
 
-function* itemPieces(items: readonly unknown[], rest: object): Generator<string, void, undefined> {
-  let piece = '{"items":[';
-  for (const [at, item] of items.entries()) {
-    piece += `${at === 0 ? '' : ','}${JSON.stringify(item)}`;
-    if (piece.length < servingLimits.listPieceBytes) continue;
-    yield piece;
-    piece = '';
+/** `bytesOf`: an item with a comma before it. `rest`: the other fields of the list, and its closing brace. */
+function* listPieces<T>(
+  items: readonly T[],
+  bytesOf: (item: T) => Buffer,
+  rest: string,
+): Generator<Buffer, void, undefined> {
+  let parts: Buffer[] = [listStart];
+  let size = 0;
+  for (let at = 0; at < items.length; at += 1) {
+    const bytes = bytesOf(items[at] as T);
+    parts.push(at === 0 ? bytes.subarray(1) : bytes);
+    size += bytes.length;
+    if (size < servingLimits.listPieceBytes) continue;
+    yield Buffer.concat(parts);
+    parts = [];
+    size = 0;
   }
-  yield `${piece}],${JSON.stringify(rest).slice(1)}`;
+  yield Buffer.concat([...parts, Buffer.from(`],${rest}`)]);
 }
 
 /** Position of the first whose name is above `name`. */

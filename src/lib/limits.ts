@@ -694,6 +694,10 @@ export const servingLimits = {
   listPieceBytes: 64 * KiB,
   /** Objects looked at for one piece of a list. */
   listPieceObjects: 500,
+  /** Bytes of the JSON of listed objects that are kept for further lists. */
+  listKeptBytesMax: 16 * MiB,
+  /** How long they are kept, in milliseconds. */
+  listKeptMs: 10_000,
   /** Objects in one page of a list. */
   listLimitMax: 500,
   /** Addresses of clients that are remembered; beyond it those without a connection are forgotten. */
