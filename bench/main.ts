@@ -22,6 +22,7 @@ import { benchStorage } from './storage.ts';
 import { benchTui } from './tui.ts';
 import { benchTuiHeap } from './tui-heap.ts';
 import { benchWake } from './wake.ts';
+import { benchWatch } from './watch.ts';
 import { benchWear } from './wear.ts';
 import { benchWeb } from './web.ts';
 
@@ -65,6 +66,7 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
   tui: { usage: 'tui [SECONDS]', run: () => benchTui(count(20)) },
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
   wake: { usage: 'wake [PAIRS] [START DELAY MS]', run: () => benchWake(count(10), count(0, 4)) },
+  watch: { usage: 'watch', run: benchWatch },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
   web: { usage: 'web [SECONDS]', run: () => benchWeb(count(20)) },
 };

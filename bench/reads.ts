@@ -1,187 +1,134 @@
-// What reading costs: `get` on each peer of a cluster that runs 100 services of 3 replicas, and lists of 10,000 objects, with
-// how long they hold the event loop, beside what the machine does to it by itself.
+// Linearizable reads of orion and etcd, measured in turn: lists of 100 and 10,000 objects through the leader, then single
+// objects through the leader and a follower. Values have 256 characters. orion keeps the JSON of listed objects for a while,
+// so the first list of the 10,000 has a row of its own.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { renderTable } from '../src/cli/table.ts';
+import { json, text } from 'node:stream/consumers';
 import { assert, present } from '../src/lib/assert.ts';
 import type { List } from '../src/protocol/api.ts';
-import type { Assignment, Setting } from '../src/protocol/objects.ts';
-import { Cluster } from '../test/e2e/cluster.ts';
-import { request } from '../test/e2e/http.ts';
+import type { Setting } from '../src/protocol/objects.ts';
+import { Comparison, type Figures, percentiles } from './comparison.ts';
 import { runLoad } from './run-load.ts';
+import { ask, cpuMicros, exchange, type Store, withStores } from './stores.ts';
+import { keyCount, valueOf } from './target.ts';
 
-const services = 100;
-const replicas = 3;
-const objects = 10_000;
-/** Settings are written by so many clients. */
-const writers = 64;
+const few = 100;
+const many = 10_000;
 const pageLimit = 500;
-const warmupMs = 1_000;
-const runMs = 4_000;
-/** How long nothing is asked, to see what the machine alone does. */
-const idleMs = 1_000;
-const startMs = 300_000;
+const connectionCounts = [1, 16, 64];
+const writers = 64;
+const warmupMs = 200;
+const runMs = 800;
+const listWarmupMs = 300;
 
-interface GetRow {
-  readonly peer: string;
-  readonly connections: number;
-  readonly perSecond: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
-
-interface ListRow {
-  readonly list: string;
-  readonly peer: string;
-  readonly tookMs: number;
-  /** The longest that the event loop was held, as the peer measures it (a timer of 10 ms included). */
-  readonly heldMs: number;
-}
+type Role = 'leader' | 'follower';
+const roles: readonly Role[] = ['leader', 'follower'];
 
 export async function benchReads(): Promise<void> {
-  const cluster = await Cluster.start({ peers: 3, agents: 1 });
-  try {
-    await startServices(cluster);
-    const gets: GetRow[] = [];
-    for (const connections of [1, 16]) gets.push(...(await measureGets(cluster, connections)));
-    await writeSettings(cluster);
-    const lists: ListRow[] = [];
-    for (const peer of [await cluster.leader(), ...(await cluster.followers())].slice(0, 2)) {
-      lists.push(await measureList(cluster, peer.api, 'none', () => sleep(idleMs)));
-      lists.push(await measureList(cluster, peer.api, 'in pages', pages));
-      lists.push(await measureList(cluster, peer.api, 'whole', whole));
+  await withStores(async (stores) => {
+    const comparison = new Comparison();
+    await Promise.all(stores.map((store) => fill(store, { from: 0, to: few })));
+    for (const store of stores) comparison.add(`list of ${few}`, store.name, await measureLists(store, few));
+    await Promise.all(stores.map((store) => fill(store, { from: few, to: many })));
+    const orion = present(stores[0], 'orion comes first');
+    await heldMs(orion);
+    for (const store of stores)
+      comparison.add(`first list of ${many}`, store.name, await repeat(store, 0, whole));
+    for (const store of stores)
+      comparison.add(`list of ${many}`, store.name, await measureLists(store, many));
+    comparison.add(`list of ${many} in pages`, orion.name, await repeat(orion, listWarmupMs, pages));
+    const held = await heldMs(orion);
+    for (const role of roles) {
+      await Promise.all(stores.map((store) => measureGets(store, role, 16))); // Warms the code up.
+      for (const connections of connectionCounts) {
+        for (const store of stores) {
+          const name = `get, ${role}, ${connections} at once`;
+          comparison.add(name, store.name, await measureGets(store, role, connections));
+        }
+      }
     }
-    process.stdout.write(render(gets, lists));
-    for (const row of gets) process.stdout.write(`${JSON.stringify({ bench: 'get', ...row })}\n`);
-    for (const row of lists) process.stdout.write(`${JSON.stringify({ bench: 'list', ...row })}\n`);
-  } finally {
-    await cluster.stop();
-  }
+    comparison.print('reads', 'READS');
+    process.stdout.write(
+      `${JSON.stringify({ bench: 'reads', case: `lists of ${many}`, loopHeldMs: held })}\n`,
+    );
+  });
 }
 
-async function startServices(cluster: Cluster): Promise<void> {
-  const each = Array.from({ length: services }, (_, i) => ({
-    name: `service-${i}`,
-    path: '/tmp',
-    runtime: 'command',
-    command: ['sleep', '1000000'],
-    replicas,
-  }));
-  const body = {
-    apiVersion: 'orion/v1',
-    kind: 'Config',
-    metadata: { name: 'bench' },
-    spec: { services: each },
+/** Writes the objects `[from, to)`. */
+async function fill(
+  store: Store,
+  { from, to }: { readonly from: number; readonly to: number },
+): Promise<void> {
+  const { leader } = await store.members();
+  let next = from;
+  const write = async (): Promise<void> => {
+    for (let i = next++; i < to; i = next++) await exchange(leader, store.put(`bench-${i}`, valueOf(i)));
   };
-  const { api } = await cluster.leader();
-  await request(`${api}/api/apply`, { method: 'POST', body });
-  await cluster.until(
-    'all of them run',
-    async () => {
-      const all = await cluster.list<Assignment>('assignments');
-      const running = all.filter(({ status }) => status.state === 'running').length;
-      process.stderr.write(`${running} replicas run\n`);
-      await sleep(1_000);
-      return running === services * replicas;
-    },
-    startMs,
-  );
+  await Promise.all(Array.from({ length: writers }, write));
 }
 
-async function measureGets(cluster: Cluster, connections: number): Promise<readonly GetRow[]> {
-  const leader = await cluster.leader();
-  const rows: GetRow[] = [];
-  for (const peer of cluster.peers) {
-    const target = {
-      members: async () => ({ leader: Number(new URL(peer.api).port), followers: [] }),
-      write: (i: number) => ({
-        method: 'GET' as const,
-        path: `/api/services/service-${i % services}`,
-        body: '',
-      }),
-    };
-    const { writesPerSecond, p50Ms, p99Ms } = await runLoad(target, { connections, warmupMs, runMs });
-    const name = peer === leader ? 'leader' : 'follower';
-    rows.push({ peer: name, connections, perSecond: writesPerSecond, p50Ms, p99Ms });
-    process.stderr.write(`${JSON.stringify(rows.at(-1))}\n`);
-  }
-  return rows;
-}
+/** Until its last byte, without parsing it. */
+const whole = (store: Store, port: number): Promise<void> => exchange(port, store.list);
 
-async function writeSettings(cluster: Cluster): Promise<void> {
-  const { api } = await cluster.leader();
-  let next = 0;
-  const writer = async (): Promise<void> => {
-    while (next < objects) {
-      const number = next;
-      next += 1;
-      const body = { data: `${number}`.padEnd(256, 'x') };
-      await request(`${api}/api/settings/setting-${number}`, { method: 'PUT', body });
-    }
-  };
-  await Promise.all(Array.from({ length: writers }, writer));
-}
-
-async function pages(api: string): Promise<void> {
+/** Of orion. Each page is parsed, to find the next. */
+async function pages(store: Store, port: number): Promise<void> {
   let count = 0;
   let next: string | undefined;
   do {
-    const more: string = next === undefined ? '' : `&continue=${encodeURIComponent(next)}`;
-    const { body } = await request<List<Setting>>(`${api}/api/settings?limit=${pageLimit}${more}`);
-    count += body.items.length;
-    next = body.continue;
+    const path = `${store.list.path}?limit=${pageLimit}${next === undefined ? '' : `&continue=${next}`}`;
+    const page = (await json(await ask(port, { ...store.list, path }))) as List<Setting>;
+    count += page.items.length;
+    next = page.continue;
   } while (next !== undefined);
-  assert(count === objects, 'every object is on one page');
+  assert(count === many, 'every object is on one page');
 }
 
-async function whole(api: string): Promise<void> {
-  const { body } = await request<List<Setting>>(`${api}/api/settings`, { timeoutMs: 30_000 });
-  assert(body.items.length === objects, 'every object is in the list');
+async function measureLists(store: Store, size: number): Promise<Figures> {
+  const { leader } = await store.members();
+  const list = (await json(await ask(leader, store.list))) as Record<string, readonly unknown[]>;
+  assert(list[store.items]?.length === size, 'every object is in the list');
+  await repeat(store, listWarmupMs, whole);
+  return repeat(store, runMs, whole);
 }
 
-async function measureList(
-  cluster: Cluster,
-  api: string,
-  list: string,
-  read: (api: string) => Promise<unknown>,
-): Promise<ListRow> {
-  const peer = (await cluster.leader()).api === api ? 'leader' : 'follower';
-  await heldMs(api); // begins anew
+/** One `read` through the leader after the other for `ms`, and at least one. */
+async function repeat(store: Store, ms: number, read: typeof whole): Promise<Figures> {
+  const { leader } = await store.members();
+  const delaysMs: number[] = [];
+  const cpuBefore = cpuMicros(store);
   const beganMs = performance.now();
-  await read(api);
-  const row = { list, peer, tookMs: performance.now() - beganMs, heldMs: await heldMs(api) };
-  process.stderr.write(`${JSON.stringify(row)}\n`);
-  return row;
+  do {
+    const sentMs = performance.now();
+    await read(store, leader);
+    delaysMs.push(performance.now() - sentMs);
+  } while (performance.now() < beganMs + ms);
+  return {
+    perSecond: (delaysMs.length * 1_000) / (performance.now() - beganMs),
+    cpuMicros: (cpuMicros(store) - cpuBefore) / delaysMs.length,
+    ...percentiles(delaysMs),
+  };
 }
 
-/** The longest that the peer's event loop was held since it was asked last. */
-async function heldMs(api: string): Promise<number> {
-  const page = await (await fetch(`${api}/metrics`)).text();
+/** The longest that the event loop of orion's leader was held since the last call, a timer of 10 ms included. */
+async function heldMs(orion: Store): Promise<number> {
+  const { leader } = await orion.members();
+  const page = await text(await ask(leader, { method: 'GET', path: '/metrics', body: '' }));
   const seconds = /^orion_nodejs_eventloop_lag_max_seconds(?:\{[^}]*\})? ([\d.e+-]+)$/m.exec(page)?.[1];
-  return Number(present(seconds, 'a peer measures its event loop')) * 1_000;
+  return Math.round(Number(present(seconds, 'a peer measures its event loop')) * 1_000);
 }
 
-const figure = (value: number): string => value.toFixed(1);
-
-function render(gets: readonly GetRow[], lists: readonly ListRow[]): string {
-  const first = renderTable<GetRow>(
-    [
-      { title: 'GET ON', cell: (row) => row.peer },
-      { title: 'CONNECTIONS', cell: (row) => String(row.connections) },
-      { title: 'READS/S', cell: (row) => String(row.perSecond) },
-      { title: 'P50 MS', cell: (row) => figure(row.p50Ms) },
-      { title: 'P99 MS', cell: (row) => figure(row.p99Ms) },
-    ],
-    gets,
-  );
-  const second = renderTable<ListRow>(
-    [
-      { title: `${objects} OBJECTS`, cell: (row) => row.list },
-      { title: 'ON', cell: (row) => row.peer },
-      { title: 'TOOK MS', cell: (row) => figure(row.tookMs) },
-      { title: 'LOOP HELD MS', cell: (row) => figure(row.heldMs) },
-    ],
-    lists,
-  );
-  return `${first}\n${second}`;
+async function measureGets(store: Store, role: Role, connections: number): Promise<Figures> {
+  const { leader, followers } = await store.members();
+  const port = role === 'leader' ? leader : present(followers[0], 'there are followers');
+  const target = {
+    members: async () => ({ leader: port, followers: [] }),
+    write: (i: number) => store.get(`bench-${i % keyCount}`),
+  };
+  const cpuBefore = cpuMicros(store);
+  const result = await runLoad(target, { connections, warmupMs, runMs, values: 1 });
+  const { writesPerSecond: perSecond, p50Ms, p99Ms, refused } = result;
+  if (Object.keys(refused).length > 0)
+    process.stderr.write(`${store.name} refused ${JSON.stringify(refused)}\n`);
+  // The load generator does not count its warm-up; the same rate is assumed for it.
+  const reads = (perSecond * (warmupMs + runMs)) / 1_000;
+  return { perSecond, p50Ms, p99Ms, cpuMicros: (cpuMicros(store) - cpuBefore) / reads };
 }
