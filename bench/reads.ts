@@ -15,7 +15,7 @@ const few = 100;
 const many = 10_000;
 const pageLimit = 500;
 const connectionCounts = [1, 16, 64];
-const writers = 64;
+const writtenAtOnce = 128;
 const warmupMs = 200;
 const runMs = 800;
 const listWarmupMs = 300;
@@ -59,11 +59,11 @@ async function fill(
   { from, to }: { readonly from: number; readonly to: number },
 ): Promise<void> {
   const { leader } = await store.members();
-  let next = from;
-  const write = async (): Promise<void> => {
-    for (let i = next++; i < to; i = next++) await exchange(leader, store.put(`bench-${i}`, valueOf(i)));
-  };
-  await Promise.all(Array.from({ length: writers }, write));
+  for (let first = from; first < to; first += writtenAtOnce) {
+    const numbers = Array.from({ length: Math.min(writtenAtOnce, to - first) }, (_, i) => first + i);
+    const requests = store.putAll(numbers.map((i) => [`bench-${i}`, valueOf(i)]));
+    await Promise.all(requests.map((request) => exchange(leader, request)));
+  }
 }
 
 /** Until its last byte, without parsing it. */

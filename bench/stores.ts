@@ -10,6 +10,8 @@ import type { Target, WriteRequest } from './target.ts';
 interface Requests {
   /** `value` has only characters of base64, and a multiple of four: both stores then return it as it is. */
   put(name: string, value: string): WriteRequest;
+  /** The fewest requests that write these objects: at most 128, by name and value. */
+  putAll(objects: readonly (readonly [string, string])[]): readonly WriteRequest[];
   /** Linearizable, as is `list`. */
   get(name: string): WriteRequest;
   readonly list: WriteRequest;
@@ -23,6 +25,7 @@ export type Store = Target & Requests;
 
 const orion: Requests = {
   put: (name, data) => ({ method: 'PUT', path: `/api/settings/${name}`, body: JSON.stringify({ data }) }),
+  putAll: (objects) => objects.map(([name, value]) => orion.put(name, value)),
   get: (name) => ({ method: 'GET', path: `/api/settings/${name}`, body: '' }),
   list: { method: 'GET', path: '/api/settings', body: '' },
   items: 'items',
@@ -34,11 +37,17 @@ const post = (path: string, body: object): WriteRequest => ({
   path,
   body: JSON.stringify(body),
 });
+const keyOf = (name: string): string => btoa(`settings/${name}`);
 const allKeys = { key: btoa('settings/'), range_end: btoa('settings0') };
 
 const etcd: Requests = {
-  put: (name, value) => post('/v3/kv/put', { key: btoa(`settings/${name}`), value }),
-  get: (name) => post('/v3/kv/range', { key: btoa(`settings/${name}`) }),
+  put: (name, value) => post('/v3/kv/put', { key: keyOf(name), value }),
+  putAll: (objects) => [
+    post('/v3/kv/txn', {
+      success: objects.map(([name, value]) => ({ request_put: { key: keyOf(name), value } })),
+    }),
+  ],
+  get: (name) => post('/v3/kv/range', { key: keyOf(name) }),
   list: post('/v3/kv/range', allKeys),
   items: 'kvs',
   watch: post('/v3/watch', { create_request: allKeys }),
