@@ -217,13 +217,17 @@ export const limits = {
   linkSilentPingsMax: 5,
   /** The same for one connection, while the others of its link are heard and offer detours. */
   detourSilentPingsMax: 15,
-  /** Between two receipts for the messages of a link, in milliseconds. */
+  /** Control messages in a row without an answer, after which a link may be stalled. */
+  detourUnansweredMax: 3,
+  /** How long a link looks for further stalls after one, in milliseconds. */
+  detourAlertMs: 10_000,
+  /** Between two receipts for the messages of a link during that time, in milliseconds. */
   detourTickMs: 50,
   /** Such ticks without a new receipt, after which messages take a detour. */
   detourAfterTicks: 3,
   /** Bytes of one connection that are on a detour at once; a larger message takes none. */
   detourBytesMax: 8 * KiB,
-  /** Bytes of one connection that are kept for a detour; further messages take none. */
+  /** Bytes of one connection that are kept for a detour; older messages take none. */
   detourKeptBytesMax: 128 * KiB,
   /** The pause of a leader in a rehearsal, in seconds. */
   pauseSecondsMax: 10,
@@ -255,6 +259,8 @@ export const limits = {
   readdressPauseMs: 5_000,
   /** Refusals remembered, each told only once; the oldest is forgotten first. */
   refusalsToldMax: 64,
+  /** Reasons remembered for one such peer. */
+  refusalReasonsMax: 8,
   /** One segment file of the log; a larger batch still stands in one segment. */
   segmentBytesMax: 16 * MiB,
   /** Bytes free on the disk of a log below which it takes no entries: what is left takes terms, votes and compaction. */

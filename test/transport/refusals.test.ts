@@ -1,27 +1,28 @@
 // Refusals: who is not let in, that both sides say why, once, and that it can change.
 
 import { expect, test } from 'vitest';
-import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { purposes } from '../../src/transport/handshake.ts';
+import { until } from '../e2e/until.ts';
+import { ManualClock } from './manual-clock.ts';
 import { allUp, linked, once, portsFor, storeOf, TestPeer, type PeerOptions } from './rig.ts';
 
-/** After a while `b` would dial as well, and be refused for another reason than the one under test. */
-const neverDialsBack: Clock = {
-  ...systemClock,
-  after: (ms, act) => (ms === limits.patientDialMs ? () => {} : systemClock.after(ms, act)),
-};
-
-/** Two peers that try to link, until each has been told of a refusal. */
+/** Two peers that both dial, `a` first. Resolves when each has been refused, and `a` again after that. */
 async function refused(
   left: Partial<PeerOptions>,
   right: Partial<PeerOptions>,
 ): Promise<{ a: TestPeer; b: TestPeer }> {
   const ports = await portsFor('a', 'b');
+  const clock = new ManualClock();
   const a = new TestPeer({ id: 'a', ports, ...left });
-  const b = new TestPeer({ id: 'b', ports, clock: neverDialsBack, ...right });
+  const b = new TestPeer({ id: 'b', ports, clock, ...right });
   await Promise.all([a.start(), b.start()]);
   await Promise.all([a, b].map((peer) => peer.until(() => peer.of('refused').length > 0)));
+  clock.advance(limits.patientDialMs);
+  await until('b has dialled in vain', () => b.logs.some((line) => line.startsWith('peer not reached')));
+  const refusals = (): number => b.transport.stats().refusals;
+  const before = refusals();
+  await until('a has dialled again', () => refusals() > before + purposes.length);
   expect([...a.of('up'), ...b.of('up')]).toEqual([]);
   return { a, b };
 }
@@ -71,6 +72,8 @@ test('a peer of a cluster of another name is refused', async () => {
   const { a, b } = await refused({ identity: { clusterName: 'away' } }, {});
   expect(b.of('refused')[0]?.reason).toContain('cluster away is not cluster home');
   expect(a.of('refused')[0]).toMatchObject({ peerId: 'b', reason: expect.stringContaining('cluster away') });
+  // Each side refuses the other, and reports its own reason and the other's once.
+  expect([a, b].map((peer) => peer.of('refused').length)).toEqual([2, 2]);
 });
 
 test('a peer that the configuration does not name is refused', async () => {
