@@ -1,7 +1,7 @@
 // Both ends of a link over connections that the test stalls, as TCP does under packet loss. No sockets and no real time.
 
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { PeerMessage } from '../../src/peer/ports.ts';
 import type { Connection, ConnectionHandlers } from '../../src/transport/connection.ts';
@@ -20,6 +20,7 @@ class Pipe {
   isFull = false;
   isHeard = false;
   bytes = 0;
+  frames = 0;
   copies = 0;
   reader: ConnectionHandlers | undefined;
   readonly #decoder = new FrameDecoder();
@@ -27,6 +28,7 @@ class Pipe {
   write(frame: Uint8Array): boolean {
     if (this.isFull) return false;
     this.bytes += frame.length;
+    this.frames += 1;
     this.#decoder.push(Buffer.from(frame));
     return true;
   }
@@ -61,7 +63,7 @@ class Pair {
   readonly sent: PeerMessage[] = [];
   readonly delivered: PeerMessage[] = [];
   readonly ends: string[] = [];
-  readonly #clock = new ManualClock();
+  readonly clock = new ManualClock();
   readonly #links: readonly Link[];
 
   constructor(version: number = protocol.max) {
@@ -72,7 +74,7 @@ class Pair {
     this.#links = sides.map(
       ([self, other, out, back]) =>
         new Link({
-          clock: this.#clock,
+          clock: this.clock,
           self: self.storeId,
           identity: other.identity,
           attempt: 1,
@@ -97,9 +99,28 @@ class Pair {
     for (let i = 0; i < count; i += 1) this.send(append(a, b, this.sent.length + 1, bytes));
   }
 
+  /** As a leader and its follower: an append, a heartbeat and an answer every 100 ms. */
+  converse(ms: number, appends = 1): void {
+    for (let passed = 0; passed < ms; passed += 100) {
+      this.append(appends);
+      this.send(heartbeat(a, b, passed));
+      this.pass(50);
+      this.#links[1]!.send(heartbeat(b, a, passed));
+      this.pass(50);
+    }
+  }
+
+  /** Three heartbeats without an answer. */
+  raiseAlert(): void {
+    for (let round = 0; round < limits.detourUnansweredMax; round += 1) {
+      this.send(heartbeat(a, b, round));
+      this.pass(100);
+    }
+  }
+
   pass(ms: number): void {
     for (let passed = 0; passed < ms; passed += limits.detourTickMs) {
-      this.#clock.advance(limits.detourTickMs);
+      this.clock.advance(limits.detourTickMs);
       for (const pipe of this.pipes) pipe.flow();
     }
   }
@@ -112,6 +133,8 @@ function stall(...pipes: readonly Pipe[]): void {
 test('messages keep arriving while one connection works in each direction', () => {
   const pair = new Pair();
   stall(pair.forth.control, pair.forth.data, pair.back.data, pair.back.snapshot);
+  pair.raiseAlert();
+  expect(pair.delivered).toEqual(pair.sent);
   for (let round = 1; round <= 40; round += 1) {
     pair.send(heartbeat(a, b, round));
     pair.append(5);
@@ -120,6 +143,39 @@ test('messages keep arriving while one connection works in each direction', () =
   }
   expect(pair.delivered).toEqual(pair.sent);
   expect(pair.ends).toEqual([]);
+});
+
+/** Timers and frames of ten seconds of conversation, beside the messages and the regular pings. */
+function overheadOf(pair: Pair, appends: number): { timers: number; frames: number } {
+  const after = vi.spyOn(pair.clock, 'after');
+  const frames = (): number => pair.pipes.reduce((sum, pipe) => sum + pipe.frames, 0);
+  const before = frames();
+  pair.converse(10_000, appends);
+  const pings = (2 * 10_000) / limits.linkPingMs;
+  return {
+    timers: after.mock.calls.length - pings,
+    frames: frames() - before - 100 * (appends + 2) - 3 * pings,
+  };
+}
+
+test.each([0, 100])(
+  'a healthy link with %i appends per heartbeat has no timer and no frame more (D4)',
+  (appends) => {
+    expect(overheadOf(new Pair(), appends)).toEqual({ timers: 0, frames: 0 });
+  },
+);
+
+test('a stall of entries alone is found by the next ping, and its alert ends (D4)', () => {
+  const pair = new Pair();
+  pair.converse(2_000, 100); // more than is kept
+  stall(pair.forth.data);
+  pair.append(1);
+  const stalled = pair.sent.at(-1);
+  pair.converse(limits.linkPingMs + 500);
+  expect(pair.delivered.slice(-100)).toContainEqual(stalled);
+  pair.forth.data.framesPerTick = Infinity;
+  pair.converse(limits.detourAlertMs + 2 * limits.linkPingMs);
+  expect(overheadOf(pair, 1)).toEqual({ timers: 0, frames: 0 });
 });
 
 test('messages arrive once and in order, whatever stalls or overflows (D1)', () => {
@@ -131,6 +187,7 @@ test('messages arrive once and in order, whatever stalls or overflows (D1)', () 
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 35 }), (steps) => {
       const pair = new Pair();
+      pair.raiseAlert();
       for (const [i, change, bytes] of steps) {
         Object.assign(pair.pipes[i]!, change);
         pair.append(1, bytes);
@@ -146,8 +203,10 @@ test('messages arrive once and in order, whatever stalls or overflows (D1)', () 
 test('a paused peer gets one window of copies, and keeps its link (D2)', () => {
   const pair = new Pair();
   stall(...pair.pipes);
-  pair.append(1_000);
+  pair.append(300);
+  pair.raiseAlert();
   pair.pass(4_000);
+  expect(pair.forth.control.bytes).toBeGreaterThan(limits.detourBytesMax);
   expect(pair.forth.control.bytes).toBeLessThan(1.5 * limits.detourBytesMax);
   expect(pair.ends).toEqual([]);
 });
@@ -165,6 +224,7 @@ test('a peer of the first release gets no copies', () => {
   const pair = new Pair(protocol.min);
   stall(pair.forth.data);
   pair.append(1);
+  pair.raiseAlert();
   pair.pass(1_000);
   expect(pair.forth.control.copies).toBe(0);
 });
