@@ -6,6 +6,7 @@ import { projectRoot } from '../e2e/program.ts';
 import type { CheckName } from './checks/checks.ts';
 import type { Bounds } from './checks/liveness.ts';
 import type { FaultName } from './faults/plan.ts';
+import { requireLoaded } from './modules.ts';
 import type { ScenarioName } from './scenarios.ts';
 
 interface Bug {
@@ -13,6 +14,8 @@ interface Bug {
   /** Below dist/. */
   readonly file: string;
   readonly replace: readonly [correct: string, wrong: string];
+  /** The violation that it causes. Any other one, such as a build that does not start, proves nothing. */
+  readonly symptom: RegExp;
   readonly scenario: ScenarioName;
   readonly fault: FaultName;
 }
@@ -34,6 +37,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'peers serve reads without asking the leader',
     file: 'src/api/reading.js',
     replace: ['await controlPlane.readBarrier();', ';'],
+    symptom: /fit an order/,
     scenario: 'linearizability',
     fault: 'isolate-leader',
   },
@@ -44,6 +48,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
       "overlay.put('setting', setting);",
       "overlay.put('setting', setting); const old = overlay.get('setting', name.slice(0, -1)); if (old) overlay.delete(old);",
     ],
+    symptom: /was acknowledged as version/,
     scenario: 'kill',
     fault: 'kill-leader',
   },
@@ -51,6 +56,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'the API ignores idempotency keys',
     file: 'src/api/submit.js',
     replace: ["const key = headers['idempotency-key'];", 'const key = undefined;'],
+    symptom: /were answered/,
     scenario: 'idempotency',
     fault: 'kill-leader',
   },
@@ -58,6 +64,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'a resumed watch skips some changes',
     file: 'src/api/watcher.js',
     replace: ['this.#position = options.from;', 'this.#position = options.from + 5;'],
+    symptom: /missed \d+ changes/,
     scenario: 'watching',
     fault: 'kill-leader',
   },
@@ -65,6 +72,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'a message is deleted when its visibility timeout expires',
     file: 'src/state/apply/queue.js',
     replace: ["return failed(row, 'the visibility timeout expired');", 'return undefined;'],
+    symptom: /is gone/,
     scenario: 'kill',
     fault: 'kill-leader',
   },
@@ -75,6 +83,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
       "isHeldBack ? 'stopped' : unit.desired;",
       "isHeldBack ? 'stopped' : unit.forgotten ? 'running' : unit.desired;",
     ],
+    symptom: /these should run/,
     scenario: 'services',
     fault: 'isolate-node',
   },
@@ -82,6 +91,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'agents are not told to stop a singleton when they lose contact',
     file: 'src/gateway/assigned.js',
     replace: ['...(onIsolation !== undefined && { onIsolation }),', ''],
+    symptom: /ran together/,
     scenario: 'services',
     fault: 'isolate-node',
   },
@@ -92,6 +102,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
       'labels: {}',
       "labels: process.argv.includes('peer-2') && /^set-.*50$/.test(name) ? { odd: 'yes' } : {}",
     ],
+    symptom: /differ/,
     scenario: 'kill',
     fault: 'kill-follower',
   },
@@ -99,6 +110,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'the API refuses some valid names',
     file: 'src/api/settings.js',
     replace: ['!namePattern.test(name)', '/^set-.*7$/.test(name)'],
+    symptom: /\/set-.*7: 4\d\d/,
     scenario: 'kill',
     fault: 'kill-follower',
   },
@@ -109,15 +121,22 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
       'if (this.#role.leadership.isOver)',
       "if (assert(!this.#role.leadership.isOver, 'a leader stays'))",
     ],
+    symptom: /a leader stays/,
     scenario: 'linearizability',
     fault: 'isolate-leader',
   },
-  availability: { ...noElections, scenario: 'linearizability', fault: 'isolate-leader' },
-  recovery: { ...noElections, scenario: 'kill', fault: 'kill-all' },
+  availability: {
+    ...noElections,
+    symptom: /^no write/,
+    scenario: 'linearizability',
+    fault: 'isolate-leader',
+  },
+  recovery: { ...noElections, symptom: /^after kill-all/, scenario: 'kill', fault: 'kill-all' },
 };
 
 /** The compiled file with the bug in it. */
 export function brokenText({ file, replace: [correct, wrong] }: Bug): string {
+  requireLoaded(file);
   const parts = readFileSync(join(projectRoot, 'dist', file), 'utf8').split(correct);
   if (parts.length !== 2)
     throw new Error(`dist/${file} must contain "${correct}" once: update test/chaos/broken.ts`);

@@ -5,11 +5,12 @@ import { canMountTmpfs } from '../e2e/mounts.ts';
 import { canTrace } from '../e2e/strace.ts';
 import { canDelay } from '../hosts/delay.ts';
 import { isInHistory, releasedCommit } from '../released/build.ts';
+import { type CheckName, checks } from './checks/checks.ts';
 import type { Need } from './faults/fault.ts';
 import { type FaultName, faults, type Step } from './faults/plan.ts';
 import type { Scenario, Setup } from './scenarios.ts';
 
-export interface Wish {
+export interface Choices {
   readonly scenario: Scenario;
   readonly seed: number;
   readonly network: 'namespaces' | 'loopback';
@@ -18,13 +19,13 @@ export interface Wish {
 }
 
 /** `faults` is empty if the scenario cannot run here. */
-export interface Design extends Omit<Scenario, 'setups'>, Omit<Wish, 'scenario'> {
+export interface Design extends Omit<Scenario, 'setups'>, Omit<Choices, 'scenario'> {
   readonly setup: Setup;
   /** Faults that are left out, each with its reason. */
   readonly omitted: readonly string[];
 }
 
-export function designOf({ scenario, seed, network, step }: Wish): Design {
+export function designOf({ scenario, seed, network, step }: Choices): Design {
   const hasNamespaces = network === 'namespaces';
   const drawn = present(scenario.setups[seed % scenario.setups.length], 'a scenario has a setup');
   const setup = drawn === 'named' && !hasNamespaces ? 'open' : drawn;
@@ -57,4 +58,15 @@ export function designOf({ scenario, seed, network, step }: Wish): Design {
     faults: scenario.faults.filter(isPossible),
     partners: scenario.partners.filter(isPossible),
   };
+}
+
+/** The checks for which the traffic of a run must leave evidence. */
+export function checksOf({ setup, agents, watchers }: Design): CheckName[] {
+  const applies: Partial<Record<CheckName, boolean>> = {
+    queues: setup !== 'released',
+    spec: agents > 0,
+    once: agents > 0 && setup !== 'released',
+    watches: watchers > 0,
+  };
+  return (Object.keys(checks) as CheckName[]).filter((name) => applies[name] ?? true);
 }

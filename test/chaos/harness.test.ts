@@ -5,13 +5,18 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { assert, unreachable } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { brokenText, bugs } from './broken.ts';
 import { checks } from './checks/checks.ts';
+import { bugPattern } from './checks/programs.ts';
 import { designOf } from './design.ts';
 import { drawRound, faultNames, layerOf } from './faults/plan.ts';
+import type { Entry, History } from './history.ts';
+import { isReached } from './length.ts';
 import { Machines } from './machines.ts';
+import { requireLoaded } from './modules.ts';
 import { commandOf, parseOptions } from './options.ts';
 import { timelineOf } from './report/timeline.ts';
 import { scenarios } from './scenarios.ts';
@@ -38,7 +43,9 @@ test('a fault that cannot happen is left out, with its reason', () => {
 });
 
 test('the printed command repeats the options', () => {
-  const options = parseOptions('--scenario kill --seconds 9 --fault kill-leader+loss --rate 2'.split(' '));
+  const options = parseOptions(
+    '--scenario kill --seconds 9 --kills 3 --writes 7 --seed 0 --fault kill-leader+loss --rate 2'.split(' '),
+  );
   expect(parseOptions(commandOf({ scenario: 'kill' }, options).split(' ').slice(4))).toEqual(options);
 });
 
@@ -52,6 +59,41 @@ test.each([
 
 test.each(Object.entries(bugs))('the bug for the check %s still fits the build', (_check, bug) => {
   expect(() => brokenText(bug)).not.toThrow();
+});
+
+test('a change of a module that the binary does not import is refused', () => {
+  expect(() => requireLoaded('src/lib/limits.js')).not.toThrow(); // preload/short-log.ts
+  expect(() => requireLoaded('src/bundle.js')).toThrow('does not import dist/src/bundle.js');
+});
+
+test('the search in logs knows the texts of failed assertions', () => {
+  expect(() => assert(false, 'a fact')).toThrow(bugPattern);
+  expect(() => unreachable('a variant' as never)).toThrow(bugPattern);
+});
+
+test('a run goes on until it has reached its kills and its writes', () => {
+  const span = { beginMs: 0, endMs: 1 };
+  const history: History = [
+    ...['loss+kill-leader', 'loss'].map((name): Entry => ({
+      kind: 'fault',
+      name,
+      target: '',
+      isTolerable: true,
+      ...span,
+    })),
+    ...['a', 'a', 'b'].map((key): Entry => ({
+      kind: 'repeat',
+      key,
+      value: 'first',
+      status: 201,
+      version: 1,
+      url: '',
+      outcome: 'ok',
+      ...span,
+    })),
+  ];
+  const lengths = [{ kills: 1, writes: 2 }, { kills: 2 }, { writes: 3 }, {}];
+  expect(lengths.map((length) => isReached(length, history, 0))).toEqual([true, false, false, false]);
 });
 
 test('a program sees the clock of its host', () => {

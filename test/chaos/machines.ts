@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { present } from '../../src/lib/assert.ts';
 import { mountTmpfs } from '../e2e/mounts.ts';
 import { Program, projectRoot } from '../e2e/program.ts';
+import { requireLoaded } from './modules.ts';
 import type { Heal, Host } from './network/network.ts';
 
 const diskMegabytes = 2_048;
@@ -33,6 +34,7 @@ export class Machines {
   constructor(folder: string, equipment: Equipment) {
     this.#folder = folder;
     this.#equipment = equipment;
+    if (equipment.hasShortLogs) requireLoaded('src/lib/limits.js');
   }
 
   /** From now on, programs know `hosts` by name. */

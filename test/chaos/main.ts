@@ -7,8 +7,9 @@ import { mainFile } from '../e2e/program.ts';
 import { brokenBounds, bugs, buildWith } from './broken.ts';
 import { type CheckName, judge, type Verdict } from './checks/checks.ts';
 import { defaultBounds } from './checks/liveness.ts';
-import { designOf } from './design.ts';
+import { checksOf, designOf } from './design.ts';
 import type { History } from './history.ts';
+import { isKill, isOneRound } from './length.ts';
 import { namespaceObstacle } from './network/namespaces.ts';
 import { commandOf, type Options, parseOptions, usage } from './options.ts';
 import {
@@ -47,9 +48,11 @@ async function perform(trial: Trial): Promise<void> {
   print(`${title}\n${command}`);
   if (omitted.length > 0) print(`left out: ${omitted.join(', ')}`);
   if (trial.faults.length === 0) return print('skipped\n');
+  if (trial.length.kills !== undefined && !trial.faults.some(isKill))
+    throw new Error(`--kills is never reached, because ${name} kills nothing: use --scenario kill`);
   const folder = makeFolder(`${name}-${seed}`);
   const history = await runChaos({ ...trial, logFolder: join(folder, 'logs'), signal, onStep: printSteps });
-  const verdicts = judge(history, trial.bounds);
+  const verdicts = judge(history, trial.bounds, checksOf(trial));
   const verdict = `${trafficLine(history)}\n${verdictText(verdicts)}`;
   const scores = trial.score(verdicts);
   results.push(...scores);
@@ -66,7 +69,7 @@ function runScenario(name: ScenarioName, options: Options): Promise<void> {
     name,
     command: commandOf({ scenario: name }, options),
     keep: options.keep,
-    seconds: options.seconds,
+    length: options.length,
     mainFile,
     bounds: defaultBounds,
     score: (verdicts) => verdicts.map(({ violations }) => violations.length === 0),
@@ -83,11 +86,13 @@ async function runBroken(name: CheckName, options: Options): Promise<void> {
       name: `broken-${name}`,
       command: commandOf({ broken: name }, options),
       keep: options.keep,
-      seconds: options.seconds ?? 5,
+      length: isOneRound(options.length) ? { seconds: 5 } : options.length,
       mainFile: buildWith(bug, build),
       bounds: brokenBounds,
       score: (verdicts) => [
-        verdicts.some(({ check, violations }) => check === name && violations.length > 0),
+        verdicts.some(
+          ({ check, violations }) => check === name && violations.some((text) => bug.symptom.test(text)),
+        ),
       ],
     });
   } finally {
@@ -107,7 +112,7 @@ async function main(options: Options): Promise<void> {
   }
   const passed = results.filter(Boolean).length;
   print(`${passed} passed, ${results.length - passed} failed`);
-  process.exitCode = passed > 0 && passed === results.length ? 0 : 1;
+  process.exitCode = passed > 0 && passed === results.length && !interruption.signal.aborted ? 0 : 1;
 }
 
 try {

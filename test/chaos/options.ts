@@ -3,8 +3,9 @@
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../seed.ts';
 import { type CheckName, checks } from './checks/checks.ts';
-import type { Wish } from './design.ts';
+import type { Choices } from './design.ts';
 import { faultNames, layerOf, type Step, stepOf } from './faults/plan.ts';
+import type { Length } from './length.ts';
 import { namespaceObstacle } from './network/namespaces.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
 
@@ -12,6 +13,8 @@ export const usage = `npm run chaos -- [options]        (docs/chaos.md)
 
   --scenario NAME   ${Object.keys(scenarios).join(', ')}, or all (default: mix)
   --seconds N       how long each scenario injects faults (default: one round of its faults)
+  --kills N         goes on until N steps have killed a process
+  --writes N        goes on until N writes under idempotency keys are acknowledged
   --seed S          repeats the faults of an earlier run
   --fault A[+B]     only this fault, or these together
   --network KIND    namespaces (default with root) or loopback
@@ -20,10 +23,10 @@ export const usage = `npm run chaos -- [options]        (docs/chaos.md)
   --keep            keeps the folder of a run that passes
   --broken CHECK    runs a build with a bug that this check must find, or all of them`;
 
-export interface Options extends Omit<Wish, 'scenario'> {
+export interface Options extends Omit<Choices, 'scenario'> {
   readonly scenarios: readonly ScenarioName[];
   readonly broken: readonly CheckName[];
-  readonly seconds: number | undefined;
+  readonly length: Length;
   readonly traffic: { readonly rate?: number; readonly watchers?: number };
   readonly keep: boolean;
   readonly help: boolean;
@@ -36,6 +39,8 @@ export function parseOptions(args: string[]): Options {
   const options = {
     scenario: text,
     seconds: text,
+    kills: text,
+    writes: text,
     seed: text,
     fault: text,
     network: text,
@@ -46,7 +51,19 @@ export function parseOptions(args: string[]): Options {
     help: flag,
   };
   const { values } = parseArgs({ args, options });
-  const { scenario = 'mix', seconds, seed, fault, rate, watchers, broken, keep, help } = values;
+  const {
+    scenario = 'mix',
+    seconds,
+    kills,
+    writes,
+    seed,
+    fault,
+    rate,
+    watchers,
+    broken,
+    keep,
+    help,
+  } = values;
   const network = oneOf(
     'network',
     values.network ?? (namespaceObstacle === undefined ? 'namespaces' : 'loopback'),
@@ -57,13 +74,10 @@ export function parseOptions(args: string[]): Options {
   return {
     scenarios: oneOrAll('scenario', scenario, scenarios),
     broken: broken === undefined ? [] : oneOrAll('broken', broken, checks),
-    seconds: seconds === undefined ? undefined : count('seconds', seconds),
+    length: counts({ seconds, kills, writes }),
     seed: seed === undefined ? freshSeed : count('seed', seed),
     step: fault === undefined ? undefined : parseStep(fault),
-    traffic: {
-      ...(rate !== undefined && { rate: count('rate', rate) }),
-      ...(watchers !== undefined && { watchers: count('watchers', watchers) }),
-    },
+    traffic: counts({ rate, watchers }),
     network,
     keep,
     help,
@@ -73,9 +87,9 @@ export function parseOptions(args: string[]): Options {
 /** The command that repeats one scenario, or one broken build, of a run. */
 export function commandOf(
   subject: { readonly scenario: string } | { readonly broken: string },
-  { seed, seconds, network, step, traffic }: Options,
+  { seed, length, network, step, traffic }: Options,
 ): string {
-  const given = Object.entries({ ...subject, seed, seconds, network, fault: step?.join('+'), ...traffic });
+  const given = Object.entries({ ...subject, seed, ...length, network, fault: step?.join('+'), ...traffic });
   return [
     'npm run chaos --',
     ...given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`])),
@@ -99,6 +113,16 @@ function oneOrAll<Name extends string>(option: string, value: string, table: Rec
 }
 
 function count(option: string, value: string): number {
-  if (/^[1-9]\d{0,14}$/.test(value)) return Number(value);
-  throw new Error(`--${option} is "${value}": use a whole number above 0`);
+  const least = option === 'seed' || option === 'watchers' ? 0 : 1;
+  if (/^\d{1,15}$/.test(value) && Number(value) >= least) return Number(value);
+  throw new Error(`--${option} is "${value}": use a whole number of at least ${least}`);
+}
+
+/** Only the options that are given. */
+function counts(values: Readonly<Record<string, string | undefined>>): Record<string, number> {
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, count(name, value)]],
+    ),
+  );
 }

@@ -8,6 +8,7 @@ import { Prng } from '../../src/lib/prng.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { buildOf, releasedCommit } from '../released/build.ts';
 import type { Bounds } from './checks/liveness.ts';
+import { spec } from './checks/programs.ts';
 import type { Design } from './design.ts';
 import {
   collectRuns,
@@ -22,6 +23,7 @@ import { Nemesis } from './faults/nemesis.ts';
 import { drawRound } from './faults/plan.ts';
 import { Fleet } from './fleet.ts';
 import { type Entry, type History, nowMs } from './history.ts';
+import { isOneRound, isReached, type Length } from './length.ts';
 import { Machines } from './machines.ts';
 import { Monitor, sampleMs } from './monitor.ts';
 import { LoopbackNetwork } from './network/loopback.ts';
@@ -32,8 +34,7 @@ import { ClientProcess } from './traffic/client-process.ts';
 import type { Directory } from './traffic/client.ts';
 
 export interface RunOptions extends Design {
-  /** No step begins later. Undefined: one round. */
-  readonly seconds: number | undefined;
+  readonly length: Length;
   /** The build under test. */
   readonly mainFile: string;
   readonly bounds: Bounds;
@@ -89,13 +90,19 @@ class Run {
       const hasRecovered = await this.#injectFaults(fleet);
       if (hasRecovered) await this.#collect(fleet, clients);
     } catch (error) {
-      this.history.push({
-        kind: 'aborted',
-        atMs: nowMs(),
-        text: this.#options.signal.aborted ? 'interrupted' : messageOf(error),
-      });
+      this.#abort(this.#options.signal.aborted ? 'interrupted' : messageOf(error));
     }
-    for (const close of this.#closers.toReversed()) await close();
+    for (const close of this.#closers.toReversed()) {
+      try {
+        await close();
+      } catch (error) {
+        this.#abort(`cleaning up: ${messageOf(error)}`); // the other processes and mounts must still end
+      }
+    }
+  }
+
+  #abort(text: string): void {
+    this.history.push({ kind: 'aborted', atMs: nowMs(), text });
   }
 
   async #startFleet(): Promise<Fleet> {
@@ -140,7 +147,8 @@ class Run {
   async #deploy(fleet: Fleet): Promise<void> {
     const body = manifestOf(this.#application, firstSpec);
     await fleet.insist({ method: 'POST', path: '/api/apply', headers: { 'idempotency-key': 'first' }, body });
-    await settledServices(fleet, this.history, this.#application);
+    const [problem] = spec([await settledServices(fleet, this.history, this.#application)]);
+    if (problem !== undefined) throw new Error(`before any fault: ${problem}`);
   }
 
   #startClients(fleet: Fleet): readonly ClientProcess[] {
@@ -153,10 +161,10 @@ class Run {
     });
     const clients = clientNames.map((name, i) => {
       const share = Math.floor((watchers + i) / clientNames.length);
-      const order = { name, seed: seed + i + 1, rate, watchers: share, application, directory: directory() };
+      const setup = { name, seed: seed + i + 1, rate, watchers: share, application, directory: directory() };
       return new ClientProcess(
         fleet.network.host(name),
-        { ...order, workloads: this.#workloadsOf(i) },
+        { ...setup, workloads: this.#workloadsOf(i) },
         this.history,
       );
     });
@@ -182,19 +190,19 @@ class Run {
 
   /** Resolves with whether the cluster has recovered from all of them. */
   async #injectFaults(fleet: Fleet): Promise<boolean> {
-    const { seed, seconds, step: onlyStep, faults, partners, bounds, onStep } = this.#options;
+    const { seed, length, step: onlyStep, faults, partners, bounds, onStep } = this.#options;
     const prng = new Prng(seed);
     const nemesis = new Nemesis(fleet, this.history, bounds);
     await nemesis.untilWritten();
-    const endMs = nowMs() + (seconds ?? Infinity) * 1_000;
+    const beginMs = nowMs();
     for (;;) {
       for (const step of onlyStep === undefined ? drawRound(prng, faults, partners) : [onlyStep]) {
         const from = this.history.length;
         const hasRecovered = await nemesis.strike(step, new Prng(prng.next())); // its draws do not shift the plan
         onStep(this.history.slice(from));
-        if (!hasRecovered || nowMs() > endMs) return hasRecovered;
+        if (!hasRecovered || isReached(length, this.history, beginMs)) return hasRecovered;
       }
-      if (seconds === undefined) return true;
+      if (isOneRound(length)) return true;
     }
   }
 

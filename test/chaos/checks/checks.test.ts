@@ -156,6 +156,12 @@ test('a check without evidence does not pass', () => {
   expect(judge([], bounds)).toEqual([]);
 });
 
+test('a required check fails when none of its operations succeeded', () => {
+  expect(judge([put('x', at(0, 'unknown'))], bounds, ['linearizability'])).toEqual([
+    { check: 'linearizability', violations: [expect.stringContaining('nothing to judge')] },
+  ]);
+});
+
 test.each<[CheckName, string, ...Entry[]]>([
   ['linearizability', 'a stale read', read('x', at(30), 10)],
   ['durability', 'a lost write', add('b', at(0), 30)],

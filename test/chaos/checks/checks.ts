@@ -1,6 +1,6 @@
 // The verdict on a history. Each check is a pure function that lists violations.
 
-import { type Entry, type History, only } from '../history.ts';
+import { type Entry, type History, isOk, only } from '../history.ts';
 import { durability, idempotency, linearizability, queues, states } from './data.ts';
 import { availability, type Bounds, recovery } from './liveness.ts';
 import { crashes, once, spec } from './programs.ts';
@@ -8,7 +8,7 @@ import { watches } from './watches.ts';
 
 interface Check {
   readonly violations: (history: History, bounds: Bounds) => Iterable<string>;
-  /** Without such an entry, the check had nothing to judge and does not count as passed. */
+  /** Without such an entry, the check has nothing to judge. An operation counts only if it succeeded. */
   readonly evidence: Entry['kind'];
 }
 
@@ -34,11 +34,17 @@ export interface Verdict {
   readonly violations: readonly string[];
 }
 
-export function judge(history: History, bounds: Bounds): Verdict[] {
+/** A check in `required` fails without evidence, unless the run ended early. Other checks then have no verdict. */
+export function judge(history: History, bounds: Bounds, required: readonly CheckName[] = []): Verdict[] {
+  const isComplete = recovery(history).length === 0;
   return (Object.entries(checks) as [CheckName, Check][]).flatMap(([check, { violations, evidence }]) => {
     const found = [...violations(history, bounds)];
-    return found.length > 0 || history.some(({ kind }) => kind === evidence)
-      ? [{ check, violations: found }]
+    const hasEvidence = history.some(
+      (entry) => entry.kind === evidence && (!('outcome' in entry) || isOk(entry)),
+    );
+    if (found.length > 0 || hasEvidence) return [{ check, violations: found }];
+    return isComplete && required.includes(check)
+      ? [{ check, violations: [`nothing to judge: the history has no "${evidence}"`] }]
       : [];
   });
 }

@@ -46,7 +46,11 @@ export class Nemesis {
       if (isTolerable && holdMs > 1_000)
         await this.untilWritten(this.#bounds.outageMs + inFlightMs).catch(() => {});
     } catch (error) {
-      for (const { heal } of injections.toReversed()) await heal();
+      // A tracer must end before its process can. A failure to heal must not hide the first error.
+      for (const { heal } of injections.toReversed())
+        await Promise.resolve()
+          .then(heal)
+          .catch(() => {});
       throw error;
     } finally {
       const target = injections.map((one) => one.target).join(' + ');

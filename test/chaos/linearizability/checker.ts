@@ -1,10 +1,10 @@
-// Whether the operations on one object fit some order, one after the other, that also fits the times at which they began
-// and ended (linearizability): the search of Wing and Gong, with Lowe's memory of what was tried.
+// Checks linearizability: the operations on one object must fit a sequential order that respects their times. This is the search of
+// Wing and Gong, with Lowe's cache.
 //
-// L1. An operation that ended before another began stands before it.
-// L2. One whose outcome is unknown stands anywhere behind its begin, or nowhere.
-// L3. What was placed, and the state that this leads to, is looked at once.
-// L4. The search is bounded; a history that takes more of it is undecided, which is no acceptance.
+// L1. An operation that ended before another began is placed before it.
+// L2. An operation with an unknown outcome is placed anywhere after its begin, or not at all.
+// L3. The search visits each pair of placed operations and resulting state once.
+// L4. The search is bounded. A history that needs more is undecided, and does not pass.
 //
 // A run of the simulation is judged as it goes (test/sim/whole/registers.ts), by the order that versions give to writes and
 // reads; a test holds both judges against each other.
@@ -15,7 +15,7 @@ export interface Operation<Call> {
   /** What was asked, and what was answered. */
   readonly call: Call;
   readonly beginMs: number;
-  /** Infinity: nobody knows how it ended. */
+  /** Infinity: the outcome is unknown. */
   readonly endMs: number;
 }
 
@@ -29,7 +29,7 @@ export interface Model<State, Call> {
 
 export type Verdict<Call> =
   | { readonly kind: 'linearizable' }
-  /** `blocked`: what no order can go on with, where the one that came farthest ends. */
+  /** `blocked`: the operations that could not follow the longest order. */
   | { readonly kind: 'broken'; readonly placed: number; readonly blocked: readonly Operation<Call>[] }
   | { readonly kind: 'undecided' };
 

@@ -5,6 +5,7 @@
 // S2. A version has one value, and a value one version; versions rise in the order of the writes.
 
 import { unreachable } from '../../../src/lib/assert.ts';
+import { groupBy } from '../history.ts';
 import { judge, type Model, type Operation } from './checker.ts';
 
 export interface Seen {
@@ -20,7 +21,7 @@ export type Condition =
 
 export type Call =
   | { readonly kind: 'read'; readonly seen: Seen | undefined }
-  /** `version`: undefined while nobody was told of it. */
+  /** `version`: undefined without an answer. */
   | {
       readonly kind: 'put';
       readonly condition: Condition;
@@ -82,21 +83,17 @@ function holds({ value, version }: Setting, condition: Condition): boolean {
   }
 }
 
-/** Every way in which `history` is not linearizable, or cannot be told to be; empty when all is well. */
+/** One violation for each key that is not linearizable, or that the checker cannot decide. */
 export function judgeSettings(history: readonly KeyedOperation[]): string[] {
-  const byKey = new Map<string, KeyedOperation[]>();
-  for (const operation of history) {
-    const mine = byKey.get(operation.key) ?? [];
-    byKey.set(operation.key, mine);
-    mine.push(operation);
-  }
-  return [...byKey].flatMap(([key, mine]) => judgeKey(mine).map((what) => `${key}: ${what}`));
+  return [...groupBy(history, ({ key }) => key)].flatMap(([key, own]) =>
+    judgeKey(own).map((text) => `${key}: ${text}`),
+  );
 }
 
 function judgeKey(history: readonly KeyedOperation[]): string[] {
   const versions = new Map<string, number>();
   const values = new Map<number, string>();
-  for (const { value, version } of history.flatMap(tellings)) {
+  for (const { value, version } of history.flatMap(versionsIn)) {
     if ((versions.get(value) ?? version) !== version) return [`${value} has two versions`];
     if ((values.get(version) ?? value) !== value) return [`version ${version} has two values`];
     versions.set(value, version);
@@ -110,7 +107,7 @@ function judgeKey(history: readonly KeyedOperation[]): string[] {
     case 'linearizable':
       return [];
     case 'undecided':
-      return [`${history.length} operations, which are too many to tell`];
+      return [`${history.length} operations, which are too many to decide`];
     case 'broken': {
       const told = `of ${history.length} operations ${verdict.placed} fit an order, then none of`;
       return [[told, ...verdict.blocked.map(textOf)].join('\n  ')];
@@ -120,8 +117,8 @@ function judgeKey(history: readonly KeyedOperation[]): string[] {
   }
 }
 
-/** What the operation tells of a value's version. */
-function tellings({ call }: KeyedOperation): readonly Seen[] {
+/** The value and version that an operation has seen or written, if it knows both. */
+function versionsIn({ call }: KeyedOperation): readonly Seen[] {
   if (call.kind === 'read') return call.seen === undefined ? [] : [call.seen];
   return call.kind === 'put' && call.version !== undefined
     ? [{ value: call.value, version: call.version }]

@@ -1,5 +1,6 @@
 // A network without root: all hosts share 127.0.0.1, and a proxy in this process carries the connections between them.
-// A proxy cannot lose bytes of a TCP stream. It holds them back instead, as retransmission would. Only Node programs use it (detour.ts).
+// A proxy cannot lose bytes of a TCP stream. It holds them back instead, as retransmission would.
+// Only Node programs use it (preload/through-proxy.ts).
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
@@ -13,7 +14,7 @@ import type { Delay } from '../../hosts/delay.ts';
 import type { Heal, Host, Link, Network } from './network.ts';
 
 const address = '127.0.0.1';
-const detourUrl = pathToFileURL(join(projectRoot, 'dist/test/chaos/network/detour.js')).href;
+const preloadUrl = pathToFileURL(join(projectRoot, 'dist/test/chaos/preload/through-proxy.js')).href;
 /** The shortest retransmission time-out of Linux. */
 const retransmitMs = 200;
 /** Per direction of a connection; then the sender has to wait. */
@@ -75,11 +76,16 @@ export class LoopbackNetwork implements Network {
   }
 
   async #addHost(name: string): Promise<void> {
-    const detours: Record<number, number> = {};
+    const proxyPorts: Record<number, number> = {};
     for (const [other, ports] of this.#ports) {
-      for (const port of other === name ? [] : ports) detours[port] = await this.#listen(name, other, port);
+      for (const port of other === name ? [] : ports)
+        proxyPorts[port] = await this.#listen(name, other, port);
     }
-    const prefix = ['env', `NODE_OPTIONS=--import=${detourUrl}`, `CHAOS_DETOURS=${JSON.stringify(detours)}`];
+    const prefix = [
+      'env',
+      `NODE_OPTIONS=--import=${preloadUrl}`,
+      `CHAOS_PROXY_PORTS=${JSON.stringify(proxyPorts)}`,
+    ];
     this.#hosts.set(name, { name, address, prefix, reach: async (url) => url });
   }
 

@@ -2,4 +2,8 @@
 
 import { limits } from '../../../src/lib/limits.ts';
 
-Object.assign(limits, { logKeepEntries: 50, segmentBytesMax: 256 * 1024 });
+const shorter: Partial<Record<keyof typeof limits, number>> = {
+  logKeepEntries: 50,
+  segmentBytesMax: 256 * 1024,
+};
+Object.assign(limits, shorter);

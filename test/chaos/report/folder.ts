@@ -22,7 +22,9 @@ export async function writeReport(
 ): Promise<void> {
   const page = { title, summary: `${command}\n\n${verdict}`, epochMs: Date.now() - nowMs() };
   await writeFile(join(folder, 'history.jsonl'), linesOf(history));
-  await writeFile(join(folder, 'repeat.sh'), `#!/bin/sh\n${command}\n`, { mode: 0o755 });
+  await writeFile(join(folder, 'repeat.sh'), `#!/bin/sh\ncd "$(dirname "$0")" && ${command}\n`, {
+    mode: 0o755,
+  });
   await writeFile(join(folder, 'timeline.html'), timelineOf(history, page));
 }
 

@@ -10,7 +10,7 @@ import { watches } from './watches.ts';
 const workloads = { registers, set, repeats, watches, queues, applies, requests, jobs };
 
 export type WorkloadName = keyof typeof workloads;
-export type Order = ClientOptions & { readonly workloads: readonly WorkloadName[] };
+export type ClientSetup = ClientOptions & { readonly workloads: readonly WorkloadName[] };
 export type ToClient = Directory | 'stop' | 'exit';
 export interface FromClient {
   readonly entries: readonly Entry[];
@@ -18,9 +18,9 @@ export interface FromClient {
   readonly isIdle: boolean;
 }
 
-const order = JSON.parse(process.env['CHAOS_ORDER'] ?? '') as Order;
+const setup = JSON.parse(process.env['CHAOS_CLIENT'] ?? '') as ClientSetup;
 const entries: Entry[] = [];
-const client = new Client(order, (entry) => void entries.push(entry));
+const client = new Client(setup, (entry) => void entries.push(entry));
 let isIdle = false;
 
 const flush = (then: () => void = () => {}): void =>
@@ -39,5 +39,5 @@ process.on('message', (message: ToClient) => {
   else client.directory = message;
 });
 
-await Promise.all(order.workloads.map((name) => workloads[name](client)));
+await Promise.all(setup.workloads.map((name) => workloads[name](client)));
 isIdle = true;

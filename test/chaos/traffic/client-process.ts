@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { projectRoot } from '../../e2e/program.ts';
 import { type Entry, nowMs } from '../history.ts';
 import type { Host } from '../network/network.ts';
-import type { FromClient, Order, ToClient } from './client-main.ts';
+import type { FromClient, ClientSetup, ToClient } from './client-main.ts';
 
 const clientFile = join(projectRoot, 'dist/test/chaos/traffic/client-main.js');
 
@@ -16,9 +16,9 @@ export class ClientProcess {
   readonly #child: ChildProcess;
   readonly #closed: Promise<unknown>;
 
-  constructor(host: Host, order: Order, history: Entry[]) {
+  constructor(host: Host, setup: ClientSetup, history: Entry[]) {
     const [command, ...args] = [...host.prefix, process.execPath, clientFile];
-    const env = { ...process.env, CHAOS_ORDER: JSON.stringify(order) };
+    const env = { ...process.env, CHAOS_CLIENT: JSON.stringify(setup) };
     this.#child = spawn(command, args, {
       env,
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
@@ -27,7 +27,7 @@ export class ClientProcess {
     this.#closed = once(this.#child, 'close');
     this.#child.on('exit', (code, signal) => {
       if (code !== 0)
-        history.push({ kind: 'aborted', atMs: nowMs(), text: `${order.name} ended with ${signal ?? code}` });
+        history.push({ kind: 'aborted', atMs: nowMs(), text: `${setup.name} ended with ${signal ?? code}` });
     });
     this.#child.on('message', ({ entries, isIdle }: FromClient) => {
       for (const entry of entries) history.push(entry);
