@@ -6,6 +6,7 @@ import type { Host } from './network/network.ts';
 
 const restartMs = 1_000;
 const stopMs = 90_000;
+const endOfStackTrace = /^(\s|}?$|Node\.js v)/;
 
 export class Daemon {
   readonly id: string;
@@ -59,8 +60,11 @@ export class Daemon {
   }
 
   #record(status: string): void {
-    const lines = this.program.logTail().trimEnd().split('\n').slice(-5);
-    const lastLine = lines.findLast((line) => line.startsWith('error:')) ?? lines.at(-1) ?? '';
+    const lines = this.program.logTail().trimEnd().split('\n');
+    const lastLine =
+      lines.slice(-5).findLast((line) => line.startsWith('error:')) ??
+      lines.findLast((line) => !endOfStackTrace.test(line)) ??
+      '';
     this.#history.push({ kind: 'exit', atMs: nowMs(), program: this.id, status, lastLine });
   }
 }
