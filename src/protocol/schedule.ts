@@ -17,6 +17,7 @@ interface Interval {
 const cronOf = (expression: string, timezone: string | undefined): Cron =>
   new Cron(expression, {
     mode: '5-or-6-parts',
+    fixedTimeRule: 'no-wildcard', // Daylight-saving changes neither skip nor repeat a time of `0 2,14 * * *`.
     ...(timezone === undefined ? { utcOffset: 0 } : { timezone }),
   });
 

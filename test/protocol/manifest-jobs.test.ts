@@ -90,6 +90,8 @@ test.each([
     ['03-29T01:00', '03-30T00:30'],
   ],
   ['a time that comes twice fires once', ['30 2 * * *'], '10-24T12:00', ['10-25T00:30', '10-26T01:30']],
+  ['a skipped time of a list fires, too', ['0 2,14 * * *'], '03-28T14:00', ['03-29T01:00', '03-29T12:00']],
+  ['a repeated time of a list fires once', ['0 2,14 * * *'], '10-24T13:00', ['10-25T00:00', '10-25T13:00']],
   [
     'an hourly job fires in both of these hours',
     ['@hourly'],
