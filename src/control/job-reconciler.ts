@@ -12,13 +12,14 @@ import { nodesUsable } from '../protocol/avoidance.ts';
 import type { Attempt } from '../protocol/job-schema.ts';
 import {
   asService,
+  blockingAttempt,
   blockingRun,
   isActive,
   lastAttempts,
   needsAttempt,
   startDeadlineMs,
 } from '../protocol/jobs.ts';
-import type { Job, Run, Service } from '../protocol/objects.ts';
+import type { Assignment, Job, Run, Service } from '../protocol/objects.ts';
 import { isReasonOfNode } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
 import type { ControlCommand } from './plan.ts';
@@ -64,13 +65,21 @@ export class JobReconciler {
         continue;
       }
       const due: Task[] = [];
+      let blocker: Assignment | undefined;
       for (const [index, last] of lastAttempts(run).entries()) {
         if (!needsAttempt(run, last)) continue;
         const leftMs = last === undefined ? 0 : backOffLeftMs(last);
-        if (leftMs > 0) lookAgainMs = Math.min(lookAgainMs, pass.wallMs + leftMs);
+        const earlier = last && blockingAttempt(job, { run, task: index }, attempts);
+        if (earlier !== undefined) blocker = earlier;
+        else if (leftMs > 0) lookAgainMs = Math.min(lookAgainMs, pass.wallMs + leftMs);
         else due.push({ index, revision: (last?.number ?? 0) + 1 });
       }
-      if (due.length > 0 && this.#scores?.prepare(service) === false) {
+      if (due.length === 0) {
+        const message = blocker && `its retry waits for the attempt on ${blocker.spec.node} to end`;
+        if (message !== undefined) commands.push(...waiting(run, 'OVERLAP', message));
+        continue;
+      }
+      if (this.#scores?.prepare(service) === false) {
         lookAgainMs = pass.wallMs; // B4
         continue;
       }

@@ -939,7 +939,7 @@ export const jobLimits = {
   runBytesMax: 256 * 1_024,
   /** Entries of `status.missed`; the oldest go first. */
   missedMax: 100,
-  /** Entries of `status.settled`; the oldest two are joined. */
+  /** Entries of `status.settled`; the two closest ones are joined. */
   periodsMax: 8,
   /** A longer series of skipped ticks may be the work of a wrong clock (control/ticks.ts). */
   clockJumpMs: 60_000,

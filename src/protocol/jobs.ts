@@ -39,6 +39,8 @@ export const isAttempt = ({ spec }: Assignment): boolean => spec.workload.run !=
 
 export const isActiveState = (state: RunState): boolean => state === 'pending' || state === 'running';
 
+export const isFailure = (state: RunState): boolean => state === 'failed' || state === 'unknown';
+
 export const isActive = ({ status }: Run): boolean => isActiveState(status.state);
 
 export const byRunNumber = (a: Run, b: Run): number => a.spec.number - b.spec.number;
@@ -92,8 +94,7 @@ export const lastAttempts = ({ spec, status }: Run): readonly (Attempt | undefin
 export function needsAttempt({ spec }: Run, last: Attempt | undefined): boolean {
   if (spec.cancelledBy !== undefined) return false;
   if (last === undefined) return true;
-  const hasFailed = last.state === 'failed' || last.state === 'unknown';
-  return hasFailed && last.number <= spec.retries && last.reason !== 'TOO_LATE';
+  return isFailure(last.state) && last.number <= spec.retries && last.reason !== 'TOO_LATE';
 }
 
 /** False once its node is down and the lease has ended it. */
@@ -112,6 +113,18 @@ export function blockingRun(
   return (
     other?.spec.workload.run?.name ??
     runs.find((one) => one.spec.number < number && isActive(one))?.metadata.name
+  );
+}
+
+/** An earlier attempt of a task that must end before its retry may start. `attempts`: all of the job. */
+export function blockingAttempt(
+  job: Job,
+  { run, task }: { readonly run: Run; readonly task: number },
+  attempts: readonly Assignment[],
+): Assignment | undefined {
+  if (overlapOf(job.spec) === 'allow') return undefined;
+  return attempts.find(
+    (one) => one.spec.serviceUid === run.metadata.uid && one.spec.index === task && mayBeRunning(one),
   );
 }
 

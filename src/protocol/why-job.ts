@@ -5,6 +5,7 @@ import {
   asService,
   byRunNumber,
   isActive,
+  isFailure,
   mayBeRunning,
   missedWords,
   overlapOf,
@@ -38,7 +39,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const unplaced = active.find(({ status }) => status.reason === 'UNPLACED');
   const verdicts = judgeNodes(asService(job), objects.nodes, objects.assignments);
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
-  const failed = last?.status.state === 'failed' || last?.status.state === 'unknown' ? last : undefined;
+  const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
   const problems = [
     ...blockers(job, objects),
     ...(unplaced === undefined ? [] : [runText(unplaced)]),

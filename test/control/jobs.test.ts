@@ -153,6 +153,18 @@ test('a run that may go on in isolation blocks others until a user cancels it', 
   expect(world.attempts('a-4')).toHaveLength(1);
 });
 
+test('a retry does not start beside an attempt that may go on in isolation', async () => {
+  const world = await running({ overlap: 'forbid', onIsolation: 'keep', retries: 1 });
+  await world.lose('n1');
+  await world.pass(10);
+  expect(world.status('a-1')).toMatchObject({ state: 'pending', reason: 'OVERLAP', attempts: 1 });
+  await world.connect('n1');
+  expect(world.status('a-1').attempts).toBe(1);
+  await world.exit('a-1', 1);
+  await world.pass(2);
+  expect(world.status('a-1').attempts).toBe(2);
+});
+
 test('a job runs each time that all jobs in `after` have succeeded', async () => {
   const world = await JobWorld.with({ a: {}, b: {}, c: { after: ['a', 'b'] } });
   const counts: number[] = [];
@@ -183,6 +195,18 @@ test('`keep` removes the oldest finished runs, never one that has just ended', a
   await world.exit('a-1', 0);
   expect(world.state.runsOf('a').map(({ spec }) => spec.number)).toEqual([1, 4]);
   expect(await world.submit({ kind: 'run.cancel', name: 'a-1' })).toMatchObject({ code: 'CONFLICT' });
+});
+
+test.each([
+  [1, [5]],
+  [3, [2, 4, 5]],
+])('`keep: %i` has room for the last failure beside the newest run: %j', async (keep, kept) => {
+  const world = await JobWorld.with({ a: { keep } });
+  for (const [at, code] of [1, 1, 0, 0, 0].entries()) {
+    await world.start('a');
+    await world.exit(`a-${at + 1}`, code);
+  }
+  expect(world.state.runsOf('a').map(({ spec }) => spec.number)).toEqual(kept);
 });
 
 test('a pruned job stops its runs, and one of the same name waits for them', async () => {

@@ -11,6 +11,7 @@ import { misfit, roomOf } from '../../protocol/fit.ts';
 import type { Attempt } from '../../protocol/job-schema.ts';
 import {
   asService,
+  blockingAttempt,
   blockingRun,
   isActive,
   isolationOf,
@@ -45,6 +46,8 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   }
   const others = { runs: overlay.runsOf(run.spec.job), attempts: overlay.assignmentsOfService(service) };
   if (blockingRun(job, run.spec.number, others) !== undefined) return stale('another run has to end first');
+  if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
+    return stale('an earlier attempt has to end first');
   const room = roomOf(node, overlay.assignmentsOfNode(command.node));
   if (misfit(asService(job), node, room) !== undefined)
     return stale(`it does not fit node "${command.node}"`);

@@ -1,12 +1,20 @@
 // Runs of jobs: created, cancelled and removed. job-attempt.ts has what happens to their attempts.
 //
 // U1. Every change of a run goes through `putRun`, so that the status of its job and the consequences of its end are in the same entry.
-// U2. A job keeps its newest `keep` finished runs. An older one stays while it blocks others, so that a user can cancel it.
+// U2. A job keeps `keep` finished runs: the newest ones, and its last failure if there is room for two. A further one stays while it
+//     blocks others, so that a user can cancel it.
 
 import { present } from '../../lib/assert.ts';
 import { jobLimits } from '../../lib/limits.ts';
 import type { CommandResult } from '../../protocol/command.ts';
-import { isActive, jobDefaults, mayBeRunning, overlapOf, serviceNameOf } from '../../protocol/jobs.ts';
+import {
+  isActive,
+  isFailure,
+  jobDefaults,
+  mayBeRunning,
+  overlapOf,
+  serviceNameOf,
+} from '../../protocol/jobs.ts';
 import type { Assignment, Job, Run } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
@@ -165,10 +173,11 @@ function startFollowers(overlay: Overlay, { metadata, spec }: Run): void {
 
 /** U2. A run that ends in this entry stays, so that watchers see its result. */
 export function pruneRuns(overlay: Overlay, { metadata, spec }: Job): void {
+  const { keep = jobDefaults.keep } = spec;
   const finished = overlay.runsOf(metadata.name).filter((run) => !isActive(run));
-  const excess = finished.length - (spec.keep ?? jobDefaults.keep);
-  const earlier = finished.filter((run) => !overlay.writes('run', run.metadata.name));
-  for (const run of earlier.slice(0, Math.max(0, excess))) {
+  const failure = keep > 1 ? finished.findLast(({ status }) => isFailure(status.state)) : undefined;
+  const removable = finished.filter((run) => run !== failure && !overlay.writes('run', run.metadata.name));
+  for (const run of removable.slice(0, Math.max(0, finished.length - keep))) {
     const isBlocking = overlapOf(spec) !== 'allow' && assignmentsOf(overlay, run).some(mayBeRunning);
     if (!isBlocking) removeRun(overlay, run);
   }
