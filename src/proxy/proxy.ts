@@ -4,6 +4,7 @@
 import { randomInt } from 'node:crypto';
 import type { Socket as DatagramSocket } from 'node:dgram';
 import { Server } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { buildOf } from '../lib/build.ts';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
@@ -19,6 +20,7 @@ import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
 import { NameServer } from './dns/name-server.ts';
 import { HttpFront } from './http/front.ts';
+import { httpLimits } from './http/limits.ts';
 import { WaitingRoom } from './http/waiting-room.ts';
 import { LinkServer } from './link-server.ts';
 import { type Attachment, LocalNodes } from './local-nodes.ts';
@@ -54,6 +56,7 @@ export class Proxy implements Heir {
   readonly #security = new RelaySecurity();
   readonly #traffic = new TrafficCounter(() => systemClock.monotonicMs());
   readonly #demand = new DemandTracker(this.#table, (demand) => this.#tellAll({ type: 'demand', demand }));
+  readonly #waitingRooms: WaitingRoom[] = [];
   readonly #tcp = tcpPorts(() => this.#tellListening());
   readonly #udp = udpPorts(() => this.#tellListening());
   readonly #published: PublishedPorts;
@@ -157,6 +160,7 @@ export class Proxy implements Heir {
     const room = new WaitingRoom(this.#demand);
     this.#table.onChange(() => room.look());
     this.#local.onChange(() => room.look());
+    this.#waitingRooms.push(room);
     return room;
   }
 
@@ -256,12 +260,22 @@ export class Proxy implements Heir {
     this.#startedFor = version;
     try {
       const estate = { version, relayPort: this.#relayPort, told: this.#allTold() };
-      await handOver({ program, path }, estate, () => this.#sockets());
+      await handOver({ program, path }, estate, {
+        sockets: () => this.#sockets(),
+        untilNoneWaits: (maxMs) => this.#untilNoneWaits(maxMs),
+      });
       log({ version }, 'another build takes over');
       this.close();
     } catch (error) {
       log({ version, error: messageOf(error) }, 'another build cannot take over');
     }
+  }
+
+  async #untilNoneWaits(maxMs: number): Promise<void> {
+    const isWaiting = (): boolean => this.#waitingRooms.some((room) => !room.isEmpty);
+    if (isWaiting()) this.#options.log({}, 'another build takes over after the waiting requests');
+    const endMs = systemClock.monotonicMs() + maxMs;
+    while (isWaiting() && systemClock.monotonicMs() < endMs) await sleep(httpLimits.replicaLookMs);
   }
 
   #sockets(): Sockets {

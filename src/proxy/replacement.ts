@@ -4,12 +4,15 @@
 //     copies, both accept connections.
 // R2. If the new process fails, this one goes on as if nothing had happened.
 // R3. This process ends with its last connection.
+// R4. A request that waits for a replica needs the agents, and they stay with one process. So this one lets its waiting requests go on
+//     before it hands over, and again before it leaves the agents. The second wait is short: the new process serves with old rows meanwhile.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket as DatagramSocket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';
 import type { ToProxy } from '../protocol/proxy-link.ts';
+import { httpLimits } from './http/limits.ts';
 import type { Attachment } from './local-nodes.ts';
 
 export interface Told {
@@ -41,11 +44,17 @@ export const successorWord = 'successor';
 
 type FromSuccessor = 'warm' | 'ready';
 
+interface Predecessor {
+  readonly sockets: () => Sockets;
+  /** Resolves when no request waits for a replica, or after `maxMs`. */
+  readonly untilNoneWaits: (maxMs: number) => Promise<void>;
+}
+
 /** Resolves when the process of `program` serves in the place of this one. Rejects after R2. */
 export async function handOver(
   { program, path }: { readonly program: string; readonly path: string },
   estate: Omit<Estate, keyof Sockets>,
-  sockets: () => Sockets,
+  { sockets, untilNoneWaits }: Predecessor,
 ): Promise<void> {
   const child = fork(program, [path, successorWord], {
     detached: true,
@@ -56,6 +65,7 @@ export async function handOver(
     const { tcp: tcpNow, udp: udpNow } = sockets();
     child.send({ ...estate, tcp: [...tcpNow.keys()], udp: [...udpNow.keys()] } satisfies Estate);
     await hear(child, 'warm');
+    await untilNoneWaits(httpLimits.wakeWaitMs); // R4
     const { tcp, udp } = sockets();
     for (const [key, socket] of [...tcp, ...udp]) child.send(key, socket);
     child.send('');
@@ -66,6 +76,7 @@ export async function handOver(
   }
   child.disconnect();
   child.unref();
+  await untilNoneWaits(httpLimits.replicaWaitMs); // R4
 }
 
 function hear(child: ChildProcess, word: FromSuccessor): Promise<void> {

@@ -20,10 +20,12 @@ import { freePort, serviceRow, startProgram } from './lab.ts';
 const program = builtFile('src/proxy/main.ts');
 const { buildOf } = (await import(builtFile('src/lib/build.ts'))) as typeof build;
 
-test('connections are accepted all the time, and open ones stay', async () => {
+test('connections are accepted all the time, open ones stay, and waiting ones are served', async () => {
   const directory = await tempDirectory();
   const path = join(directory, 'proxy');
-  const old = spawn(process.execPath, [program, path], { stdio: 'inherit' });
+  const old = spawn(process.execPath, [program, path], { stdio: ['ignore', 'pipe', 'inherit'] });
+  let logged = '';
+  old.stdout.on('data', (chunk) => (logged += String(chunk)));
   const hasEnded = once(old, 'exit');
   const ports = { http: await freePort(), https: await freePort(), dns: await freePort() };
   const heard: FromProxy[] = [];
@@ -51,7 +53,7 @@ test('connections are accepted all the time, and open ones stay', async () => {
   const datagrams = createSocket('udp4').bind(0, '127.0.0.1');
   await once(datagrams, 'listening');
   datagrams.on('message', (datagram, from) => datagrams.send(datagram, from.port, from.address));
-  const [tcp, udp] = [await freePort(), await freePort()];
+  const [tcp, udp, lazy] = [await freePort(), await freePort(), await freePort()];
   const own = await attach(buildOf(version));
   const rows = {
     'service/db': serviceRow({ publish: tcp }, [{ node: 'pi-1', port: replica.port }]),
@@ -59,11 +61,19 @@ test('connections are accepted all the time, and open ones stay', async () => {
       { node: 'pi-1', port: datagrams.address().port },
     ]),
   };
-  own.write(
-    `${JSON.stringify({ type: 'rows', version: { epoch: 1, term: 1, version: 1 }, complete: true, rows })}\n`,
-  );
-  const ask = async (): Promise<string> => {
-    const socket = connect({ port: tcp, host: '127.0.0.1', allowHalfOpen: true });
+  const tellRows = (agent: Socket, number: number, onDemand: 'asleep' | 'awake'): void => {
+    const row = { ...serviceRow({ publish: lazy }, [{ node: 'pi-1', port: replica.port }]), onDemand };
+    const message: ToProxy = {
+      type: 'rows',
+      version: { epoch: 1, term: 1, version: number },
+      complete: true,
+      rows: { ...rows, 'service/lazy': row },
+    };
+    agent.write(`${JSON.stringify(message)}\n`);
+  };
+  tellRows(own, 1, 'asleep');
+  const ask = async (port = tcp): Promise<string> => {
+    const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
     socket.end('hello');
     return text(socket);
   };
@@ -73,10 +83,16 @@ test('connections are accepted all the time, and open ones stay', async () => {
   await once(open, 'data');
 
   const names = await until('the name server listens', namesAt);
+  const waiting = ask(lazy);
+  await until('it waits', () => heard.some((one) => one.type === 'demand' && 'lazy' in one.demand.used));
   own.destroy();
   const firstSocket = soleSocketOf(path);
   const successor = await attach('another build');
-  await once(successor, 'close');
+  const hasHandedOver = once(successor, 'close');
+  await until('the other build is warm', () => logged.includes('another build'));
+  tellRows(successor, 2, 'awake');
+  expect(await waiting).toBe('hello');
+  await hasHandedOver;
   let asked = 0;
   do {
     expect(await ask()).toBe('hello');

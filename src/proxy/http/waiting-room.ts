@@ -28,6 +28,10 @@ export class WaitingRoom {
     this.#demand = demand;
   }
 
+  get isEmpty(): boolean {
+    return this.#waiters.size === 0;
+  }
+
   /** `look` is called from time to time until it answers true, or `giveUp` in the end. */
   wait(waiter: Waiter): void {
     const { service } = waiter;
