@@ -1,8 +1,9 @@
 // `orion stop NAME…`: no replica of a service runs until `orion start`.
 
 import { Option } from 'clipanion';
+import { isOrionError } from '../lib/errors.ts';
 import { FollowCommand } from './follow-command.ts';
-import { objectName } from './kinds.ts';
+import { nameOfKind, objectName } from './kinds.ts';
 import { writeServices } from './service-writes.ts';
 
 export class StopCommand extends FollowCommand {
@@ -37,5 +38,14 @@ export class StopCommand extends FollowCommand {
       names: () => names.map((name) => objectName('service', name)),
     });
     if (this.follows) await this.follow(client, names);
+  }
+
+  protected override advise(error: unknown): string | undefined {
+    const [name = '', ...others] = this.names;
+    const job = nameOfKind('Job', name);
+    const mayBeJob = job !== undefined || (isOrionError(error, 'NOT_FOUND') && !name.includes('/'));
+    return mayBeJob && others.length === 0
+      ? `for a job: orion cancel job/${job ?? name} stops its runs, and orion delete job/${job ?? name} also its schedule`
+      : super.advise(error);
   }
 }

@@ -108,6 +108,7 @@ test.each([
   ['run echo -e WORD', 2, 'write KEY=value'],
   ['cancel slow', 1, 'orion cancel job/slow'],
   ['logs slow', 1, 'orion logs job/slow'],
+  ['stop slow', 1, 'orion cancel job/slow'],
   ['start slow', 2, 'orion run slow'],
   ['start alpine:3 --every daily', 2, '--every "daily": write'],
   ['start alpine:3 --every 0 3 * * *', 2, 'in quotes'],
