@@ -103,6 +103,15 @@ test.each([
   },
 );
 
+test('a run whose start was never reported gets its start time when its node returns', async () => {
+  const world = await JobWorld.with({ a: {} });
+  await world.start('a');
+  await world.lose('n1');
+  await world.connect('n1', { running: world.attempts('a-1').map(({ metadata }) => metadata.name) });
+  await world.report('a-1', { state: 'running', startedAt: '2030-01-01T00:00:31.000Z' });
+  expect(world.status('a-1')).toMatchObject({ state: 'running', startedAt: '2030-01-01T00:00:31.000Z' });
+});
+
 test('an agent that lost its files does not repeat an attempt', async () => {
   const world = await running();
   await world.connect('n1');

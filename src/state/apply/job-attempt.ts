@@ -14,6 +14,7 @@ import {
   blockingAttempt,
   blockingRun,
   isActive,
+  isActiveState,
   isolationOf,
   lastAttempts,
   needsAttempt,
@@ -120,7 +121,7 @@ export function reportAttempt(overlay: Overlay, reported: Assignment, report: As
   const { run, attempt } = found;
   const { startedAt } = report;
   if (!isOver) {
-    if (attempt.state === 'pending' && startedAt !== undefined)
+    if (isActiveState(attempt.state) && attempt.startedAt === undefined && startedAt !== undefined)
       record(overlay, found, { state: 'running', startedAt });
   } else if (report.reason !== 'STOPPED' || startedAt !== undefined) {
     recordEnd(overlay, found, report);
