@@ -13,7 +13,7 @@ import { checks } from './checks/checks.ts';
 import { bugPattern } from './checks/programs.ts';
 import { designOf } from './design.ts';
 import { drawRound, faultNames, layerOf } from './faults/plan.ts';
-import type { Entry, History } from './history.ts';
+import type { Entry } from './history.ts';
 import { isReached } from './length.ts';
 import { Machines } from './machines.ts';
 import { requireLoaded } from './modules.ts';
@@ -73,25 +73,10 @@ test('the search in logs knows the texts of failed assertions', () => {
 
 test('a run goes on until it has reached its kills and its writes', () => {
   const span = { beginMs: 0, endMs: 1 };
-  const history: History = [
-    ...['loss+kill-leader', 'loss'].map((name): Entry => ({
-      kind: 'fault',
-      name,
-      target: '',
-      isTolerable: true,
-      ...span,
-    })),
-    ...['a', 'a', 'b'].map((key): Entry => ({
-      kind: 'repeat',
-      key,
-      value: 'first',
-      status: 201,
-      version: 1,
-      url: '',
-      outcome: 'ok',
-      ...span,
-    })),
-  ];
+  const fault = (name: string): Entry => ({ kind: 'fault', name, target: '', isTolerable: true, ...span });
+  const answer = { status: 201, version: 1, url: '', outcome: 'ok', ...span } as const;
+  const write = (key: string): Entry => ({ kind: 'repeat', key, value: 'first', ...answer });
+  const history = [fault('loss+kill-leader'), fault('loss'), write('a'), write('a'), write('b')];
   const lengths = [{ kills: 1, writes: 2 }, { kills: 2 }, { writes: 3 }, {}];
   expect(lengths.map((length) => isReached(length, history, 0))).toEqual([true, false, false, false]);
 });
