@@ -59,7 +59,7 @@ test('requests are counted by route and status, in seconds', async () => {
   metrics.onRequest({ ...ended, milliseconds: 400 });
   const labels = 'method="GET",route="/api/settings/:name",status="200"';
   const lines = await linesOf(metrics, 'orion_http_request_duration_seconds');
-  expect(lines).toContain(`orion_http_request_duration_seconds_bucket{le="0.005",${labels}} 1`);
+  expect(lines).toContain(`orion_http_request_duration_seconds_bucket{${labels},le="0.005"} 1`);
   expect(lines).toContain(`orion_http_request_duration_seconds_count{${labels}} 2`);
   expect(lines).toContain(`orion_http_request_duration_seconds_sum{${labels}} 0.403`);
 });

@@ -1,0 +1,64 @@
+// The registry of prom-client, with a peer's metrics and those of its process (metrics.ts, N1 to N3).
+
+import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
+import type { Metric, MetricsOptions, Reading } from './metrics.ts';
+import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
+
+/** Gauges of the library whose names say that they only grow. */
+const misnamed = ['handles', 'requests', 'resources'];
+
+/** Between two measurements of the event loop's delay, in milliseconds. */
+const loopLookMs = 10;
+
+/** Resolves once every metric has a value. */
+export async function openRegistry({ about, metrics }: MetricsOptions): Promise<Registry> {
+  const registry = new Registry();
+  addProcess(registry);
+  const info = new Gauge({
+    name: 'orion_info',
+    help: 'Which peer this is, and what it runs.',
+    labelNames: Object.keys(about),
+    registers: [registry],
+  });
+  info.set(about, 1);
+  for (const metric of metrics) add(registry, metric);
+  // The first delay of the event loop is known after two looks.
+  for (let look = 0; look < 3; look += 1) await new Promise((resolve) => setTimeout(resolve, loopLookMs));
+  return registry;
+}
+
+function addProcess(register: Registry): void {
+  const { user, system } = process.cpuUsage();
+  collectDefaultMetrics({ register, prefix: 'orion_', eventLoopMonitoringPrecision: loopLookMs });
+  for (const name of misnamed) register.removeSingleMetric(`orion_nodejs_active_${name}_total`);
+  // The library counts processor time only from now on.
+  for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system })) {
+    (register.getSingleMetric(`orion_process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
+  }
+}
+
+function add(registry: Registry, metric: Metric | HistogramMetric): void {
+  if (metric.kind === 'histogram') return void new ReadHistogram(metric, registry);
+  const { name, help, kind, labels = [], read } = metric;
+  const options = { name: `orion_${name}`, help, labelNames: [...labels], registers: [registry] };
+  if (kind === 'gauge') {
+    const gauge: Gauge = new Gauge({ ...options, collect: () => fill(gauge, read(), 'set') });
+  } else {
+    const counter: Counter = new Counter({ ...options, collect: () => fill(counter, read(), 'inc') });
+  }
+}
+
+/** Replaces all earlier values of the metric (N2). */
+function fill<Way extends 'set' | 'inc'>(
+  metric: { reset(): void; remove(): void } & Record<
+    Way,
+    (labels: Readonly<Record<string, string>>, value: number) => void
+  >,
+  reading: Reading,
+  way: Way,
+): void {
+  metric.reset();
+  if (reading === undefined) metric.remove(); // N2: a metric without labels would be 0
+  const readings = typeof reading === 'number' ? [{ labels: {}, value: reading }] : (reading ?? []);
+  for (const { labels, value } of readings) metric[way](labels, value);
+}
