@@ -2,7 +2,7 @@
 
 import type { StreamAnswer } from '../src/lib/http.ts';
 import { limits } from '../src/lib/limits.ts';
-import { problemSchema } from '../src/protocol/api.ts';
+import { problemSchema } from '../src/protocol/problem-schema.ts';
 
 /** Reads the answer to its end, or to its bound. It never rejects. */
 export async function tellRefusal({ status: code, body }: StreamAnswer): Promise<string> {

@@ -7,7 +7,7 @@ import { OrionError } from '../lib/errors.ts';
 import { textOf } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
 import { openWebSocket } from '../lib/sockets.ts';
-import { problemSchema } from '../protocol/api.ts';
+import { problemSchema } from '../protocol/problem-schema.ts';
 import type { TunnelTarget } from '../protocol/tunnel.ts';
 import { join } from '../tunnels/joining.ts';
 import { callerHeaders, callerOf } from './callers.ts';

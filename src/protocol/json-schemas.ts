@@ -14,7 +14,6 @@ import {
   lossAnswerSchema,
   membersAnswerSchema,
   pauseAnswerSchema,
-  problemSchema,
   readyAnswerSchema,
   revisionListSchema,
   transferAnswerSchema,
@@ -40,6 +39,7 @@ import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
 import { addSchema } from './members.ts';
 import { auditAnswerSchema, operationSchema } from './operations.ts';
+import { problemSchema } from './problem-schema.ts';
 import { queueAnswers, queueBodies } from './queues.ts';
 import { objectSchemas } from './objects.ts';
 import { runBodySchema } from './run-body.ts';
