@@ -199,10 +199,16 @@ export class StateDatabase {
       ...under(options.view),
       highWaterMarkBytes: bytesAtOnce,
     });
+    const read = (): ReturnType<LevelIterator['nextv']> => {
+      const found = onState(`reading ${this.path}`, () => iterator.nextv(rowsAtOnce));
+      found.catch(() => undefined); // The caller may stop before it needs these rows.
+      return found;
+    };
     try {
-      for (;;) {
-        const found = await onState(`reading ${this.path}`, () => iterator.nextv(rowsAtOnce));
+      for (let next = read(); ;) {
+        const found = await next;
         if (found.length === 0) return;
+        next = read(); // LevelDB's thread reads on while this one decodes.
         let some: EncodedRow[] = [];
         let bytes = 0;
         for (const [key, value] of found) {

@@ -86,6 +86,7 @@ export async function openStateStore(options: {
   return store;
 }
 
+/** Larger steps of V8's heap did not make this faster, nor did a shorter way to add up the digests. */
 async function readState(database: StateDatabase): Promise<OpenedState> {
   const record = await database.record();
   if (record?.staged?.finished === false) throw new StateDamaged(`${database.path} was never received whole`);
