@@ -4,6 +4,9 @@
 // S1. Nothing listens before the disk has been judged, but what says that there is no room to do so; the API listens before
 //     the peer has found a cluster, so that `/livez`, `/readyz` and `/api/cluster` can say why it has not.
 // S2. A peer that cannot go on closes its sockets before it tells anybody else.
+//
+// Why no flags for V8: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more processor time, and it would have to
+// be switched on for load. V8 shrinks the heap by itself within two minutes of a start.
 
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';

@@ -44,3 +44,14 @@ test.each(['get', 'logs', 'delete', 'scale'])('%s loads neither server, agent no
   );
   expect(heavy).toEqual([]);
 });
+
+test('a peer loads at its start nothing that an idle one does not need', () => {
+  const loaded = ['src/cli/peer-start.ts', 'src/server.ts'].flatMap(loadedBy);
+  expect(loaded).toContain('fastify');
+  const heavy = loaded.filter((name) =>
+    /^(@peculiar\/|acme-client|nodemailer|prom-client|dns-packet|blessed|agent\/|tui\/|src\/api\/openapi|src\/protocol\/(api|json-schemas)\.ts)/.test(
+      name,
+    ),
+  );
+  expect(heavy).toEqual([]);
+});
