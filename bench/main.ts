@@ -5,6 +5,7 @@ import { benchAgents } from './agents.ts';
 import { benchApi } from './api.ts';
 import { benchCatchUp } from './catch-up.ts';
 import { benchChecks } from './checks.ts';
+import { benchCost } from './cost/cost.ts';
 import { benchCrossing } from './crossing.ts';
 import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
@@ -39,6 +40,10 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
     run: () => benchCatchUp(count(160), count(0, 4)),
   },
   checks: { usage: 'checks [REPLICAS] [PAIRS]', run: () => benchChecks(count(1_000), count(5, 4)) },
+  cost: {
+    usage: 'cost [PAIRS] [CONNECTIONS] [MAIN.JS OF ANOTHER BUILD]',
+    run: () => benchCost(count(5), count(64, 4), process.argv[5]),
+  },
   crossing: { usage: 'crossing', run: benchCrossing },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
