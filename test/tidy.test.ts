@@ -170,7 +170,7 @@ const rules: readonly Rule[] = [
       'src/tunnels/',
       'src/api/',
     ],
-    packages: ['ws', 'fastify', 'tinypool', 'node:stream', 'node:zlib'],
+    packages: ['ws', 'fastify', 'tinypool', 'node:http', 'node:net', 'node:stream', 'node:zlib'],
   },
   {
     from: 'src/config/',

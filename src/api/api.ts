@@ -6,7 +6,7 @@
 //     Webhooks are exempt: they bring their own proof, and often arrive through a reverse proxy.
 // H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
 
-import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import { type Clock, systemClock } from '../lib/clock.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../lib/limits.ts';
@@ -25,9 +25,11 @@ import { PageOrigins } from './dashboard/origins.ts';
 import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
 import { deleteRoutes } from './deleting.ts';
+import { DirectPath } from './direct/direct-path.ts';
 import { documentRoutes } from './documents.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import type { ApiReply, RequestHead } from './exchange.ts';
 import { hookRoute, hookRoutes } from './hooks.ts';
 import { jobRoutes } from './jobs.ts';
 import { lockingRoutes } from './locking.ts';
@@ -57,7 +59,10 @@ import { usageRoutes } from './usage.ts';
 import { watchRoutes, watchUpgrade } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
-export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'largeWrites' | 'access'> {
+export interface ApiOptions extends Omit<
+  ApiContext,
+  'clients' | 'turns' | 'largeWrites' | 'access' | 'direct'
+> {
   /** Default: everyone may do everything. */
   readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
@@ -101,8 +106,6 @@ export function buildApi(options: ApiOptions): Api {
     drain.refusal ??
     clients.refusalOf(socket) ??
     (plugins.isPlugin(socket) ? undefined : options.refusalOf?.(socket));
-  boundServer(app.server, clients, bounds);
-
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
   const { access = everyone, controlPlane, dashboardFolder } = options;
@@ -113,7 +116,21 @@ export function buildApi(options: ApiOptions): Api {
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers, plugins);
-  const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
+  const direct = new DirectPath(app, {
+    bounds,
+    drain,
+    metrics: options.metrics,
+    guards: {
+      isServed: (head) => endingOf(head.socket) === undefined && permitted(head),
+      admit: (head, needed) => {
+        clients.take(head.socket);
+        return callers.isLocked ? callers.admit(head, needed) : undefined;
+      },
+      sendProblem: (reply, thrown) => sendProblem(reply, thrown, log),
+    },
+  });
+  boundServer(app.server, clients, bounds);
+  const context = { ...options, access, clients, direct, turns: new Turns(), largeWrites: new LargeWrites() };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);
@@ -159,7 +176,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   serviceRoutes(app, context);
   jobRoutes(app, context);
   hookRoutes(app, context);
-  settingRoutes(app, context);
+  settingRoutes(context);
   secretRoutes(app, context);
   certificateRoutes(app, context);
   tokenRoutes(app, context);
@@ -184,7 +201,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
 function originGuard(
   { access = everyone, allowedHosts, ownApi }: ApiOptions,
   origins: PageOrigins,
-): (request: FastifyRequest['raw']) => boolean {
+): (request: RequestHead) => boolean {
   const isKnown = hostGuard(allowedHosts, ownApi);
   return (request) => {
     if (access.isLocked()) return true;
@@ -275,7 +292,7 @@ function trackMethods(app: FastifyInstance): (url: string) => readonly string[] 
   };
 }
 
-function sendProblem(reply: FastifyReply, thrown: unknown, log: Log): FastifyReply {
+function sendProblem<Reply extends ApiReply>(reply: Reply, thrown: unknown, log: Log): Reply {
   let error = asOrionError(thrown, reply.request.headers['content-length']);
   if (error === undefined) {
     log(
@@ -288,8 +305,8 @@ function sendProblem(reply: FastifyReply, thrown: unknown, log: Log): FastifyRep
   if (retryAfter !== undefined) reply.header('retry-after', retryAfter);
   // Who was not told to go on sends no body, and what comes next would be taken for it.
   if (reply.request.headers.expect !== undefined) reply.header('connection', 'close');
-  return reply
-    .code(status)
-    .header('content-type', 'application/problem+json; charset=utf-8')
-    .send(JSON.stringify(problemOf(error, reply.request.method, operationOf(reply.request))));
+  reply.code(status);
+  reply.header('content-type', 'application/problem+json; charset=utf-8');
+  reply.send(JSON.stringify(problemOf(error, reply.request.method, operationOf(reply.request))));
+  return reply;
 }

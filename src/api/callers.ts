@@ -7,7 +7,6 @@
 // L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
 // L6. A session of the dashboard counts as its token, until either of them ends.
 
-import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../lib/clock.ts';
 import { OrionError } from '../lib/errors.ts';
 import { limits, servingLimits } from '../lib/limits.ts';
@@ -22,9 +21,8 @@ import {
   type Seal,
   type SessionCredentials,
 } from './dashboard/credentials.ts';
+import type { RequestHead } from './exchange.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
-
-type IncomingMessage = FastifyRequest['raw'];
 
 export type Caller =
   | {
@@ -43,7 +41,7 @@ export interface CallerFacts {
   readonly verifyToken: (token: string) => Promise<TokenSubject | undefined>;
   /** Whose certificate secures the connection; undefined without one that the cluster trusts. */
   readonly machineOf: (
-    socket: IncomingMessage['socket'],
+    socket: RequestHead['socket'],
   ) => { readonly role: 'peer' | 'agent'; readonly name: string } | undefined;
   /** Makes the text of a token; undefined in an open cluster, where tokens have no effect. */
   readonly tokenSigner: () => ((token: Token) => Promise<string>) | undefined;
@@ -60,21 +58,23 @@ export const everyone: CallerFacts = {
 };
 
 const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
-const callers = new WeakMap<IncomingMessage, Caller>();
+/** A property, since an entry in a WeakMap for each request keeps the garbage collector busy. */
+const callerKey = Symbol('caller');
+type Admitted = RequestHead & { [callerKey]?: Caller };
 
 /** Whose request it is. */
-export const callerOf = (request: IncomingMessage): Caller => callers.get(request) ?? anonymous;
+export const callerOf = (request: Admitted): Caller => request[callerKey] ?? anonymous;
 
 /** For a caller that is identified. Throws FORBIDDEN. */
-export function admitAs(request: IncomingMessage, caller: Caller, access: Access): void {
-  callers.set(request, caller);
+export function admitAs(request: Admitted, caller: Caller, access: Access): void {
+  request[callerKey] = caller;
   if (access !== 'public' && !may(caller, access)) throw forbidden(caller, access);
 }
 
 /** Of a request that a peer passes on for somebody (L3). */
 const callerHeader = 'orion-caller';
 
-export function callerHeaders(request: IncomingMessage): Record<string, string> {
+export function callerHeaders(request: RequestHead): Record<string, string> {
   const { kind, role, name } = callerOf(request);
   return kind !== 'machine' ? { [callerHeader]: `${role} ${name}` } : {};
 }
@@ -119,7 +119,7 @@ export class Callers {
   }
 
   /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot judge yet, as a read does. */
-  async admit(request: IncomingMessage, access: Access): Promise<void> {
+  async admit(request: RequestHead, access: Access): Promise<void> {
     if (access === 'public' || !this.isLocked) return;
     const credential = this.#credentials.find(request);
     const caller = await (credential === undefined
@@ -135,7 +135,7 @@ export class Callers {
     admitAs(request, caller, access);
   }
 
-  async #identify(request: IncomingMessage): Promise<Caller | undefined> {
+  async #identify(request: RequestHead): Promise<Caller | undefined> {
     const { authorization } = request.headers;
     if (authorization !== undefined) {
       const token = /^Bearer +([\w.-]+)$/i.exec(authorization)?.[1];
@@ -146,7 +146,7 @@ export class Callers {
     return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
   }
 
-  async #bearer(text: string, socket: IncomingMessage['socket']): Promise<Caller | undefined> {
+  async #bearer(text: string, socket: RequestHead['socket']): Promise<Caller | undefined> {
     const token = await this.#facts.verifyToken(text);
     if (token === undefined) return undefined;
     // A follower may not have applied a new token yet. Without a leader, its own state decides.
@@ -159,7 +159,7 @@ export class Callers {
   }
 
   /** L6. */
-  async #session(credential: Credential, socket: IncomingMessage['socket']): Promise<Caller | undefined> {
+  async #session(credential: Credential, socket: RequestHead['socket']): Promise<Caller | undefined> {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
     // A peer that has just restarted may not know the token yet, and its refusal would log the user out.
@@ -186,7 +186,7 @@ export class Callers {
   }
 
   /** L4. */
-  async #refuse({ socket }: IncomingMessage, error: OrionError): Promise<never> {
+  async #refuse({ socket }: RequestHead, error: OrionError): Promise<never> {
     const waitMs = this.#waitMs(socket.remoteAddress ?? '');
     if (waitMs === 0) throw error;
     if (this.#waiting >= limits.refusedWaitingMax) {
@@ -217,7 +217,7 @@ export class Callers {
 }
 
 /** L3. */
-function passedOn(request: IncomingMessage): Caller | undefined {
+function passedOn(request: RequestHead): Caller | undefined {
   const [role = '', name = ''] = String(request.headers[callerHeader] ?? '').split(' ');
   const known = roles.find((one) => one === role);
   return known === undefined ? undefined : { kind: 'person', role: known, name };
@@ -230,7 +230,7 @@ function may(caller: Caller, access: Exclude<Access, 'public'>): boolean {
   return access !== 'agent' && access !== 'peer' && includes(caller.role, access);
 }
 
-function unauthenticated({ headers }: IncomingMessage): OrionError {
+function unauthenticated({ headers }: RequestHead): OrionError {
   const why =
     headers.authorization === undefined
       ? 'This cluster is locked, and the request has no token'

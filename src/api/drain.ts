@@ -22,12 +22,18 @@ export class Drain {
 
   constructor(server: Requests) {
     server.on('request', (_request, answer) => {
-      this.#open += 1;
-      answer.once('close', () => {
-        this.#open -= 1;
-        if (this.#open === 0) this.#onDone?.();
-      });
+      this.onRequest();
+      answer.once('close', () => this.onAnswered());
     });
+  }
+
+  onRequest(): void {
+    this.#open += 1;
+  }
+
+  onAnswered(): void {
+    this.#open -= 1;
+    if (this.#open === 0) this.#onDone?.();
   }
 
   /** Why a request that comes now is refused (D1); undefined when it is not. */

@@ -1,10 +1,11 @@
 // What a request says: its query, its preconditions, its body. Nothing is ignored: what is not understood is refused.
 
-import type { FastifyInstance, FastifyRequest, RawRequestDefaultExpression } from 'fastify';
+import type { FastifyInstance, RawRequestDefaultExpression } from 'fastify';
 import { type Issue, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
 import type { Preconditions } from '../protocol/command.ts';
 import { type DocumentFormat, parseDocument } from '../protocol/document.ts';
+import type { ApiRequest } from './exchange.ts';
 
 // ── Query ────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -74,7 +75,7 @@ const anyVersion = '*';
  * that is passed over would be worse than none.
  */
 export function preconditionsOf(
-  request: FastifyRequest,
+  request: ApiRequest,
   taken: { readonly match: boolean; readonly create: boolean },
 ): Preconditions {
   const match = request.headers['if-match'];
@@ -119,6 +120,15 @@ export function leftMs(body: BodyText | undefined | null): number {
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
+/** A body that has just arrived; undefined if it is not UTF-8. */
+export function bodyOf(bytes: Uint8Array, format: DocumentFormat): BodyText | undefined {
+  try {
+    return { text: utf8.decode(bytes), format, atMs: performance.now() };
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Bodies come in as text and are parsed by whoever knows what they should hold; other types are refused with 415. Whoever waits
  * with his (`Expect: 100-continue`) is told to go on once nothing else can be wrong.
@@ -137,11 +147,9 @@ export function acceptBodies(app: FastifyInstance): void {
       `application/${format}`,
       { parseAs: 'buffer', bodyLimit: limits.bodyBytesMax },
       (_request, bytes: Buffer, done) => {
-        try {
-          done(null, { text: utf8.decode(bytes), format, atMs: performance.now() } satisfies BodyText);
-        } catch {
-          done(new OrionError('MALFORMED', 'The body is not UTF-8.'));
-        }
+        const body = bodyOf(bytes, format);
+        if (body === undefined) done(new OrionError('MALFORMED', 'The body is not UTF-8.'));
+        else done(null, body);
       },
     );
   }
@@ -167,12 +175,12 @@ function isTaken({
 }
 
 /** The body where it may be left out: an empty object then. */
-export function optionalBodyOf(request: FastifyRequest): BodyText {
+export function optionalBodyOf(request: ApiRequest): BodyText {
   return (request.body as BodyText | undefined | null) ?? { text: '{}', format: 'json' };
 }
 
 /** Throws MALFORMED when there is no body. */
-export function bodyTextOf(request: FastifyRequest): BodyText {
+export function bodyTextOf(request: ApiRequest): BodyText {
   const body = request.body as BodyText | undefined | null;
   if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A body is needed.');
   return body;

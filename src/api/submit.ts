@@ -5,7 +5,6 @@
 // O2. With one, the id follows from actor, method, path and key, on whichever peer it comes in; and what else the request
 //     says goes along as a digest, so that the same key with another request is found out.
 
-import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../lib/errors.ts';
 import { hash128, randomId } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
@@ -13,14 +12,16 @@ import type { Applied } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../protocol/command.ts';
 import { callerOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
+import type { ApiRequest } from './exchange.ts';
 import { type BodyText, leftMs, queryTextOf } from './request.ts';
 
-const submitted = new WeakMap<FastifyRequest, string>();
+const operationKey = Symbol('operation');
+type Submitted = ApiRequest & { [operationKey]?: string };
 
 /** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
-export function submit(context: ApiContext, request: FastifyRequest, body: CommandBody): Promise<Applied> {
+export function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
   const origin = originOf(request);
-  submitted.set(request, origin.operation);
+  request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
   const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, leftMs(sent));
   const bytes = sent?.text.length ?? 0;
@@ -29,36 +30,33 @@ export function submit(context: ApiContext, request: FastifyRequest, body: Comma
 }
 
 /** The operation that `request` was submitted as; undefined when it never came so far. */
-export function operationOf(request: FastifyRequest): string | undefined {
-  return submitted.get(request);
+export function operationOf(request: Submitted): string | undefined {
+  return request[operationKey];
 }
 
 /** Throws MALFORMED for an invalid Idempotency-Key. */
-export function originOf(request: FastifyRequest): Origin {
+export function originOf(request: ApiRequest): Origin {
   const { method, headers, url } = request;
-  const path = url.split('?', 1)[0] ?? url;
+  const queryAt = url.indexOf('?');
+  const wholePath = queryAt < 0 ? url : url.slice(0, queryAt);
   const key = idempotencyKeyOf(request);
-  const { operation, ...more } = key === undefined ? { operation: randomId() } : keyed(request, path, key); // O1
+  const actor = callerOf(request.raw).name;
+  const agent = printable(headers['user-agent'] ?? '').slice(0, limits.operationAgentCharsMax);
+  const from = request.ip;
+  const path = wholePath.slice(0, limits.operationPathCharsMax);
   // In the order in which they are encoded.
-  return Object.assign(
-    {
-      actor: callerOf(request.raw).name,
-      agent: printable(headers['user-agent'] ?? '').slice(0, limits.operationAgentCharsMax),
-      from: request.ip,
-      method,
-      operation,
-      path: path.slice(0, limits.operationPathCharsMax),
-    },
-    more,
-  );
+  if (key === undefined) return { actor, agent, from, method, operation: randomId(), path }; // O1
+  const { operation, bodyDigest, since } = keyed(request, wholePath, key);
+  const origin = { actor, agent, bodyDigest, from, method, operation, path };
+  return since === undefined ? origin : { ...origin, since };
 }
 
 /** O2. */
 function keyed(
-  request: FastifyRequest,
+  request: ApiRequest,
   path: string,
   key: string,
-): Pick<Origin, 'operation' | 'bodyDigest' | 'since'> {
+): { readonly operation: string; readonly bodyDigest: string; readonly since: number | undefined } {
   const { method, headers } = request;
   // A digest of a short secret would tell it.
   const isSecret = path.startsWith('/api/secrets/');
@@ -68,12 +66,12 @@ function keyed(
   return {
     operation: hash128([callerOf(request.raw).name, method, path, key].join('\n')),
     bodyDigest: hash128(said.join('\n')),
-    ...(seen !== undefined && { since: Number(seen) }),
+    since: seen === undefined ? undefined : Number(seen),
   };
 }
 
 /** Throws MALFORMED for anything but 1 to 128 visible characters of ASCII. */
-function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
+function idempotencyKeyOf({ headers }: ApiRequest): string | undefined {
   const key = headers['idempotency-key'];
   if (key === undefined) return undefined;
   if (typeof key === 'string' && /^[\x21-\x7e]{1,128}$/.test(key)) return key;
@@ -81,7 +79,7 @@ function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
 }
 
 /** Of what is no command, and so would be done again: it takes no key. Throws MALFORMED. */
-export function keylessOrigin(request: FastifyRequest): Origin {
+export function keylessOrigin(request: ApiRequest): Origin {
   if (request.headers['idempotency-key'] !== undefined) {
     throw new OrionError('MALFORMED', 'This request takes no Idempotency-Key: leave it out.');
   }
@@ -89,9 +87,9 @@ export function keylessOrigin(request: FastifyRequest): Origin {
 }
 
 /** The same for a change of members, which is remembered as an operation once it is committed. Throws MALFORMED. */
-export function memberOrigin(request: FastifyRequest): Origin {
+export function memberOrigin(request: Submitted): Origin {
   const origin = keylessOrigin(request);
-  submitted.set(request, origin.operation);
+  request[operationKey] = origin.operation;
   return origin;
 }
 

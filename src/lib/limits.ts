@@ -648,6 +648,8 @@ export const servingLimits = {
   headerReadMs: 5_000,
   /** Between two looks for clients that take longer, in milliseconds. */
   slowLookMs: 1_000,
+  /** How long the direct path waits for a first request, or the rest of a body, before Node's server does, in milliseconds. */
+  directWaitMs: 250,
   /** A client that takes nothing of its answer for this long is closed, in milliseconds. */
   answerStallMs: 12_000,
   /** A connection without a request for this long is closed, in milliseconds. */
@@ -661,9 +663,9 @@ export const servingLimits = {
   /** Connections of one client (an address) to one peer; the next is answered RATE_LIMITED and closed. */
   connectionsPerClientMax: 2_048,
   /** Requests of one client to one peer in a second. */
-  requestsPerSecond: 20_000,
+  requestsPerSecond: 100_000,
   /** Requests that a client which was quiet may send at once. */
-  requestsBurst: 40_000,
+  requestsBurst: 200_000,
   /** Bytes of large writes that one peer has on their way to the log; the next waits, and is refused with BUSY in the end. */
   largeWritesBytesMax: 1 * MiB,
   /** Answers without an end (watches, logs, backups) on one peer; the next is refused with BUSY. */

@@ -1,114 +1,12 @@
 // What a client may have of a peer, over real sockets: how much at once, how fast, and what it hears beyond.
 
-import { connect, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, expect, test } from 'vitest';
-import { type Api, buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
-import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
-import type { LogSource } from '../../src/protocol/logs.ts';
+import { expect, test } from 'vitest';
+import type { Api } from '../../src/api/api.ts';
+import { servingLimits } from '../../src/lib/limits.ts';
 import type { SecurityAnswer } from '../../src/protocol/machines.ts';
-import { FakeControlPlane } from './fake-control-plane.ts';
-import { noPlan } from './no-plan.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
-import { serviceRow } from './fake-rows.ts';
-
-/** What a test made, to be ended with it. */
-const made: (() => Promise<unknown> | void)[] = [];
-afterEach(async () => {
-  for (const end of made.splice(0).toReversed()) await end();
-});
-
-interface Served {
-  readonly api: Api;
-  readonly peer: FakeControlPlane;
-  readonly port: number;
-  /** Streams of logs that were opened and not closed. */
-  readonly logs: { open: number };
-}
-
-async function serve(bounds: Partial<ServingLimits> = {}, registrar = openRegistrar): Promise<Served> {
-  const peer = new FakeControlPlane();
-  peer.write({ after: serviceRow('hello', 1) });
-  const logs = { open: 0 };
-  const source: LogSource = {
-    open: () => {
-      logs.open += 1;
-      return () => (logs.open -= 1);
-    },
-  };
-  const api = buildApi({
-    controlPlane: peer,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
-    logs: source,
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => undefined,
-    bounds: { ...servingLimits, ...bounds },
-  });
-  await api.app.listen({ port: 0, host: '127.0.0.1' });
-  made.push(() => api.app.close());
-  return { api, peer, port: (api.app.server.address() as AddressInfo).port, logs };
-}
-
-/** A connection, and all that it heard. */
-class Client {
-  readonly socket: Socket;
-  heard = '';
-  ended = false;
-  #wake: () => void = () => undefined;
-
-  constructor(port: number, from = '127.0.0.1') {
-    this.socket = connect({ port, host: '127.0.0.1', localAddress: from });
-    this.socket.on('data', (data: Buffer) => this.#note(() => (this.heard += data.toString())));
-    this.socket.on('close', () => this.#note(() => (this.ended = true)));
-    this.socket.on('error', () => undefined);
-    made.push(() => void this.socket.destroy());
-  }
-
-  #note(what: () => void): void {
-    what();
-    this.#wake();
-  }
-
-  async until(condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => (this.#wake = resolve));
-  }
-
-  send(text: string): this {
-    this.socket.write(text);
-    return this;
-  }
-
-  get(path: string): this {
-    return this.send(`GET ${path} HTTP/1.1\r\nhost: localhost\r\n\r\n`);
-  }
-
-  /** The next whole answer: its status, and the code of a problem. */
-  async answer(): Promise<{ status: number; head: string; code: string | undefined }> {
-    await this.until(() => this.ended || this.#length() !== undefined);
-    const length = this.#length() ?? this.heard.length;
-    const [head = '', body = ''] = this.heard.slice(0, length).split('\r\n\r\n');
-    this.heard = this.heard.slice(length);
-    const { code } = (body === '' ? {} : JSON.parse(body)) as { code?: string };
-    return { status: Number(head.split(' ')[1]), head: head.toLowerCase(), code };
-  }
-
-  /** Of the first answer that was heard whole. */
-  #length(): number | undefined {
-    const end = this.heard.indexOf('\r\n\r\n');
-    if (end < 0) return undefined;
-    const body = Number(/content-length: (\d+)/i.exec(this.heard.slice(0, end))?.[1] ?? 0);
-    return this.heard.length < end + 4 + body ? undefined : end + 4 + body;
-  }
-}
+import { openRegistrar } from './open-registrar.ts';
+import { Client, serve } from './served.ts';
 
 test('a connection too many of one client hears 429 and is closed; another client is served', async () => {
   const { port, api } = await serve({ connectionsPerClientMax: 2 });
@@ -193,7 +91,7 @@ test('a client that replaces the authority is not cut off, however long a small 
     await sleep(300);
     return openRegistrar.status();
   };
-  const { port } = await serve({ answerStallMs: 50 }, { ...openRegistrar, rotate });
+  const { port } = await serve({ answerStallMs: 50 }, { registrar: { ...openRegistrar, rotate } });
   const client = new Client(port).send(
     'POST /api/security/rotate HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: 0\r\n\r\n',
   );

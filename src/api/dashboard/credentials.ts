@@ -4,16 +4,16 @@
 // ticket  In the memory of the page. Other peers need it, since a browser sends the cookie to one host only.
 // link    From `orion ui`. It can only be exchanged for a session, once.
 
-import type { FastifyRequest } from 'fastify';
 import { present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import { ticketProtocol } from '../../protocol/sessions.ts';
 import type { View } from '../../state/view.ts';
+import type { RequestHead } from '../exchange.ts';
 import type { TokenSubject } from '../token-connections.ts';
 import { isCrossOrigin } from './origins.ts';
 
-type Request = FastifyRequest['raw'];
+type Request = RequestHead;
 
 export type CredentialForm = 'cookie' | 'ticket' | 'link';
 

@@ -5,8 +5,9 @@
 //     the peer never permits cookies across origins.
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { RequestHead } from '../exchange.ts';
 
-type Request = FastifyRequest['raw'];
+type Request = RequestHead;
 
 /** People call a local peer by either name. */
 const localNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1']);

@@ -1,0 +1,113 @@
+// An API on a real socket, and clients that send it raw text. Both end with the test.
+
+import { connect, type AddressInfo, type Socket } from 'node:net';
+import { afterEach } from 'vitest';
+import { type Api, type ApiOptions, buildApi } from '../../src/api/api.ts';
+import { createBodies } from '../../src/api/bodies.ts';
+import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
+import type { LogSource } from '../../src/protocol/logs.ts';
+import { FakeControlPlane } from './fake-control-plane.ts';
+import { serviceRow } from './fake-rows.ts';
+import { noArchives } from './no-archives.ts';
+import { noPlan } from './no-plan.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
+
+/** What a test made, to be ended with it. */
+const made: (() => Promise<unknown> | void)[] = [];
+afterEach(async () => {
+  for (const end of made.splice(0).toReversed()) await end();
+});
+
+export interface Served {
+  readonly api: Api;
+  readonly peer: FakeControlPlane;
+  readonly port: number;
+  /** Streams of logs that were opened and not closed. */
+  readonly logs: { open: number };
+}
+
+export async function serve(
+  bounds: Partial<ServingLimits> = {},
+  more: Partial<ApiOptions> = {},
+): Promise<Served> {
+  const peer = new FakeControlPlane();
+  peer.write({ after: serviceRow('hello', 1) });
+  const logs = { open: 0 };
+  const source: LogSource = {
+    open: () => {
+      logs.open += 1;
+      return () => (logs.open -= 1);
+    },
+  };
+  const api = buildApi({
+    controlPlane: peer,
+    bodies: createBodies(),
+    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
+    logs: source,
+    planner: noPlan,
+    usage: noUsage,
+    archives: noArchives,
+    registrar: openRegistrar,
+    locking: noLocking,
+    allowedHosts: [],
+    log: () => undefined,
+    bounds: { ...servingLimits, ...bounds },
+    ...more,
+  });
+  await api.app.listen({ port: 0, host: '127.0.0.1' });
+  made.push(() => api.app.close());
+  return { api, peer, port: (api.app.server.address() as AddressInfo).port, logs };
+}
+
+/** A connection, and all that it heard. */
+export class Client {
+  readonly socket: Socket;
+  heard = '';
+  ended = false;
+  #wake: () => void = () => undefined;
+
+  constructor(port: number, from = '127.0.0.1') {
+    this.socket = connect({ port, host: '127.0.0.1', localAddress: from });
+    this.socket.on('data', (data: Buffer) => this.#note(() => (this.heard += data.toString())));
+    this.socket.on('close', () => this.#note(() => (this.ended = true)));
+    this.socket.on('error', () => undefined);
+    made.push(() => void this.socket.destroy());
+  }
+
+  #note(what: () => void): void {
+    what();
+    this.#wake();
+  }
+
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) await new Promise<void>((resolve) => (this.#wake = resolve));
+  }
+
+  send(text: string): this {
+    this.socket.write(text);
+    return this;
+  }
+
+  get(path: string): this {
+    return this.send(`GET ${path} HTTP/1.1\r\nhost: localhost\r\n\r\n`);
+  }
+
+  /** The next whole answer: its status, and the code of a problem. */
+  async answer(): Promise<{ status: number; head: string; body: string; code: string | undefined }> {
+    await this.until(() => this.ended || this.#length() !== undefined);
+    const length = this.#length() ?? this.heard.length;
+    const [head = '', body = ''] = this.heard.slice(0, length).split('\r\n\r\n');
+    this.heard = this.heard.slice(length);
+    const { code } = (body === '' ? {} : JSON.parse(body)) as { code?: string };
+    return { status: Number(head.split(' ')[1]), head: head.toLowerCase(), body, code };
+  }
+
+  /** Of the first answer that was heard whole. */
+  #length(): number | undefined {
+    const end = this.heard.indexOf('\r\n\r\n');
+    if (end < 0) return undefined;
+    const body = Number(/content-length: (\d+)/i.exec(this.heard.slice(0, end))?.[1] ?? 0);
+    return this.heard.length < end + 4 + body ? undefined : end + 4 + body;
+  }
+}
