@@ -7,12 +7,13 @@
 //     follows from the rows: the same on every peer.
 // Q2. Every operation with an index above `start` is there. (Once some were forgotten there is never room for as many again,
 //     so that it need not be remembered that there were some.)
-// Q3. Of bundles that are full memory holds their texts, and the ids in them: most are never asked for.
+// Q3. Of bundles that are full memory holds their texts, and hashes of the ids in them: most are never asked for.
 
-import { assert, present } from '../lib/assert.ts';
+import { assert } from '../lib/assert.ts';
 import { limits } from '../lib/limits.ts';
 import type { OperationRow } from '../protocol/records.ts';
 import { type BundleBounds, Bundles, defaultBundle } from './bundles.ts';
+import { IdIndex } from './id-index.ts';
 import { operationsIn, recordOf } from './operation-codec.ts';
 import type { BundleRow } from './row.ts';
 
@@ -25,13 +26,9 @@ export interface OperationBounds {
 export class Operations {
   readonly #bounds: OperationBounds;
   readonly bundles: Bundles;
-  /** Of the bundles that are full: by id, the first index of its bundle. */
-  readonly #byId = new Map<string, number>();
-  /** The ids in each of them, oldest first. */
-  readonly #ids: (readonly string[])[] = [];
-  /** Of the last bundle, while it has room; by id. */
-  #open = new Map<string, OperationRow>();
-  #last: OperationRow | undefined;
+  readonly #ids = new IdIndex();
+  /** Of the last bundle, while it has room. */
+  #open: OperationRow[] = [];
   /** The bundle that was looked into last. */
   #read: { readonly row: BundleRow; readonly rows: readonly OperationRow[] } | undefined;
 
@@ -46,13 +43,8 @@ export class Operations {
     for (const [position, row] of rows.entries()) {
       this.bundles.load(row);
       const found = operationsIn(row);
-      this.#last = found.at(-1);
-      if (position === rows.length - 1 && !this.bundles.isLastFull) {
-        for (const one of found) this.#open.set(one.id, one);
-      } else {
-        const ids = found.map(({ id }) => id);
-        this.#close(row.first, ids);
-      }
+      for (const { id, index } of found) this.#ids.push(id, index);
+      if (position === rows.length - 1 && !this.bundles.isLastFull) this.#open = [...found];
       yield;
     }
   }
@@ -70,13 +62,11 @@ export class Operations {
   }
 
   get(id: string): OperationRow | undefined {
-    const open = this.#open.get(id);
-    if (open !== undefined) return open;
-    const first = this.#byId.get(id);
-    if (first === undefined) return undefined;
-    const found = this.#at(this.bundles.positionFrom(first)).find((row) => row.id === id);
-    return present(found, 'an operation stands in its bundle');
+    return this.#ids.find(id, this.#lookAt);
   }
+
+  readonly #lookAt = (index: number, id: string): OperationRow | undefined =>
+    this.#at(this.bundles.positionFrom(index + 1) - 1).find((row) => row.id === id);
 
   /** At most `count` with an index below `index`, newest first. */
   before(index: number, count: number): readonly OperationRow[] {
@@ -98,24 +88,12 @@ export class Operations {
 
   /** One more, the newest; `get` knows none of its id. */
   push(row: OperationRow): void {
-    assert(!this.#open.has(row.id), 'an operation is written once');
-    const isFirst = this.bundles.isLastFull;
-    this.bundles.push(row.index, recordOf(row, isFirst ? undefined : this.#last));
-    this.#open.set(row.id, row);
-    this.#last = row;
-    if (this.bundles.isLastFull) {
-      // A copy, since texts of a command share the memory of all of it.
-      const ids = JSON.parse(JSON.stringify([...this.#open.keys()])) as string[];
-      this.#close(this.bundles.newest.first, ids);
-      this.#open = new Map();
-    }
+    assert(this.get(row.id) === undefined, 'an operation is written once');
+    this.bundles.push(row.index, recordOf(row, this.#open.at(-1)));
+    this.#ids.push(row.id, row.index);
+    if (this.bundles.isLastFull) this.#open = []; // Q3
+    else this.#open.push(row);
     while (this.#isTooLarge()) this.#dropOldest();
-  }
-
-  /** Q3. */
-  #close(first: number, ids: readonly string[]): void {
-    this.#ids.push(ids);
-    for (const id of ids) this.#byId.set(id, first);
   }
 
   /** Q1. */
@@ -126,13 +104,13 @@ export class Operations {
   }
 
   #dropOldest(): void {
-    for (const id of present(this.#ids.shift(), 'a bundle that goes is full')) this.#byId.delete(id);
+    this.#ids.dropOldest(this.bundles.oldest.count);
     this.bundles.dropOldest();
   }
 
   /** Those of the bundle at that position, oldest first. */
   #at(position: number): readonly OperationRow[] {
-    if (position === this.bundles.length - 1 && this.#open.size > 0) return [...this.#open.values()];
+    if (position === this.bundles.length - 1 && this.#open.length > 0) return this.#open;
     const row = this.bundles.row(position);
     if (this.#read?.row.first !== row.first) this.#read = { row, rows: operationsIn(row) };
     return this.#read.rows;

@@ -67,11 +67,12 @@ export class Overlay {
   readonly #tables: Tables;
   readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues'>;
   readonly #writes: Writes = {};
+  /** Its keys. */
+  readonly #written: TableName[] = [];
   /** Of each service whose revisions this entry writes, all that it leaves; oldest first. */
-  readonly #revisions = new Map<string, readonly RevisionRow[]>();
+  #revisions: Map<string, readonly RevisionRow[]> | undefined;
   /** Names whose status is derived anew when sealing (O4). */
-  readonly #touchedServices = new Set<string>();
-  readonly #touchedNodes = new Set<string>();
+  #touched: { readonly services: Set<string>; readonly nodes: Set<string> } | undefined;
   /** A copy, made when it is asked for. */
   #security: SecurityRecords | undefined;
   #queues: QueueOverlay | undefined;
@@ -184,18 +185,18 @@ export class Overlay {
 
   /** Oldest first. */
   revisionsOf(service: string): readonly RevisionRow[] {
-    return this.#revisions.get(service) ?? this.#base.revisions.of(service);
+    return this.#revisions?.get(service) ?? this.#base.revisions.of(service);
   }
 
   /** It takes the place of the row of the same service and revision, if there is one. */
   putRevision(row: RevisionRow): void {
     const rows = [...this.#otherRevisions(row), row].sort((a, b) => a.revision - b.revision);
-    this.#revisions.set(row.service, rows);
+    (this.#revisions ??= new Map()).set(row.service, rows);
   }
 
   /** `row`: one of `revisionsOf`. */
   deleteRevision(row: RevisionRow): void {
-    this.#revisions.set(row.service, this.#otherRevisions(row));
+    (this.#revisions ??= new Map()).set(row.service, this.#otherRevisions(row));
   }
 
   #otherRevisions({ service, revision }: RevisionRow): readonly RevisionRow[] {
@@ -219,10 +220,12 @@ export class Overlay {
 
   /** What this entry changes. Nothing is written after it. */
   seal(): Sealed {
-    for (const name of this.#touchedServices) this.#deriveService(name);
-    for (const name of this.#touchedNodes) this.#deriveNode(name);
+    if (this.#touched !== undefined) {
+      for (const name of this.#touched.services) this.#deriveService(name);
+      for (const name of this.#touched.nodes) this.#deriveNode(name);
+    }
     const changes: RowChange[] = [];
-    for (const table of tableNames) {
+    for (const table of this.#written.length > 1 ? tableNames : this.#written) {
       const writes = this.#writes[table];
       if (writes === undefined) continue;
       for (const [name, after] of writes) {
@@ -241,7 +244,7 @@ export class Overlay {
 
   /** O2. */
   #changedRevisions(): Sealed['revisions'] {
-    if (this.#revisions.size === 0) return [];
+    if (this.#revisions === undefined) return [];
     return [...this.#revisions].flatMap(([service, rows]) => {
       const before = new Map(this.#base.revisions.of(service).map((row) => [row.revision, row]));
       const left = new Set(rows.map(({ revision }) => revision));
@@ -253,23 +256,25 @@ export class Overlay {
 
   #write<Name extends TableName>(table: Name, name: string, row: RowOf[Name] | undefined): void {
     const writes: Map<string, RowOf[Name] | undefined> = this.#writes[table] ?? new Map();
+    if (writes.size === 0) this.#written.push(table);
     writes.set(name, row);
     this.#writes[table] = writes as Writes[Name];
   }
 
   #touch(row: ObjectRow): void {
-    if (row.kind === 'Service') this.#touchedServices.add(row.metadata.name);
+    if (row.kind !== 'Service' && row.kind !== 'Assignment' && row.kind !== 'Node') return;
+    const { services, nodes } = (this.#touched ??= { services: new Set(), nodes: new Set() });
+    if (row.kind === 'Service') services.add(row.metadata.name);
     if (row.kind === 'Assignment') {
-      this.#touchedServices.add(row.spec.service);
-      this.#touchedNodes.add(row.spec.node);
+      services.add(row.spec.service);
+      nodes.add(row.spec.node);
     }
     if (row.kind === 'Node') {
       const { name } = row.metadata;
-      this.#touchedNodes.add(name);
-      for (const assignment of this.assignmentsOfNode(name))
-        this.#touchedServices.add(assignment.spec.service);
+      nodes.add(name);
+      for (const assignment of this.assignmentsOfNode(name)) services.add(assignment.spec.service);
       for (const { metadata, spec } of this.services())
-        if (spec.everyNode === true) this.#touchedServices.add(metadata.name);
+        if (spec.everyNode === true) services.add(metadata.name);
     }
   }
 
@@ -295,8 +300,8 @@ export class Overlay {
   #stamped(after: ObjectRow, before: ObjectRow | undefined): ObjectRow {
     if (before === undefined) return after;
     const generation = before.metadata.generation + (same(before.spec, after.spec) ? 0 : 1);
-    const stamp = { generation, resourceVersion: String(this.index), updatedAt: this.time };
-    return Object.assign({}, after, { metadata: Object.assign({}, after.metadata, stamp) });
+    const resourceVersion = String(this.index);
+    return { ...after, metadata: { ...after.metadata, generation, resourceVersion, updatedAt: this.time } };
   }
 }
 

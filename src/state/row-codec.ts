@@ -46,17 +46,26 @@ export function decodeBundle({ text }: BundleRow): readonly unknown[] {
 /** Of any plain value. */
 export function canonicalText(value: unknown): string {
   // What comes from a disk is in order, as is what those make who write most: twice as fast, for the same text.
-  return isInOrder(value) ? JSON.stringify(value) : orderedText(value);
+  return isInOrder(value, true) ? JSON.stringify(value) : orderedText(value);
 }
 
-/** Whether the keys of every object in it stand in the order of their code units, and none is undefined. */
-export function isInOrder(value: unknown): boolean {
+/**
+ * Whether the keys of every object in it stand in the order of their code units, and none is undefined. `mayLack`: a key may be
+ * undefined, since the encoder leaves it out.
+ */
+export function isInOrder(value: unknown, mayLack = false): boolean {
   if (typeof value !== 'object' || value === null) return value !== undefined;
-  if (Array.isArray(value)) return value.every(isInOrder);
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isInOrder(item, mayLack)) return false;
+    return true;
+  }
   const members = value as Readonly<Record<string, unknown>>;
   let last = '';
   for (const key in members) {
-    if (key < last || !isInOrder(members[key])) return false;
+    const member = members[key];
+    if (key < last) return false;
+    if (typeof member === 'object' ? !isInOrder(member, mayLack) : member === undefined && !mayLack)
+      return false;
     last = key;
   }
   return true;

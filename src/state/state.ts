@@ -221,7 +221,8 @@ export class State implements View {
 
   /** Rows changed and not yet taken. */
   get dirtyCount(): number {
-    return this.#bundles.reduce((sum, { dirtyCount }) => sum + dirtyCount, this.#dirty.size);
+    const { window, operations } = this.#contents;
+    return this.#dirty.size + window.bundles.dirtyCount + operations.bundles.dirtyCount;
   }
 
   /** The rows changed since the last call, as they are now; `undefined` for a deleted one. */

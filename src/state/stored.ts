@@ -23,6 +23,9 @@ export function writesOf(
   { before, after }: { readonly before: ObjectRow | undefined; readonly after: ObjectRow | undefined },
   level: number,
 ): readonly RowWrite[] {
+  const object = after ?? before;
+  const isOneRow = object !== undefined && object.kind !== 'Service' && object.kind !== 'Assignment';
+  if (isOneRow) return [{ key: keyOf(object), before, after }];
   return writesBetween(
     before === undefined ? [] : rowsOfObject(before, level),
     after === undefined ? [] : rowsOfObject(after, level),

@@ -65,7 +65,7 @@ export class Table<T extends ObjectRow> implements TableView<T> {
 
   /** The position of the part in which `name` stands, if it stands anywhere. */
   #partOf(name: string): number {
-    const next = firstWhere(this.#parts, ([first]) => (first as T).metadata.name > name);
+    const next = firstWhere(this.#parts, (part) => (part[0] as T).metadata.name > name);
     return Math.max(0, next - 1);
   }
 }

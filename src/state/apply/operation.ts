@@ -88,25 +88,27 @@ function operationRow(
 ): OperationRow {
   const { operation, actor, method, path, from, agent, bodyDigest } = origin;
   const { code, status, message, object, changes, members, leader } = outcome;
-  return {
+  const row: { -readonly [Key in keyof OperationRow]: OperationRow[Key] } = {
     actor,
     agent,
-    ...(bodyDigest !== undefined && { bodyDigest }),
-    ...(changes !== undefined && { changes }),
     code,
     from,
     id: operation,
     index: entry.index,
     kind: 'Operation',
-    ...(leader !== undefined && { leader }),
-    ...(members !== undefined && { members }),
-    ...(message !== undefined && { message }),
     method,
-    ...(object !== undefined && { object }),
     path,
     status,
     time: timestamp(entry.time),
   };
+  // A spread in the middle of a literal would cost more than all the rest.
+  if (object !== undefined) row.object = object;
+  if (bodyDigest !== undefined) row.bodyDigest = bodyDigest;
+  if (changes !== undefined) row.changes = changes;
+  if (leader !== undefined) row.leader = leader;
+  if (members !== undefined) row.members = members;
+  if (message !== undefined) row.message = message;
+  return row;
 }
 
 type Outcome = Pick<

@@ -26,7 +26,8 @@ export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>):
   overlay.put('setting', setting);
   if (existing?.spec.data !== data) {
     const users = overlay.servicesUsing(name);
-    const issues = userIssues(overlay, [...users, ...jobsUsing(overlay, name)]); // T1
+    const jobs = jobsUsing(overlay, name);
+    const issues = users.length + jobs.length === 0 ? [] : userIssues(overlay, [...users, ...jobs]); // T1
     if (issues.length > 0) {
       return refused(
         'INVALID',
