@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { encodeFrame, FrameDecoder } from '../../src/transport/frames.ts';
 import { protocol, purposes } from '../../src/transport/handshake.ts';
 import type { PeerMessage } from '../../src/peer/ports.ts';
+import { parsePeerMessage } from '../../src/transport/wire.ts';
 import { append, heartbeat, once, portsFor, received, TestPeer } from './rig.ts';
 
 /** One connection of a dialler driven by hand. */
@@ -111,7 +112,7 @@ test.each([
   b.send(a, heartbeat(b, a, 5));
   expect(await wires.get('control')?.next()).toEqual(heartbeat(b, a, 5));
   b.send(a, append(b, a, 1, 10));
-  expect(await wires.get('data')?.next()).toEqual(append(b, a, 1, 10));
+  expect(parsePeerMessage(await wires.get('data')?.next())).toEqual(append(b, a, 1, 10));
   const chunk: PeerMessage = {
     kind: 'snapshotChunk',
     transfer: 1,

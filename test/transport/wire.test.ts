@@ -208,7 +208,7 @@ test('a hello passes with and without genesis, and with any one field bent it is
 });
 
 test('a hello of another protocol says so, whatever else it holds', () => {
-  const newer = { kind: 'hello', protocol: { min: 7, max: 9 }, from: 'the future' };
+  const newer = { kind: 'hello', protocol: { min: 98, max: 99 }, from: 'the future' };
   expect(parseHandshake(newer)).toMatchObject({
     kind: 'incompatible',
     reason: expect.stringContaining('upgrade the older peer'),
