@@ -26,6 +26,8 @@ export interface RaftConfig {
   readonly inflightMessagesMax: number;
   /** Entry bytes in flight to one follower. Default 8 MiB. */
   readonly inflightBytesMax: number;
+  /** Messages to one follower between two ticks that only tell it of a commit. Default 2. */
+  readonly commitNoticesMax: number;
   /** Entries that a leader holds uncommitted or not applied; the next proposal is refused. Default 8,192. */
   readonly uncommittedMax: number;
   /** Entry bytes that a leader holds uncommitted or not applied. Default 32 MiB. */
@@ -51,6 +53,7 @@ export const raftDefaults: RaftConfig = {
   appendBytesMax: 1 * MiB,
   inflightMessagesMax: 64,
   inflightBytesMax: 8 * MiB,
+  commitNoticesMax: 2,
   uncommittedMax: 8_192,
   uncommittedBytesMax: 32 * MiB,
   applyingMax: 4_096,
@@ -73,5 +76,6 @@ export function assertRaftConfig(config: RaftConfig): void {
   assert(config.appendBytesMax <= config.inflightBytesMax, 'a window holds a message');
   assert(config.inflightMessagesMax > 0, 'a window holds a message');
   assert(config.uncommittedMax > 0 && config.uncommittedBytesMax > 0, 'a leader may hold a proposal');
+  assert(config.commitNoticesMax > 0, 'a commit is told by the next tick');
   assert(config.applyingMax > 0 && config.readsMax > 0, 'queues hold at least one');
 }

@@ -125,7 +125,7 @@ export class EntryCache {
 
 /** C2. */
 function withOwnData(entry: Entry): Entry {
-  const { payload } = entry;
+  const { index, term, time, payload } = entry;
   if (payload.kind !== 'command' || payload.data.buffer.byteLength === payload.data.byteLength) return entry;
-  return { ...entry, payload: { ...payload, data: new Uint8Array(payload.data) } };
+  return { index, term, time, payload: { kind: 'command', data: new Uint8Array(payload.data) } };
 }

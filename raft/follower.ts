@@ -22,14 +22,18 @@ export function answerLeader(
 ): { readonly answer: Message; readonly basis: Basis } | undefined {
   const full = disk.isFull;
   if (message.kind === 'heartbeatRequest' && !disk.isImpaired) acceptCommit(log, disk, message.commit);
-  const common = { from: self, to: message.from, term: message.term, impairment: disk.impairment };
+  const { from: to, term } = message;
+  const { impairment } = disk;
   if (message.kind === 'appendRequest') {
     if (full && isNews(log, message)) return undefined;
     const { outcome, basis } = acceptAppend(log, message);
-    return { answer: { kind: 'appendResponse', ...common, outcome }, basis };
+    return { answer: { kind: 'appendResponse', from: self, to, term, impairment, outcome }, basis };
   }
   const { round } = message;
-  return { answer: { kind: 'heartbeatResponse', ...common, round, full }, basis: 'term' };
+  return {
+    answer: { kind: 'heartbeatResponse', from: self, to, term, impairment, round, full },
+    basis: 'term',
+  };
 }
 
 /** Taking it in would need room: the log lacks some of the entries, and they can follow what it holds. */

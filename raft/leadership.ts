@@ -229,7 +229,7 @@ export class Leadership {
     }
     this.#replication.flush(this.#rounds.current);
     this.#transfer.flush();
-    for (const follower of this.#replication.uninformed()) this.#heartbeat(follower);
+    for (const follower of this.#replication.takeUninformed(this.#reads.awaited)) this.#heartbeat(follower);
   }
 
   /** Says the last word of a leader that was removed. */

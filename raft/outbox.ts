@@ -12,9 +12,6 @@ import type {
   SnapshotRequest,
 } from './types.ts';
 
-/** All effects but those that the log makes. */
-export type Effects = Omit<Ready, 'persist' | 'apply'>;
-
 export class Outbox {
   #messages: Message[] = [];
   #loads: LoadRequest[] = [];
@@ -26,9 +23,10 @@ export class Outbox {
   #reads: ReadOutcome[] = [];
 
   get isEmpty(): boolean {
-    const answers = [this.#proposals, this.#changes, this.#transfers, this.#reads];
-    const work = [this.#messages, this.#loads, this.#snapshots, this.#discard];
-    return [...work, ...answers].every((list) => list.length === 0);
+    const answers =
+      this.#proposals.length + this.#changes.length + this.#transfers.length + this.#reads.length;
+    const work = this.#messages.length + this.#loads.length + this.#snapshots.length + this.#discard.length;
+    return answers + work === 0;
   }
 
   send(message: Message): void {
@@ -63,7 +61,8 @@ export class Outbox {
     this.#reads.push(outcome);
   }
 
-  take(): Effects {
+  /** With the effects that the log makes. */
+  take(persist: Ready['persist'], apply: Ready['apply']): Ready {
     const effects = {
       messages: this.#messages,
       loads: this.#loads,
@@ -73,6 +72,8 @@ export class Outbox {
       changes: this.#changes,
       transfers: this.#transfers,
       reads: this.#reads,
+      persist,
+      apply,
     };
     this.#messages = [];
     this.#loads = [];

@@ -37,7 +37,9 @@ export class Quorum {
 
   /** The highest number that a quorum has reached, where voter v has reached `valueOf(v)`. */
   reached(valueOf: (voter: StoreId) => number): number {
-    return this.#sets.reduce((low, set) => Math.min(low, reachedBy(set, valueOf)), Number.POSITIVE_INFINITY);
+    let lowest = Number.POSITIVE_INFINITY;
+    for (const set of this.#sets) lowest = Math.min(lowest, reachedBy(set, valueOf));
+    return lowest;
   }
 
   /** How a ballot stands: `votes` holds what each voter answered; strangers in it do not count. */

@@ -205,7 +205,7 @@ export class Raft {
     this.#roles.flush();
     const persist = durability.takeOperation();
     const apply = this.#takeApply();
-    return { ...outbox.take(), persist, apply };
+    return outbox.take(persist, apply);
   }
 
   status(): RaftStatus {

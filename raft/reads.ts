@@ -6,7 +6,7 @@
 
 import { assert } from '../src/lib/assert.ts';
 import type { Shared } from './shared.ts';
-import type { LogIndex, RequestId, StoreId, Term } from './types.ts';
+import { asIndex, type LogIndex, type RequestId, type StoreId, type Term } from './types.ts';
 
 /** Who asked: this peer's driver, or a follower on behalf of its own. */
 export type Reader =
@@ -29,6 +29,7 @@ export class Reads {
   #waiting: Reader[] = [];
   #batches: Batch[] = [];
   #count = 0;
+  #awaited = asIndex(0);
 
   constructor(shared: Shared, term: Term) {
     this.#shared = shared;
@@ -42,6 +43,11 @@ export class Reads {
     }
     this.#count += 1;
     this.#waiting.push(reader);
+  }
+
+  /** The highest index that a follower was told to wait for. */
+  get awaited(): LogIndex {
+    return this.#awaited;
   }
 
   /** Some wait, and no round is on its way for earlier ones: time to begin one. */
@@ -82,6 +88,7 @@ export class Reads {
     } else {
       const index = answer.kind === 'confirmed' ? answer.index : undefined;
       const to = reader.storeId;
+      this.#awaited = index ?? this.#awaited;
       outbox.send({ kind: 'readResponse', from: self, to, term: this.#term, requestId, index });
     }
   }

@@ -3,6 +3,8 @@
 // (sending.ts), commit, heartbeat rounds, other terms.
 // S1. A member that leaves the cluster still gets the entry that removes it, and its commit, as long as it answers and needs no
 //     snapshot for that.
+// S2. A follower is told of a commit at once, up to `commitNoticesMax` times between two ticks. Beyond that the next append tells
+//     it, or the next tick: a client that sends one write after the other would double the messages. Reads never wait for a tick.
 
 import { assert, present } from '../src/lib/assert.ts';
 import type { ImpairedFollowers } from './impaired-followers.ts';
@@ -57,6 +59,7 @@ export class Replication {
         storeId,
         progress: probeFrom({ match: asIndex(0), next }),
         toldCommit: asIndex(0),
+        noticesLeft: this.#shared.config.commitNoticesMax,
         lastHeardMs: undefined,
         loaded: [],
         full: false,
@@ -132,15 +135,21 @@ export class Replication {
   }
 
   /**
-   * Followers to whom nothing is under way that could tell them of the newest commit. They are told at once: waiting for the next tick
-   * saved no processor time.
+   * S2. The followers to tell of the newest commit now, since nothing is under way that could. `awaited`: the highest index that a
+   * read on a follower may wait for.
    */
-  uninformed(): readonly StoreId[] {
-    const lagging = [...this.#followers.values()].filter(({ progress, toldCommit }) => {
-      if (progress.kind !== 'replicate' || !progress.inflight.isEmpty) return false;
-      return toldCommit < Math.min(this.#shared.log.commit, progress.match);
-    });
-    return lagging.map((follower) => follower.storeId);
+  takeUninformed(awaited: LogIndex): readonly StoreId[] {
+    const { log } = this.#shared;
+    const uninformed: StoreId[] = [];
+    for (const follower of this.#followers.values()) {
+      const { progress, toldCommit } = follower;
+      if (progress.kind !== 'replicate' || !progress.inflight.isEmpty) continue;
+      if (toldCommit >= Math.min(log.commit, progress.match)) continue;
+      if (follower.noticesLeft <= 0 && toldCommit >= awaited) continue;
+      follower.noticesLeft -= 1;
+      uninformed.push(follower.storeId);
+    }
+    return uninformed;
   }
 
   onAppendResponse(message: AppendResponse): void {
@@ -192,7 +201,8 @@ export class Replication {
     for (const follower of this.#followers.values()) {
       if (this.#isGone(follower)) this.#followers.delete(follower.storeId);
       const progress = onTime(follower.progress, { ...time, lastHeardMs: follower.lastHeardMs });
-      changed ||= progress !== follower.progress;
+      changed ||= progress !== follower.progress || follower.noticesLeft <= 0;
+      follower.noticesLeft = this.#shared.config.commitNoticesMax;
       follower.progress = progress;
     }
     return changed;

@@ -17,6 +17,8 @@ export interface Follower {
   progress: Progress;
   /** The highest commit index that it was sent. */
   toldCommit: LogIndex;
+  /** Messages that may still tell it of nothing but a commit, until the next tick. */
+  noticesLeft: number;
   lastHeardMs: number | undefined;
   /** Entries from disk that were loaded for it and not sent yet. */
   loaded: readonly Entry[];

@@ -1,6 +1,7 @@
 // Values as msgpack, in bytes of their own.
 // Why: msgpackr answers with a view into a buffer that it goes on filling, and that is as large as the largest value it ever had. A few
-// bytes that are kept, in the cache of the log or in the queue of a socket, then keep megabytes.
+// bytes that are kept, in the cache of the log or in the queue of a socket, then keep megabytes. Node's pool of small buffers would
+// save 0.5 µs a value, and could make a queue hold many times its bound.
 
 import { type Packr, RESERVE_START_SPACE, RESET_BUFFER_MODE } from 'msgpackr';
 

@@ -264,7 +264,7 @@ interface TransportEvents {
   /** The process behind a link is dead: its port is closed, or a later run connected. Called before `onUp` of that run. */
   onLost(peer: PeerRun): void;
   onMessage(from: StoreId, message: PeerMessage): void;
-  /** A peer was refused, or refused us; told once for each peer and reason until it changes. */
+  /** A peer was refused, or refused us; told once for each peer and reason, until the peer is accepted. */
   onRefused(peerId: PeerId | undefined, reason: string, identity?: PeerIdentity): void;
 }
 

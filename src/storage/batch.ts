@@ -239,9 +239,10 @@ export function wholeMembership(parsed: Membership): Membership {
 }
 
 function writeCount(bytes: Buffer, value: number, offset: number): void {
-  bytes.writeBigUInt64LE(BigInt(value), offset);
+  bytes.writeUInt32LE(value % 2 ** 32, offset);
+  bytes.writeUInt32LE(Math.floor(value / 2 ** 32), offset + 4);
 }
 
 function readCount(bytes: Buffer, offset: number): number {
-  return Number(bytes.readBigUInt64LE(offset));
+  return bytes.readUInt32LE(offset) + bytes.readUInt32LE(offset + 4) * 2 ** 32;
 }

@@ -76,7 +76,8 @@ export class SegmentWriter {
 
   /** Throws `DISK_FAILED`, and from then on always. */
   write(content: Omit<Batch, 'number' | 'previous'>): Promise<PlacedBatch> {
-    const batch = { ...content, number: this.#number, previous: this.#previous };
+    const { hardState, truncateFrom, entries } = content;
+    const batch = { hardState, truncateFrom, entries, number: this.#number, previous: this.#previous };
     const { bytes, header } = this.#encoder.encode(batch);
     return onDisk(`writing the log in ${this.#directory}`, async () => {
       if (this.#failure !== undefined) throw new Error('an earlier write failed', { cause: this.#failure });
