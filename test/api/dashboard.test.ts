@@ -143,6 +143,12 @@ describe('origins', () => {
     expect(await statusFor({ ...cookie, 'sec-fetch-site': 'same-site' })).toBe(401);
     expect(await statusFor({ ...cookie, 'sec-fetch-site': 'same-origin' })).toBe(200);
   });
+
+  test('a peer on port 443 does not take a page on port 80 for its own', async () => {
+    const { cookie } = await logIn();
+    const statusFrom = (origin: string): Promise<number> => statusFor({ ...cookie, host: 'pi-1', origin });
+    expect([await statusFrom('https://pi-1'), await statusFrom('http://pi-1')]).toEqual([200, 401]);
+  });
 });
 
 describe('sessions', () => {

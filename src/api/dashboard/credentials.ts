@@ -52,13 +52,15 @@ export class SessionCredentials {
   }
 
   find(request: Request): Credential | undefined {
-    const { authorization, cookie, 'sec-websocket-protocol': protocols } = request.headers;
+    const { authorization, cookie, origin, 'sec-websocket-protocol': protocols } = request.headers;
     if (authorization !== undefined) {
       const link = isLogin(request) ? listed('link', authorization, 'Link ') : undefined;
       return link ?? listed('ticket', authorization, 'Ticket ');
     }
     const ticket = listed('ticket', protocols, ticketProtocol);
-    return ticket ?? (isCrossOrigin(request) ? undefined : listed('cookie', cookie, `${this.#cookieName}=`));
+    // On the default ports, only the scheme tells a page of plain HTTP from this peer's own.
+    const isOwnPage = !isCrossOrigin(request) && origin?.startsWith('http:') !== true;
+    return ticket ?? (isOwnPage ? listed('cookie', cookie, `${this.#cookieName}=`) : undefined);
   }
 
   /** Undefined if it has expired, or is not of this cluster. The state says whether its token and session still count. */
