@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import axe from 'axe-core';
-import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import { present } from '../../src/lib/assert.ts';
 
 const executable = (process.env.PATH ?? '')
@@ -47,6 +47,20 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
     if (message.text().includes('Content Security Policy')) errors.push(message.text());
   });
   return { page, errors };
+}
+
+export const button = (within: Page | Locator, name: string): Locator =>
+  within.getByRole('button', { name, exact: true });
+
+export const see = (within: Page | Locator, text: string | RegExp): Promise<void> =>
+  within.getByText(text).first().waitFor();
+
+/** Navigates as the browser's history does, without loading the page again, and waits until the view is complete. */
+export async function visit(page: Page, path: string): Promise<void> {
+  await page.evaluate(
+    `history.pushState(null, '', ${JSON.stringify(path)}); dispatchEvent(new Event('popstate'))`,
+  );
+  await page.locator('[aria-busy]').first().waitFor({ state: 'detached' });
 }
 
 /** The violations of WCAG 2.2 AA that axe-core finds, of any impact. */

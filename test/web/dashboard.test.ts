@@ -3,12 +3,13 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
+import { serverCertificate } from '../acme/pebble.ts';
 import { orion } from '../cli/terminal.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { until } from '../e2e/until.ts';
-import { hasChromium, launchBrowser, setHidden, violations } from './browser.ts';
+import { button, hasChromium, launchBrowser, see, setHidden, violations, visit } from './browser.ts';
 import { takeScreenshots } from './screenshots.ts';
-import { deploy, logIn, type Shop, startShop, visit } from './shop.ts';
+import { deploy, logIn, type Shop, startShop } from './shop.ts';
 
 /** Each URL with a text that it shows once its data has arrived. */
 const views: readonly (readonly [string, string | RegExp])[] = [
@@ -38,6 +39,9 @@ const views: readonly (readonly [string, string | RegExp])[] = [
   ['/tokens', 'admin'],
 ];
 
+const overflowOf = (page: Page): Promise<number> =>
+  page.evaluate('document.documentElement.scrollWidth - innerWidth');
+
 describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
   let shop: Shop;
   let browser: Browser;
@@ -47,13 +51,10 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
   let origin: Peer;
 
   const expectText = (text: string | RegExp, within = page.locator('main')): Promise<void> =>
-    within.getByText(text).first().waitFor();
-  const button = (name: string, within: Page | Locator = page): Locator =>
-    within.getByRole('button', { name, exact: true });
+    see(within, text);
   const dialog = (): Locator => page.getByRole('dialog');
   const expectHeading = (name: string): Promise<void> =>
     page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
-  const overflow = (): Promise<number> => page.evaluate('document.documentElement.scrollWidth - innerWidth');
 
   async function command(line: string): Promise<void> {
     await page.keyboard.press('Control+k');
@@ -96,30 +97,57 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     );
   });
 
-  test.for(views)(
-    '%s shows its data, is accessible, and fits a phone and 200 percent zoom',
-    async ([path, text]) => {
-      await visit(page, path);
-      await expectText(text);
-      expect(await violations(page)).toEqual([]);
-      // A window of 1280 px at 200 % zoom is 640 CSS pixels wide.
-      for (const [width, height] of [
-        [360, 720],
-        [640, 400],
-        [1280, 800],
-      ] as const) {
-        await page.setViewportSize({ width, height });
-        expect(await overflow(), `at ${width} px`).toBeLessThanOrEqual(0);
-      }
-    },
-  );
+  test.for(views)('%s shows its data, is accessible, and fits a phone', async ([path, text]) => {
+    await visit(page, path);
+    await expectText(text);
+    expect(await violations(page)).toEqual([]);
+    for (const width of [360, 1280]) {
+      await page.setViewportSize({ width, height: 800 });
+      expect(await overflowOf(page), `at ${width} px`).toBeLessThanOrEqual(0);
+    }
+  });
+
+  test('at 200 % zoom every view fits the window, graphs are sharp, and a dialog works', async () => {
+    // A window of 1280 by 800 pixels has half as many CSS pixels then, each twice as large.
+    const zoom = { viewport: { width: 640, height: 400 }, deviceScaleFactor: 2 };
+    const { page: zoomed } = await logIn(browser, { api: origin.api, token: shop.token }, zoom);
+    for (const [path, text] of [
+      ...views,
+      ['/apply', 'Ctrl Space'],
+      ['/services/web/exec', 'Not connected'],
+      ['/services/web/logs', 'listening'],
+    ] as const) {
+      await visit(zoomed, path);
+      await see(zoomed.locator('main'), text);
+      expect(await overflowOf(zoomed), `at ${path}`).toBeLessThanOrEqual(0);
+    }
+    await visit(zoomed, '/services/web');
+    const canvas = zoomed.locator('canvas').first();
+    expect(Number(await canvas.getAttribute('height'))).toBe(
+      2 * present((await canvas.boundingBox()) ?? undefined, 'it is shown').height,
+    );
+    await button(zoomed, 'Delete').click();
+    expect(await violations(zoomed)).toEqual([]);
+    await button(zoomed, 'Back').click();
+    await zoomed.close();
+  });
+
+  test('the table of events says that the newest is first, and a new order starts on the first page', async () => {
+    await visit(page, '/events?page=2');
+    const order = (): Promise<string | null> =>
+      page.getByRole('columnheader', { name: 'Time' }).getAttribute('aria-sort');
+    expect(await order()).toBe('descending');
+    await button(page, 'Time').click();
+    expect(await order()).toBe('ascending');
+    expect(page.url()).not.toContain('page=');
+  });
 
   test('a phone has a menu, and the dark theme is accessible and outlasts a reload', async () => {
     await page.setViewportSize({ width: 360, height: 720 });
-    await button('Menu').click();
+    await button(page, 'Menu').click();
     await page.getByLabel('Theme').selectOption('dark');
     await page.getByRole('link', { name: 'Services' }).click();
-    await button('Log out').waitFor({ state: 'hidden' });
+    await button(page, 'Log out').waitFor({ state: 'hidden' });
     await page.reload();
     await expectText('transcoder');
     expect(await page.evaluate('getComputedStyle(document.body).colorScheme')).toBe('dark');
@@ -176,17 +204,17 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
 
   test('undo brings a revision back', async () => {
     await page.getByRole('link', { name: 'History' }).click();
-    await button('Undo to revision 1').click();
+    await button(page, 'Undo to revision 1').click();
     await expectText('service/web: from revision 2 back to revision 1', dialog());
-    await button('Undo', dialog()).click();
+    await button(dialog(), 'Undo').click();
     await expectText('+ env.VERSION: "2.4.0"', page.getByRole('region', { name: 'Revision 3' }));
     expect((await shop.client.get('services', 'web')).spec.env).toEqual({ VERSION: '2.4.0' });
   });
 
   test('a job runs on demand, and its run shows its result and its log', async () => {
     await visit(page, '/jobs/backup');
-    await button('Run').click();
-    await button('Run', dialog()).click();
+    await button(page, 'Run').click();
+    await button(dialog(), 'Run').click();
     await page.getByRole('link', { name: 'backup-1' }).click();
     await expectText(/^succeeded$/);
     expect(await violations(page)).toEqual([]);
@@ -212,22 +240,22 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
 
   test('a form does not overwrite the change of another user, and keeps the input', async () => {
     await visit(page, '/settings/motd');
-    await button('Set').click();
+    await button(page, 'Set').click();
     await page.getByLabel('Value').fill('mine');
     await shop.client.putSetting('motd', 'theirs');
-    await button('Save').click();
-    await dialog().getByRole('alert').waitFor();
+    await button(page, 'Save').click();
+    await expectText('Another user has changed setting/motd', dialog());
     expect(await page.getByLabel('Value').inputValue()).toBe('mine');
-    await button('Cancel').click();
+    await button(page, 'Cancel').click();
     await expectText('theirs');
   });
 
   test('markup and terminal escapes are text in the page and in the CLI', async () => {
     const markup = '<b id=injected>bold</b>';
     const text = `${markup}\u001B[2J\u202E`;
-    await button('Set').click();
+    await button(page, 'Set').click();
     await page.getByLabel('Value').fill(text);
-    await button('Save').click();
+    await button(page, 'Save').click();
     const script = 'console.log(process.argv[2]); process.exit(1);';
     const manifest = shop.cluster.manifest('odd', [
       { name: 'odd', script, more: { args: [text], restart: 'never' } },
@@ -263,12 +291,53 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await shop.client.delete('services', 'odd');
   });
 
+  test('a secret is created, replaced and deleted, but never emptied by mistake', async () => {
+    const bytes = async (): Promise<number> => (await shop.client.get('secrets', 'mail-key')).spec.bytes;
+    await command('new secret');
+    await dialog().getByLabel('Name').fill('mail-key');
+    await dialog().getByLabel('Value').fill('two\nlines');
+    await button(page, 'Save').click();
+    await expectText('Saved secret/mail-key', page.locator('body'));
+    expect(await bytes()).toBe(9);
+    await visit(page, '/secrets/mail-key');
+    await button(page, 'Set').click();
+    await button(page, 'Save').click();
+    expect(await dialog().locator('textarea:invalid').count()).toBe(1);
+    await dialog().getByLabel('Value').fill('new');
+    await button(page, 'Save').click();
+    await expectText('bytes: 3');
+    await button(page, 'Delete').click();
+    await button(page, 'Delete secret').click();
+    await expectText('There is no secret/mail-key');
+  });
+
+  test('a certificate from files is checked, added and replaced', async () => {
+    const [first, second] = await Promise.all([serverCertificate(), serverCertificate()]);
+    const chainOf = ({ certificate, authority }: typeof first): string => certificate + authority.certificate;
+    const save = async (chain: string, key: string): Promise<void> => {
+      await dialog().getByLabel('Certificate chain').fill(chain);
+      await dialog().getByLabel('Private key').fill(key);
+      await button(page, 'Save').click();
+    };
+    await command('new certificate');
+    await dialog().getByLabel('Name').fill('own');
+    await save(chainOf(first), second.privateKey);
+    await expectText('this private key fits no certificate of the chain', dialog());
+    await save(chainOf(first), first.privateKey);
+    await dialog().waitFor({ state: 'hidden' });
+    await visit(page, '/certificates/own');
+    await button(page, 'Replace').click();
+    await save(chainOf(second), second.privateKey);
+    await dialog().waitFor({ state: 'hidden' });
+    expect((await shop.client.get('certificates', 'own')).status.chain).toContain(second.certificate.trim());
+  });
+
   test('a read-only user gets no action, and loses access when the token is revoked', async () => {
     await command('new token');
     await dialog().getByLabel('Name').fill('guest');
-    await button('Create').click();
+    await button(page, 'Create').click();
     const token = await page.getByLabel('Copy the token now').inputValue();
-    await button('Done').click();
+    await button(page, 'Done').click();
     const { page: guest } = await logIn(browser, { api: origin.api, token });
     for (const path of ['/nodes/node-1/yaml', '/settings/motd', '/services/web/history']) {
       await visit(guest, path);
@@ -279,31 +348,62 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await guest.keyboard.type('S:scale web 9');
     await expectText('Nothing matches', guest.getByRole('dialog'));
     await command('revoke guest');
-    await button('Revoke token').click();
+    await button(page, 'Revoke token').click();
     await guest.getByLabel('Access token').waitFor();
     await guest.close();
   });
 
   test('a drain says whether the replicas have room, and empties the node', async () => {
     await visit(page, '/nodes/node-3');
-    await button('Drain').click();
+    await button(page, 'Drain').click();
     await expectText('every replica that moves has room on another node', dialog());
     expect(await violations(page)).toEqual([]);
-    await button('Drain node/node-3').click();
+    await button(page, 'Drain node/node-3').click();
     await expectText(/^drained$/);
-    await button('Uncordon').click();
-    await button('Cordon').waitFor();
+    await button(page, 'Uncordon').click();
+    await button(page, 'Cordon').waitFor();
   });
 
   test('a rebalance shows its moves, and makes them', async () => {
     await until('a move is due', async () => (await shop.client.planRebalance()).moves.length > 0);
     await visit(page, '/nodes');
-    await button('Rebalance').click();
+    await button(page, 'Rebalance').click();
     await expectText('to node-3', dialog());
-    await button('Rebalance', dialog()).click();
+    await button(dialog(), 'Rebalance').click();
     await expectText('Keep this tab open');
-    await button('Stop after this move').waitFor({ state: 'detached' });
+    await button(page, 'Stop after this move').waitFor({ state: 'detached' });
     expect((await shop.client.planRebalance()).moves).toEqual([]);
+  });
+
+  test('a rollout with a canary is paused, resumed, promoted, and aborted', async () => {
+    const rollOut = async (version: string): Promise<void> => {
+      const more = { rollout: { healthySeconds: 0, canary: { replicas: 1, manual: true } } };
+      const beta = {
+        name: 'beta',
+        script: 'setInterval(() => {}, 1e6)',
+        replicas: 2,
+        env: { version },
+        more,
+      };
+      await shop.client.apply(JSON.stringify(shop.cluster.manifest('beta', [beta])), { format: 'json' });
+    };
+    const untilComplete = (revision: number): Promise<void> =>
+      expectText(/^complete$/, page.getByRole('region', { name: `Revision ${revision}` }));
+    await rollOut('1');
+    await visit(page, '/services/beta/history');
+    await untilComplete(1);
+    await rollOut('2');
+    for (const name of ['Pause rollout', 'Resume rollout', 'Promote canary'])
+      await button(page, name).click();
+    await untilComplete(2);
+    await rollOut('3');
+    await expectText('Revision 3');
+    await button(page, 'Abort rollout').click();
+    await expectText('service/beta: revision 3 is given up', dialog());
+    await button(dialog(), 'Abort rollout').click();
+    await untilComplete(4);
+    expect((await shop.client.get('services', 'beta')).spec.env).toEqual({ version: '2' });
+    await shop.client.delete('services', 'beta');
   });
 
   test('a hidden tab closes its watch, and catches up when it is shown', async () => {
@@ -333,8 +433,16 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
   });
 
   test('without any peer the page keeps its data and shows its age, and recovers by itself', async () => {
+    await visit(page, '/services/web/history');
+    await expectText('Revision 3');
     await Promise.all(shop.cluster.peers.map((peer) => peer.kill()));
-    await expectText(/STALE \d+ s/);
+    // After 10 s the view asks for its revisions again, and gets no answer.
+    await page.evaluate(
+      '{ const now = performance.now.bind(performance); performance.now = () => now() + 10_000 }',
+    );
+    await expectText(/STALE (1[2-9]|[2-9]\d|\d{3,}) s/);
+    await expectText('Revision 3');
+    await visit(page, '/');
     await expectText('service/transcoder');
     expect(await violations(page)).toEqual([]);
     for (const peer of shop.cluster.peers) peer.start();

@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { deploy, logIn, type Shop, visit } from './shop.ts';
+import { visit } from './browser.ts';
+import { deploy, logIn, type Shop } from './shop.ts';
 
 const pictures = [
   { name: 'overview', path: '/', colorScheme: 'light', width: 1280 },
@@ -22,13 +23,15 @@ export async function takeScreenshots(
     cluster.until(`web has ${values} values`, async () =>
       (await client.serviceUsage('web')).replicas.some(({ cpu }) => cpu.length >= values),
     );
-  await deploy(shop, '2.5.0');
-  await untilMeasured(6);
-  await client.scale('web', 4);
-  await untilMeasured(11);
-  await client.restart('api');
-  await untilMeasured(16);
   const { page, errors } = await logIn(browser, { api: (await cluster.leader()).api, token });
+  await visit(page, '/services/web'); // The page sees the rollout, so its graphs span it.
+  await untilMeasured(6);
+  await deploy(shop, '2.5.0');
+  await untilMeasured(5);
+  await client.restart('api');
+  await untilMeasured(8);
+  await client.scale('web', 4);
+  await untilMeasured(12);
   for (const { name, path, colorScheme, width } of pictures) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 800 });

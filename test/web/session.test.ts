@@ -4,10 +4,7 @@
 // WEB_LOG_LINES=100000 runs the test of logs with that many lines. WEB_FIGURES=1 prints frame and failover times.
 // WEB_SHOTS=FOLDER saves each checked screen in light, dark and at 360 px.
 
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -17,7 +14,8 @@ import { limits } from '../../src/lib/limits.ts';
 import { orion } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
-import { hasChromium, launchBrowser, openTab, type Tab, violations } from './browser.ts';
+import { button, hasChromium, launchBrowser, openTab, see, type Tab, violations } from './browser.ts';
+import { readsFrom, startSite } from './other-site.ts';
 
 const { WEB_LOG_LINES = '4000', WEB_FIGURES, WEB_SHOTS } = process.env;
 const logLines = Number(WEB_LOG_LINES);
@@ -40,8 +38,6 @@ let home: string;
 const tabs: Tab[] = [];
 
 const say = (text: string): void => writeFileSync(join(cluster.folder, 'services/talk/say'), text);
-const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
-const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
 const statusOf = (page: Page, path: string, method = 'GET'): Promise<number> =>
   page.evaluate(`fetch('${path}', { method: '${method}' }).then(({ status }) => status)`);
 
@@ -155,24 +151,27 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     await see(page, 'Your session has ended');
   });
 
+  test('the palette offers a developer no command on nodes and peers', async () => {
+    const { token } = await client.createToken({ name: 'dev', role: 'developer' });
+    const page = await open('/services', token);
+    await see(page, 'talk');
+    await page.keyboard.press('Control+k');
+    const field = page.getByRole('dialog').getByRole('combobox');
+    for (const line of ['drain node-1', 'delete node/node-1', 'delete peer-2', 'promote peer-2']) {
+      await field.fill('delete service/talk');
+      await see(page, 'delete KIND/NAME');
+      await field.fill(line);
+      await page.getByText('delete service/talk').waitFor({ state: 'detached' });
+      expect(await page.getByRole('dialog').getByRole('option').allTextContents()).toEqual([]);
+    }
+  });
+
   test('a page on another port of the same host can neither read nor write with the cookie', async () => {
     const { certificates = [], privateKey } = present(cluster.security, 'the cluster is locked');
-    const site = createServer({ cert: certificates.join('\n'), key: privateKey }, (_request, response) =>
-      response.end('another site'),
-    );
-    await once(site.listen(0, '127.0.0.1'), 'listening');
-    onTestFinished(() => void site.close());
-    const attempts = `Promise.all([
-      fetch('${home}/api/services', { credentials: 'include' }).then(({ ok }) => ok, () => false),
-      new Promise((resolve) => Object.assign(new WebSocket('${home.replace('http', 'ws')}/api/watch'), {
-        onopen: () => resolve(true),
-        onerror: () => resolve(false),
-      })),
-    ])`;
     const page = await open('/');
-    expect(await page.evaluate(attempts)).toEqual([true, true]);
-    await page.goto(`https://127.0.0.1:${(site.address() as AddressInfo).port}`);
-    expect(await page.evaluate(attempts)).toEqual([false, false]);
+    expect(await readsFrom(page, home)).toEqual([true, true]);
+    await page.goto(await startSite({ cert: certificates.join('\n'), key: privateKey }));
+    expect(await readsFrom(page, home)).toEqual([false, false]);
     await page.evaluate(
       `fetch('${home}/api/services/talk/stop', { method: 'POST', mode: 'no-cors', credentials: 'include' }).catch(() => {})`,
     );
@@ -239,6 +238,14 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     await checkScreen(page, 'logs');
   });
 
+  test('the log of requests opens from the log of one replica', async () => {
+    const page = await open('/services/talk/logs?replica=1');
+    await see(page, 'GET /orders/');
+    const answer = page.waitForResponse((response) => response.url().includes('access=true'));
+    await page.getByLabel('Kind of log').selectOption('Requests');
+    expect((await answer).status()).toBe(200);
+  });
+
   test('the terminal runs a shell with colours under the strict policy, and tells its exit code', async () => {
     const page = await open('/services/talk/exec?replica=1');
     await connect(page);
@@ -276,7 +283,11 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
       if (fault === 'pause') onTestFinished(() => peer.resume());
       say(`after the ${fault}`);
       await see(page, `after the ${fault}`);
-      if (fault === 'pause') return;
+      if (fault === 'pause') {
+        // The page hides its data at once, although the logout waits for the silent peer.
+        await button(page, 'Log out').click();
+        return see(page, 'Logging out');
+      }
 
       await page.goBack();
       await connect(page);

@@ -1,6 +1,6 @@
 // The cluster of the dashboard's tests and screenshots: three locked peers and three nodes that run a small shop.
 
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Cluster, ScriptService } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
@@ -79,12 +79,4 @@ export async function logIn(
   await tab.page.keyboard.press('Enter');
   await tab.page.getByText('Live', { exact: true }).waitFor();
   return tab;
-}
-
-/** Navigates as the browser's history does, without loading the page again, and waits until the view is complete. */
-export async function visit(page: Page, path: string): Promise<void> {
-  await page.evaluate(
-    `history.pushState(null, '', ${JSON.stringify(path)}); dispatchEvent(new Event('popstate'))`,
-  );
-  await page.locator('[aria-busy]').first().waitFor({ state: 'detached' });
 }

@@ -8,7 +8,7 @@ import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { capitalized } from '../ui/text.tsx';
-import { editSecret, editSetting } from './forms.tsx';
+import { editCertificate, editSecret, editSetting } from './forms.tsx';
 import { settle } from './settle.tsx';
 
 export interface Command {
@@ -19,27 +19,31 @@ export interface Command {
 
 export const deleteKey = 'ctrl-d';
 
-export function commandsFor(ref: Ref): readonly Command[] {
-  const needed = ['Node', 'Peer', 'Token'].includes(ref.kind) ? 'admin' : 'developer';
-  return may(needed) ? candidatesFor(ref).filter((one) => one !== false) : [];
-}
+/** By the word with which the terminal UI urges an action; others keep that word. */
+const urgedLabels: Readonly<Record<string, string>> = {
+  hold: 'Pause rollout',
+  resume: 'Resume rollout',
+  abort: 'Abort rollout',
+  promote: 'Promote canary',
+};
+
+export const mayChange = (kind: Ref['kind']): boolean =>
+  may(['Node', 'Peer', 'Token'].includes(kind) ? 'admin' : 'developer');
+
+export const commandsFor = (ref: Ref): readonly Command[] =>
+  mayChange(ref.kind) ? candidatesFor(ref).filter((one) => one !== false) : [];
 
 function candidatesFor(ref: Ref): readonly (Command | false)[] {
   const { world } = store;
-  /** Without a label, the action is offered only while the object waits for it. */
+  /** The terminal UI's action of `key`. Without a `usual` label, it is offered only while the object waits for it. */
   const shared = (key: string, usual?: string): Command | false => {
     const action = actions.find((one) => one.key === key);
-    const label = action?.urge?.(ref, world)?.replace('hold', 'pause') ?? usual; // as the CLI calls it
-    return (
-      label !== undefined && {
-        key,
-        label: capitalized(label),
-        run: () => settle(action?.run([ref], store.world)),
-      }
-    );
+    const urged = action?.urge?.(ref, world);
+    const label = urged === undefined ? usual : (urgedLabels[urged] ?? capitalized(urged));
+    return label !== undefined && { key, label, run: () => settle(action?.run([ref], store.world)) };
   };
   if (ref.kind === 'Peer') {
-    const peer = world.cluster?.peers.find(({ id }) => id === ref.name);
+    const peer = store.peer(ref.name);
     if (peer === undefined) return [];
     return [
       peer.voter ? peer.role !== 'leader' && shared('T', 'Transfer leadership') : shared('P', 'Promote'),
@@ -85,6 +89,7 @@ function candidatesFor(ref: Ref): readonly (Command | false)[] {
       ];
     case 'Certificate':
       return [
+        object.spec.issuer === 'file' && { label: 'Replace', key: 'e', run: () => editCertificate(object) },
         deletion('Delete', object.kind, ref, `proxies stop using it for ${object.spec.hosts.join(', ')}`),
       ];
     case 'Token':

@@ -3,14 +3,13 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { PutOptions } from '../../src/client/options.ts';
 import { parseLifetime } from '../../src/lib/duration.ts';
-import type { OrionObject } from '../../src/protocol/objects.ts';
+import { isOrionError } from '../../src/lib/errors.ts';
+import type { Certificate, OrionObject, Secret, Setting } from '../../src/protocol/objects.ts';
 import { type Role, roles } from '../../src/protocol/roles.ts';
 import { client } from '../session/session.ts';
-import { Form } from '../ui/form.tsx';
+import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { toast } from '../ui/toast.tsx';
-
-type Field = (name: string) => string;
 
 const nameField = (): VNode => (
   <label class="field">
@@ -19,54 +18,61 @@ const nameField = (): VNode => (
   </label>
 );
 
-const textField = (name: string, label: string, text = ''): VNode => (
+/** Without `text` to start from, it must be filled in: saving an untouched form must not empty a secret. */
+const textField = (name: string, label: string, text?: string): VNode => (
   <label class="field">
     {label}
-    <textarea class="mono" name={name} rows={6} defaultValue={text} />
+    <textarea class="mono" name={name} rows={6} defaultValue={text} required={text === undefined} />
   </label>
 );
 
+/** Creates an object, or replaces `before`. */
 function edit(
-  noun: string,
+  noun: 'setting' | 'secret' | 'certificate',
   before: OrionObject | undefined,
   fields: ComponentChildren,
   put: (name: string, field: Field, options: PutOptions) => Promise<unknown>,
 ): void {
   const submit = async (field: Field): Promise<void> => {
     const name = before?.metadata.name ?? field('name');
-    await put(
-      name,
-      field,
-      before === undefined ? { ifNoneMatch: true } : { ifMatch: before.metadata.resourceVersion },
-    );
+    const condition =
+      before === undefined ? { ifNoneMatch: true } : { ifMatch: before.metadata.resourceVersion };
+    await put(name, field, condition).catch((error: unknown) => {
+      if (!isOrionError(error, 'PRECONDITION_FAILED')) throw error;
+      throw new Error(
+        before === undefined
+          ? `There is already a ${noun}/${name}: choose another name.`
+          : `Another user has changed ${noun}/${name}, so nothing was saved. Open this form again.`,
+      );
+    });
     closeDialog();
     toast.set({ text: `Saved ${noun}/${name}`, tone: 'good' });
   };
+  const effect =
+    noun === 'certificate'
+      ? 'Every route that uses this certificate serves the new one.'
+      : `Every service that uses this ${noun} rolls out a new revision.`;
   openDialog(before === undefined ? `New ${noun}` : `Set ${noun}/${before.metadata.name}`, () => (
     <Form verb="Save" submit={submit}>
-      {before === undefined ? (
-        nameField()
-      ) : (
-        <p class="notice warn">Every service that uses this {noun} rolls out a new revision.</p>
-      )}
+      {before === undefined ? nameField() : <p class="notice warn">{effect}</p>}
       {fields}
     </Form>
   ));
 }
 
-export function editSetting(before?: OrionObject): void {
-  const fields = textField('data', 'Value', before?.kind === 'Setting' ? before.spec.data : '');
+export function editSetting(before?: Setting): void {
+  const fields = textField('data', 'Value', before?.spec.data ?? '');
   edit('setting', before, fields, (name, field, options) => client.putSetting(name, field('data'), options));
 }
 
-export function editSecret(before?: OrionObject): void {
+export function editSecret(before?: Secret): void {
   const fields = textField('data', 'Value (cannot be read back)');
   edit('secret', before, fields, (name, field, options) => client.putSecret(name, field('data'), options));
 }
 
-export function addCertificate(): void {
+export function editCertificate(before?: Certificate): void {
   const fields = [textField('chain', 'Certificate chain (PEM)'), textField('key', 'Private key (PEM)')];
-  edit('certificate', undefined, fields, (name, field, options) =>
+  edit('certificate', before, fields, (name, field, options) =>
     client.putCertificate(name, { chain: field('chain'), key: field('key') }, options),
   );
 }

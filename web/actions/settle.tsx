@@ -8,7 +8,7 @@ import type { ViewId } from '../../tui/model/view-ids.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { Form } from '../ui/form.tsx';
+import { type Field, Form } from '../ui/form.tsx';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { spans } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
@@ -111,7 +111,7 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
 }
 
 function Prompt({ title, text, onText }: Extract<Outcome, { kind: 'prompt' }>): VNode {
-  const submit = (field: (name: string) => string): void => {
+  const submit = (field: Field): void => {
     const next = onText(field('text'));
     if (next.kind === 'say' && next.tone === 'warn') throw new Error(next.text);
     closeDialog();

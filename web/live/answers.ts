@@ -1,13 +1,14 @@
 // Data that the watch does not carry. It is fetched while a view shows it and the tab is visible.
 
 import { useEffect, useState } from 'preact/hooks';
+import { isOrionError } from '../../src/lib/errors.ts';
 import { failureText } from '../../tui/failure-text.ts';
-import type { Answer } from '../../tui/model/answer.ts';
+import { type Answer, valueOf } from '../../tui/model/answer.ts';
 import { store } from './store.ts';
 
 const refreshMs = 10_000;
 
-/** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives. */
+/** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives, and during an outage. */
 export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>(undefined);
   const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second
@@ -15,7 +16,11 @@ export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
     let isWanted = true;
     ask().then(
       (value) => isWanted && setAnswer({ value }),
-      (error: unknown) => isWanted && setAnswer({ error: failureText(error) }),
+      (error: unknown) => {
+        if (!isWanted) return;
+        const isOutage = isOrionError(error, 'UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
+        setAnswer((last) => (isOutage && valueOf(last) !== undefined ? last : { error: failureText(error) }));
+      },
     );
     return () => void (isWanted = false);
   }, [key, round]);

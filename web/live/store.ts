@@ -3,6 +3,7 @@
 // S1. Changes enter the model at once, but renders are paced: the busier the cluster, the longer the pause between two.
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
+import type { PeerView } from '../../src/protocol/api.ts';
 import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
 import { Feed } from '../../tui/feed.ts';
 import { Freshness } from '../../tui/model/freshness.ts';
@@ -44,6 +45,10 @@ class Store {
   /** The time by the leader's clock, which stamps all objects. */
   get wallMs(): number {
     return Date.now() + this.#skewMs;
+  }
+
+  peer(id: string): PeerView | undefined {
+    return this.world.cluster?.peers.find((one) => one.id === id);
   }
 
   /** Returns the function that stops the watch and forgets the cluster. */

@@ -1,4 +1,4 @@
-// The merged logs of a service's replicas, of a job (`job/NAME`), or of a run.
+// The merged logs of a service's replicas, of a job, or of a run.
 
 import './logs.css';
 import type { VNode } from 'preact';
@@ -12,20 +12,22 @@ import { useLogStream } from './stream.ts';
 const tailDefault = 1_000;
 const tails = [limits.logTailLines, tailDefault, limits.logTailLinesMax];
 
-export function Logs(props: { readonly service: string } | { readonly run: string }): VNode {
-  const source = 'service' in props ? props.service : `run/${props.run}`;
+/** `source`: the name of a service, `job/NAME` or `run/NAME`. */
+export function Logs({ source }: { readonly source: string }): VNode {
   const [search, setSearch] = useParam('search');
-  const [replica, setReplica] = useParam('replica');
+  const [replicaText, setReplica] = useParam('replica');
   const [kind, setKind] = useParam('log');
   const [tailText, setTail] = useParam('tail');
   const [isFollowing, setFollowing] = useState(true);
   const tail = tails.find((one) => String(one) === tailText) ?? tailDefault;
+  const access = kind === 'access';
+  const replica = replicaText === '' || access ? undefined : Number(replicaText); // requests are logged for the whole service
   const { buffer, problem, isComplete } = useLogStream({
     source,
-    replica: replica === '' ? undefined : Number(replica),
+    replica,
     tail,
     previous: kind === 'previous',
-    access: kind === 'access',
+    access,
   });
   useMemo(() => buffer.search(search), [buffer, search]);
   const { all, shown } = buffer;
@@ -42,7 +44,7 @@ export function Logs(props: { readonly service: string } | { readonly run: strin
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
-        {replica !== '' && (
+        {replica !== undefined && (
           <button type="button" title="Show all replicas" onClick={() => setReplica('')}>
             Replica {replica} ×
           </button>

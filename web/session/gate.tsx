@@ -19,7 +19,12 @@ export function SessionGate({ children }: { readonly children: ComponentChildren
   if (now.kind === 'out') return <Login notice={now.problem} />;
   return (
     <main class="login" aria-busy="true">
-      {now.problem !== undefined && (
+      {now.kind === 'leaving' && (
+        <p class="notice" role="status">
+          Logging out…
+        </p>
+      )}
+      {now.kind === 'starting' && now.problem !== undefined && (
         <p class="notice warn" role="status">
           Connecting… {now.problem}
         </p>

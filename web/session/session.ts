@@ -17,7 +17,8 @@ import { originOf, Transport } from './transport.ts';
 type SessionState =
   | { readonly kind: 'starting'; readonly problem?: string }
   | { readonly kind: 'out'; readonly problem: string | undefined }
-  | ({ readonly kind: 'in' } & SessionAnswer);
+  | ({ readonly kind: 'in' } & SessionAnswer)
+  | { readonly kind: 'leaving'; readonly ticket: string | undefined };
 
 const path = '/api/session';
 const renewEveryMs = limits.sessionIdleMs / 3;
@@ -29,7 +30,7 @@ const answerMs = 10_000;
 export const state = new Signal<SessionState>({ kind: 'starting' });
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-const ticket = (): string | undefined => (state.value.kind === 'in' ? state.value.ticket : undefined);
+const ticket = (): string | undefined => ('ticket' in state.value ? state.value.ticket : undefined);
 
 const transport: Transport = new Transport({
   peers: () => client.peers,
@@ -88,6 +89,7 @@ export const logInWithToken = (token: string): Promise<void> => start({ authoriz
 
 export async function logOut(): Promise<void> {
   clearTimeout(timer);
+  state.set({ kind: 'leaving', ticket: ticket() }); // A silent peer delays the answer; the data disappears now.
   if ((await tellCluster('DELETE')) !== undefined) return leave(undefined);
   const minutes = limits.sessionIdleMs / 60_000;
   leave(

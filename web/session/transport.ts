@@ -1,7 +1,7 @@
 // How the page sends requests to peers: with the ticket of its session, and away from a peer that has gone silent.
 //
 // A killed peer closes its connections, and the client library moves on at once. A peer that lost power or its network closes nothing,
-// and the library would wait for seconds. So the page pings the peers of its open streams, and leaves one that another peer outruns.
+// and the library would wait for seconds. So the page pings the peers of its open streams, and leaves a peer when another one answers first.
 
 import { pause } from '../../src/client/pause.ts';
 import { firstAnswer } from '../../src/client/race.ts';
@@ -12,6 +12,9 @@ const pingEveryMs = 400;
 const pingMs = 3_000;
 /** Requests to a silent peer fail at once for this long, so that clients choose another one. */
 const avoidMs = 1_500;
+
+/** An option of `fetch`: settings and audit records must not stay on the disk after a logout. */
+const uncached = { cache: 'no-store' } as const;
 
 /** With the scheme of the page: the members of a cluster that was locked later keep their `http:` URLs. */
 export const originOf = (peer: string): string => peer.replace(/^https?:/, location.protocol);
@@ -64,6 +67,7 @@ export class Transport implements Http {
     this.#reads.set(peer, reads);
     const answer = await send({
       ...request,
+      ...uncached,
       headers: { ...headers, ...(ticket !== undefined && { authorization: `Ticket ${ticket}` }) },
       signal: method === 'GET' ? AbortSignal.any([signal, reads.signal]) : signal,
     });

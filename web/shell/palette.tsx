@@ -5,13 +5,12 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
 import { objectKinds } from '../../src/protocol/kinds.ts';
 import type { Ref } from '../../tui/model/refs.ts';
-import { verbs } from '../../tui/model/verbs.ts';
-import { type Command, commandsFor } from '../actions/commands.ts';
+import { objectNames, type Verb, verbs } from '../../tui/model/verbs.ts';
+import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { may } from '../session/session.ts';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { commandsOf, mayOpen, sections } from './sections.ts';
 
@@ -48,6 +47,15 @@ function allEntries(): readonly Entry[] {
   ];
 }
 
+/** `delete` and `promote` take objects of several kinds. */
+function targetKind({ words: [word] }: Verb, name: string | undefined): Ref['kind'] {
+  if (word === 'node') return 'Node';
+  if (word === 'peer') return 'Peer';
+  return (
+    objectNames(store.world).find(({ short, long }) => name === short || name === long)?.ref.kind ?? 'Service'
+  );
+}
+
 function search(text: string): readonly Entry[] {
   const words = text.trim().split(/\s+/);
   const line = words.join(' ');
@@ -63,7 +71,7 @@ function search(text: string): readonly Entry[] {
   // A complete command line comes first: `cordon pi-1` must never pick "Uncordon pi-1" or "Cordon pi-10".
   const isComplete = found.length === 0 || entries.some(({ label }) => label === words[1]);
   if (verb === undefined || !isComplete || found.some(isExact)) return found;
-  if (!may(verb.words[0] === 'node' || verb.words[0] === 'peer' ? 'admin' : 'developer')) return found;
+  if (!mayChange(targetKind(verb, words[1]))) return found;
   return [
     {
       label: line,

@@ -4,7 +4,7 @@ import type { FunctionComponent } from 'preact';
 import type { Role } from '../../src/protocol/roles.ts';
 import { rebalance } from '../../tui/model/node-questions.ts';
 import type { Command } from '../actions/commands.ts';
-import { addCertificate, addToken, editSecret, editSetting } from '../actions/forms.tsx';
+import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
@@ -72,7 +72,7 @@ export const sections: readonly Section[] = [
     title: 'Certificates',
     View: Certificates,
     icon: 'shield',
-    command: { label: 'New certificate', run: addCertificate },
+    command: { label: 'New certificate', run: () => editCertificate() },
   },
   {
     id: 'settings',

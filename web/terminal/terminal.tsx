@@ -31,7 +31,6 @@ export function Terminal({
   const { box, status } = useExec(target, forReader);
   const { isActive = false } = status;
   const replica = replicas.find((index) => String(index) === wanted) ?? replicas[0];
-  useEffect(() => () => setTarget(undefined), [service]);
 
   const submit = (event: Event): void => {
     event.preventDefault();

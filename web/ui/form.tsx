@@ -3,25 +3,36 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
+import { isOrionError } from '../../src/lib/errors.ts';
 import { failureText } from '../../tui/failure-text.ts';
 import { closeDialog } from './modal.tsx';
+
+/** The submitted value of the field with this name. */
+export type Field = (name: string) => string;
 
 interface FormProps {
   readonly verb: string;
   /** Closes the dialog, opens the next one, or throws. */
-  readonly submit: (field: (name: string) => string) => Promise<void> | void;
+  readonly submit: (field: Field) => Promise<void> | void;
   readonly children: ComponentChildren;
 }
 
+/** The message of an invalid request only refers to its issues. */
+function problemsOf(error: unknown): readonly string[] {
+  const issues = isOrionError(error) ? error.issues : [];
+  if (issues.length === 0) return [failureText(error)];
+  return issues.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+}
+
 export function Form({ verb, submit, children }: FormProps): VNode {
-  const [state, setState] = useState<{ readonly isBusy?: true; readonly error?: string }>({});
+  const [state, setState] = useState<{ readonly isBusy?: true; readonly problems?: readonly string[] }>({});
   const send = async (data: FormData): Promise<void> => {
     if (state.isBusy) return;
     setState({ isBusy: true });
     try {
       await submit((name) => data.get(name) as string);
     } catch (error) {
-      setState({ error: failureText(error) });
+      setState({ problems: problemsOf(error) });
     }
   };
   return (
@@ -35,11 +46,11 @@ export function Form({ verb, submit, children }: FormProps): VNode {
       }}
     >
       {children}
-      {state.error !== undefined && (
+      {state.problems?.map((problem) => (
         <p class="notice bad" role="alert">
-          {printable(state.error)}
+          {printable(problem)}
         </p>
-      )}
+      ))}
       <footer class="row">
         <button type="button" onClick={closeDialog}>
           Cancel

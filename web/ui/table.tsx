@@ -37,13 +37,20 @@ export interface TableProps {
   readonly titles?: Readonly<Record<string, string>>;
   /** By column: a cell to show instead of the model's text, from the key of the row; null hides the column. */
   readonly cells?: Readonly<Record<string, ((key: string) => ComponentChildren) | null>>;
+  /** A column that the model sorts by age, and whose cells show times: they run in the opposite direction. */
+  readonly agesAsTimes?: string;
 }
 
-export function Table({ label, body, sort: usual, titles = {}, cells = {} }: TableProps): VNode | null {
+export function Table(props: TableProps): VNode | null {
+  const { label, body, sort: usual, titles = {}, cells = {}, agesAsTimes } = props;
   const [filter, setFilter] = useParam('filter');
   const [order, setOrder] = useParam('sort');
   const [asked, setPage] = useParam('page');
   if (body.kind !== 'table') return null;
+  const rearrange = (set: typeof setOrder, value: string): void => {
+    set(value);
+    setPage('');
+  };
   const sort = order === '' ? usual : { column: order.replace(/^-/, ''), descending: order.startsWith('-') };
   const rows = arrange(body, { ...newListState(sort), filter: parseFilter(filter) });
   const pages = Math.ceil(rows.length / pageRows);
@@ -51,7 +58,7 @@ export function Table({ label, body, sort: usual, titles = {}, cells = {} }: Tab
   const columns = body.columns.flatMap(({ title, from = 0, align }, index) => {
     if (from > terminalWidth || cells[title] === null) return [];
     const style = proseColumns.has(title) ? 'prose' : index > 0 ? align : undefined;
-    const direction = sort?.descending === true ? 'descending' : 'ascending';
+    const direction = (sort?.descending === true) === (title === agesAsTimes) ? 'ascending' : 'descending';
     return [
       {
         title,
@@ -73,7 +80,7 @@ export function Table({ label, body, sort: usual, titles = {}, cells = {} }: Tab
           aria-label={`Filter ${label}`}
           placeholder="Filter: text, !not, -l key=value"
           value={filter}
-          onInput={(event) => setFilter(event.currentTarget.value)}
+          onInput={(event) => rearrange(setFilter, event.currentTarget.value)}
         />
       </header>
       {rows.length === 0 ? (
@@ -85,7 +92,11 @@ export function Table({ label, body, sort: usual, titles = {}, cells = {} }: Tab
               <tr>
                 {columns.map(({ title, name, style, sorted }) => (
                   <th scope="col" class={style} aria-sort={sorted}>
-                    <button onClick={() => setOrder(sorted === 'ascending' ? `-${title}` : title)}>
+                    <button
+                      onClick={() =>
+                        rearrange(setOrder, sort?.column === title && !sort.descending ? `-${title}` : title)
+                      }
+                    >
                       {name}
                     </button>
                   </th>

@@ -1,4 +1,4 @@
-// The result of the last action. A success goes away by itself; a failure stays until it is dismissed or replaced.
+// The result of the last action. A failure stays until it is dismissed or replaced; other messages go away by themselves.
 
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -16,8 +16,9 @@ const dismiss = (): void => toast.set(undefined);
 
 export function Toast(): VNode {
   const shown = useSignal(toast);
+  const isFailure = shown?.tone === 'warn' || shown?.tone === 'bad';
   useEffect(() => {
-    const timer = shown?.tone === 'good' ? setTimeout(dismiss, successMs) : undefined;
+    const timer = isFailure ? undefined : setTimeout(dismiss, successMs);
     return () => clearTimeout(timer);
   }, [shown]);
   useEffect(() => dismiss, []);
@@ -25,7 +26,7 @@ export function Toast(): VNode {
     <div aria-live="polite">
       {shown !== undefined && (
         <p class="card toast">
-          <Icon name={shown.tone === 'good' ? 'check' : 'alert'} tone={shown.tone} />
+          <Icon name={isFailure ? 'alert' : 'check'} tone={shown.tone} />
           {capitalized(printable(shown.text))}
           <button class="quiet" aria-label="Dismiss" onClick={dismiss}>
             <Icon name="cross" />

@@ -1,5 +1,5 @@
 // The terminal UI's description of an object, as panels. Its fields start with a span in the tone `title`, and each further section with a
-// heading after an empty line.
+// heading after an empty line. A plugin has YAML instead of fields.
 
 import type { VNode } from 'preact';
 import { printable } from '../../src/cli/text.ts';
@@ -46,12 +46,7 @@ export function Details({ subject }: About): VNode {
   return (
     <div class="cards wide">
       <Panel title="Details">
-        <dl class="facts">
-          {localized(fields).map(([name, ...value]) => [
-            name?.text.trim() && <dt>{printable(name.text)}</dt>,
-            <dd>{spans(value)}</dd>,
-          ])}
-        </dl>
+        {fields[0]?.[0]?.tone === 'title' ? <Fields fields={fields} /> : <Code lines={fields} />}
       </Panel>
       {conditions.length > 0 && <Conditions conditions={conditions} />}
       {sections.map(([heading = [], ...lines]) => {
@@ -67,6 +62,15 @@ export function Details({ subject }: About): VNode {
     </div>
   );
 }
+
+const Fields = ({ fields }: { readonly fields: readonly Line[] }): VNode => (
+  <dl class="facts">
+    {localized(fields).map(([name, ...value]) => [
+      name?.text.trim() && <dt>{printable(name.text)}</dt>,
+      <dd>{spans(value)}</dd>,
+    ])}
+  </dl>
+);
 
 const Conditions = ({ conditions }: { readonly conditions: readonly Condition[] }): VNode => (
   <Panel title="Conditions">

@@ -55,11 +55,12 @@ export function Events({ subject }: Partial<About>): VNode {
     <>
       <Timeline events={eventsOf(context).toSorted(latestFirst)} />
       <Table
-        label="All events"
+        label={subject ? 'Events' : 'All events'}
         body={eventsView.body(context)}
         sort={eventsView.sort}
         cells={cells}
         titles={{ LAST: 'Time' }}
+        agesAsTimes="LAST"
       />
     </>
   );

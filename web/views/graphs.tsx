@@ -13,6 +13,7 @@ import type { Graph, Mark } from '../ui/chart.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { isDeployment } from './events.tsx';
 import type { About } from './lists.tsx';
+import { ReplicaHistories } from './replica-histories.ts';
 
 interface Usage {
   readonly graphs: readonly Graph[];
@@ -22,6 +23,8 @@ interface Usage {
 }
 
 const Chart = lazy(async () => (await import('../ui/chart.tsx')).Chart);
+
+const histories = new ReplicaHistories();
 
 const sum = (a: number, b: number): number => a + b;
 
@@ -48,34 +51,20 @@ async function ofNode({ name }: Ref): Promise<Usage> {
 
 async function ofReplicas(subject: Ref): Promise<Usage> {
   const service = serviceOf(store.world, subject) ?? '';
-  const [{ replicas, stepSeconds }, revisions] = await Promise.all([
-    client.serviceUsage(service),
-    client.revisions(service),
-  ]);
-  const own = replicas.filter(({ assignment }) => subject.kind === 'Service' || assignment === subject.name);
-  const lag = combined(
-    own.map((one) => one.eventLoopLagMs ?? []),
-    Math.max,
-  );
+  const [usage, revisions] = await Promise.all([client.serviceUsage(service), client.revisions(service)]);
+  const endMs = store.wallMs;
+  histories.add(service, usage, endMs);
+  const only = subject.kind === 'Assignment' ? subject.name : undefined;
+  const lag = combined(histories.series('eventLoopLagMs', only), Math.max);
   return {
-    stepSeconds,
-    endMs: store.wallMs,
+    stepSeconds: usage.stepSeconds,
+    endMs,
     marks: revisions.items.map(({ time, revision }) => ({ wallMs: Date.parse(time), label: `r${revision}` })),
     graphs: [
-      {
-        title: 'CPU cores',
-        series: combined(
-          own.map((one) => one.cpu),
-          sum,
-        ),
-        format: coresOf,
-      },
+      { title: 'CPU cores', series: combined(histories.series('cpu', only), sum), format: coresOf },
       {
         title: 'Memory',
-        series: combined(
-          own.map((one) => one.memory),
-          sum,
-        ),
+        series: combined(histories.series('memory', only), sum),
         format: bytesOf,
         isBytes: true,
       },

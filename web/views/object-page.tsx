@@ -37,9 +37,7 @@ interface Tab {
 }
 
 const find = (subject: Ref): object | undefined =>
-  subject.kind === 'Peer'
-    ? store.world.cluster?.peers.find(({ id }) => id === subject.name)
-    : objectOf(store.world, subject);
+  subject.kind === 'Peer' ? store.peer(subject.name) : objectOf(store.world, subject);
 
 const Manifest = lazy(async () => (await import('./manifest.tsx')).Manifest);
 const Yaml = ({ subject }: About): VNode => (
@@ -47,16 +45,9 @@ const Yaml = ({ subject }: About): VNode => (
     <Code lines={yamlLines(find(subject))} />
   </div>
 );
+/** Logs and the terminal render by themselves, and not for each frame of the store. */
 const LogsOf = ({ subject }: About): VNode =>
-  useMemo(
-    () =>
-      subject.kind === 'Run' ? (
-        <Logs run={subject.name} />
-      ) : (
-        <Logs service={subject.kind === 'Job' ? refText(subject) : subject.name} />
-      ),
-    [],
-  );
+  useMemo(() => <Logs source={subject.kind === 'Service' ? subject.name : refText(subject)} />, []);
 
 function Exec({ subject }: About): VNode {
   const running = store.world
