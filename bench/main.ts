@@ -34,7 +34,7 @@ const benches: Readonly<Record<string, { readonly usage: string; readonly run: (
     usage: 'agents [RUNS] [NODES]',
     run: () => benchAgents(count(3), process.argv[4] === undefined ? [10, 100, 500] : [count(0, 4)]),
   },
-  api: { usage: 'api [VALUES OF EACH KEY]', run: () => benchApi(count(3)) },
+  api: { usage: 'api [VALUES OF EACH KEY] [ROUNDS]', run: () => benchApi(count(3), count(1, 4)) },
   'catch-up': {
     usage: 'catch-up [MEGABYTES] [SECONDS BETWEEN HAND-OVERS]',
     run: () => benchCatchUp(count(160), count(0, 4)),
