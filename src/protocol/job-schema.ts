@@ -33,7 +33,9 @@ export const jobShape = {
     .min(0)
     .max(jobLimits.retriesMax)
     .optional()
-    .describe('Further attempts after one that failed, or whose result is unknown. Absent: 0.'),
+    .describe(
+      "Further attempts after one that failed, or whose result is unknown. Absent: 0, or those of a queue's message.",
+    ),
   timeoutSeconds: seconds.optional().describe('An attempt that takes longer is stopped, and fails.'),
   parallel: z
     .int()

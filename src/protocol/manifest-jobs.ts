@@ -69,9 +69,11 @@ export function jobIssues(job: Raw): readonly RuleIssue[] {
 
 /** Of the fields of `job` those that services do not have, unless they are at their defaults. */
 export function storedJobFields(job: OwnFields): OwnFields {
-  const { schedule, overlap, after = [] } = job;
+  const { schedule, overlap, after = [], triggers = [] } = job;
   const defaults: Raw = {
     ...jobDefaults,
+    // Without `retries`, those of each message count.
+    ...(triggers.some((trigger) => 'queue' in trigger) && { retries: undefined }),
     overlap: overlapOf({ schedule }),
     onIsolation: isolationOf({ schedule, overlap }),
   };

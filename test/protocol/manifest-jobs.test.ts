@@ -55,6 +55,11 @@ test('defaults are not stored', () => {
   expect(parsed({ overlap: 'allow', onIsolation: 'keep' })).toEqual(parsed({}));
 });
 
+test('a job with a queue keeps retries: 0, which differs from the retries of a message', () => {
+  const triggers = [{ queue: 'mail' }];
+  expect(parsed({ triggers, retries: 0 })).not.toEqual(parsed({ triggers }));
+});
+
 test('a rare date is a valid schedule', () => {
   expect(issuesOf({ schedule: '0 0 29 2 +MON' })).toBe('none');
 });
