@@ -20,7 +20,7 @@ import { DirectConnection, type DirectServer } from './connection.ts';
 import type { PlainRequest } from './plain-request.ts';
 import { DirectReply } from './reply.ts';
 
-export interface DirectGuards {
+interface DirectGuards {
   /** False for a request that is refused before any route sees it. */
   isServed(head: RequestHead): boolean;
   /** Counts the request against its client, and checks its caller. Throws or rejects with the refusal. */
