@@ -5,13 +5,22 @@ import { ProblemError } from '../src/client/problem.ts';
 import { type ErrorCode, messageOf } from '../src/lib/errors.ts';
 import { errorMeanings } from '../src/protocol/error-meanings.ts';
 
-const again = 'Do it again in a moment.';
-const whoIsThere = 'Who is there: :raft.';
-const changed = 'Look at it again, and decide anew: d.';
-const perhapsDone = 'It may have been done: look (d) before you do it again.';
+type Screen = 'terminal' | 'page';
+type Advice = Readonly<Record<Screen, string>>;
+
+const again: Advice = { terminal: 'Do it again in a moment.', page: 'Try again in a moment.' };
+const whoIsThere: Advice = { terminal: 'Who is there: :raft.', page: 'The Cluster page shows the peers.' };
+const changed: Advice = {
+  terminal: 'Look at it again, and decide anew: d.',
+  page: 'Check its current state first.',
+};
+const perhapsDone: Advice = {
+  terminal: 'It may have been done: look (d) before you do it again.',
+  page: 'It may have been applied: check before you try again.',
+};
 
 /** Without an entry what happened says it all. */
-const ways: Readonly<Partial<Record<ErrorCode, string>>> = {
+const ways: Readonly<Partial<Record<ErrorCode, Advice>>> = {
   TIMEOUT: again,
   BUSY: again,
   RATE_LIMITED: again,
@@ -25,10 +34,10 @@ const ways: Readonly<Partial<Record<ErrorCode, string>>> = {
 
 const nothingApplied = 'Nothing was applied.';
 
-export function failureText(error: unknown): string {
+export function failureText(error: unknown, screen: Screen = 'terminal'): string {
   if (!(error instanceof ProblemError) || !Object.hasOwn(errorMeanings, error.code)) return messageOf(error);
   const { code, detail, help } = error;
-  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', ways[code] ?? ''];
+  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', ways[code]?.[screen] ?? ''];
   const told = parts.filter((part) => part !== '');
   return told.map((part, i) => (i < told.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');
 }

@@ -22,3 +22,9 @@ test('what a later peer says, or nobody did, is told as it is', () => {
   expect(failureText(problem('TEAPOT' as ErrorCode, 'No coffee.', 'Take tea.'))).toBe('No coffee. Take tea.');
   expect(failureText(new OrionError('UNREACHABLE', 'No peer answered'))).toBe('No peer answered');
 });
+
+test('a page gives no advice about keys of the terminal', () => {
+  expect(failureText(problem('NO_LEADER', 'No leader', ''), 'page')).toBe(
+    'No leader. The Cluster page shows the peers.',
+  );
+});

@@ -19,7 +19,9 @@ export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
       (error: unknown) => {
         if (!isWanted) return;
         const isOutage = isOrionError(error, 'UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
-        setAnswer((last) => (isOutage && valueOf(last) !== undefined ? last : { error: failureText(error) }));
+        setAnswer((last) =>
+          isOutage && valueOf(last) !== undefined ? last : { error: failureText(error, 'page') },
+        );
       },
     );
     return () => void (isWanted = false);

@@ -25,7 +25,7 @@ export const eventsView: View = {
   },
 };
 
-/** About one object: its own, and a service's replicas'. */
+/** About one object: its own, and those of a service's replicas, former ones too. */
 export function eventsOf({ world, subject }: Pick<ViewContext, 'world' | 'subject'>): readonly Event[] {
   const all = [...world.events.values()];
   if (subject === undefined) return all;
@@ -33,7 +33,11 @@ export function eventsOf({ world, subject }: Pick<ViewContext, 'world' | 'subjec
   if (subject.kind === 'Service') {
     for (const replica of world.assignmentsOfService(subject.name)) names.add(replica.metadata.name);
   }
-  return all.filter(({ spec }) => names.has(spec.regarding.name));
+  const isOfFormerReplica = ({ kind, name }: Event['spec']['regarding']): boolean =>
+    subject.kind === 'Service' &&
+    kind === 'Assignment' &&
+    /^(.+)-\d+-[0-9a-z]+$/.exec(name)?.[1] === subject.name;
+  return all.filter(({ spec }) => names.has(spec.regarding.name) || isOfFormerReplica(spec.regarding));
 }
 
 export const latestFirst = (a: Event, b: Event): number => (a.status.lastSeen < b.status.lastSeen ? 1 : -1);
