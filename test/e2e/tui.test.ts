@@ -219,8 +219,11 @@ describe.skipIf(!canDraw)('the screen', () => {
     const screen = open({ args: '--read-only --ascii', env: { NO_COLOR: '1' } });
     await screen.shows('read-only');
     screen.keys('4');
-    const row = await screen.shows('PEER');
-    screen.click({ x: row.indexOf('ROLE'), y: screen.text().split('\n').indexOf(row) });
+    await screen.shows('Raft [3]');
+    await screen.shows('follower'); // The columns move when the rows arrive.
+    const lines = screen.text().split('\n');
+    const y = lines.findIndex((line) => line.includes('ROLE'));
+    screen.click({ x: lines[y]?.indexOf('ROLE') ?? -1, y });
     await screen.shows('ROLE^');
     screen.keys('T');
     await screen.shows('transfer: this screen is read-only');
