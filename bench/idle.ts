@@ -54,13 +54,17 @@ async function measure(
   { build, mode, cluster }: Measured,
   startedMiB: ReadonlyMap<number, number>,
 ): Promise<Row[]> {
+  const leader = await cluster.leader();
   const peers = cluster.peers.map((peer) => ({ pid: peer.pid, before: processorUse(peer.pid) }));
   const beganMs = performance.now();
   await sleep(measuredMs);
   const seconds = (performance.now() - beganMs) / 1_000;
-  const figures = peers.map(({ pid, before }) => {
+  return peers.map(({ pid, before }) => {
     const after = processorUse(pid);
     return {
+      build,
+      mode,
+      role: pid === leader.pid ? 'leader' : 'follower',
       startedMiB: Math.round(startedMiB.get(pid) ?? NaN),
       residentMiB: Math.round(memoryMiB(pid)),
       privateMiB: Math.round(memoryMiB(pid, 'RssAnon')),
@@ -68,8 +72,6 @@ async function measure(
       wakeUpsPerSecond: Math.round((after.wakeUps - before.wakeUps) / seconds),
     };
   });
-  const leader = cluster.peers.indexOf(await cluster.leader());
-  return figures.map((one, at) => ({ build, mode, role: at === leader ? 'leader' : 'follower', ...one }));
 }
 
 function print(rows: readonly Row[]): void {

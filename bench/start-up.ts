@@ -84,8 +84,14 @@ async function measureRestarts(clusters: ReadonlyMap<string, Cluster>, objects: 
   return [...clusters.keys()].map((build) => {
     const of = (figure: keyof Figures): number =>
       median(all.filter((row) => row.build === build).map((row) => row[figure]));
-    const times = { listensMs: of('listensMs'), readyMs: of('readyMs'), processorMs: of('processorMs') };
-    return { build, objects, ...times, peakMiB: of('peakMiB') };
+    return {
+      build,
+      objects,
+      listensMs: of('listensMs'),
+      readyMs: of('readyMs'),
+      processorMs: of('processorMs'),
+      peakMiB: of('peakMiB'),
+    };
   });
 }
 

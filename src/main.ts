@@ -4,9 +4,10 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type * as programs from './programs.ts';
 
 const bundle = new URL('../bundle/programs.js', import.meta.url);
 const { main } = existsSync(bundle)
-  ? ((await import(bundle.href)) as typeof import('./programs.ts'))
+  ? ((await import(bundle.href)) as typeof programs)
   : await import('./programs.ts');
 await main(fileURLToPath(import.meta.url));
