@@ -1,7 +1,7 @@
 // A connection: one TCP socket that carries frames both ways.
 // Owns: the socket, its decoder and its bound. Does not own: what the frames mean, or when to dial again.
 // C1. Bytes wait only up to the bound given with each frame; beyond it the frame is dropped, whoever does not read.
-// C2. Frames sent in one turn of the event loop leave in one write.
+// C2. Frames sent in one turn of the event loop leave in one write, unless one is urgent.
 // C3. `onEnd` is called exactly once, and no frame is handed over after it.
 // C4. A connection that is not established within `limits.dialMs` ends by itself.
 
@@ -46,10 +46,13 @@ export class Connection {
     return isEncrypted(this.#socket);
   }
 
-  /** False, and nothing is sent, when `queueBytesMax` would be exceeded or the connection has ended. */
-  send(frame: Uint8Array, queueBytesMax: number): boolean {
+  /**
+   * False, and nothing is sent, when `queueBytesMax` would be exceeded or the connection has ended. `isUrgent`: it does not wait for
+   * the rest of this turn, unless frames before it do.
+   */
+  send(frame: Uint8Array, queueBytesMax: number, isUrgent = false): boolean {
     if (this.#ended || this.#socket.writableLength + frame.length > queueBytesMax) return false;
-    if (!this.#corked) {
+    if (!this.#corked && !isUrgent) {
       this.#corked = true;
       this.#socket.cork();
       process.nextTick(() => {

@@ -1,5 +1,6 @@
 // Frames: how values stand in the byte stream between two peers.
-// `u32 length | u32 complement of length | u32 crc32 of payload | payload`, big-endian; the payload is one msgpack value.
+// `u32 length | u32 complement of length | u32 crc32 of payload | payload`, big-endian; the payload is one msgpack value,
+// or raw bytes that begin with a mark (compact.ts).
 // F1. A frame above `limits.frameBytesMax` is refused by its header: nothing is allocated for it.
 // F2. No flipped bit passes, and none in a length makes the reader wait for bytes that never come: that is what the
 //     complement is for.
@@ -18,7 +19,21 @@ const packr = new Packr({ useRecords: false });
 
 /** The bytes of one frame. The value must fit `limits.frameBytesMax`. */
 export function encodeFrame(value: unknown): Uint8Array {
-  const frame = pack(packr, value, headerBytes);
+  return sealFrame(pack(packr, value, headerBytes));
+}
+
+/** No msgpack value begins with it. */
+const rawMark = 0xc1;
+
+/** A frame with a raw payload. The caller fills the bytes behind the mark, and seals it. */
+export function rawFrame(payloadBytes: number): Buffer {
+  const frame = Buffer.allocUnsafeSlow(headerBytes + payloadBytes);
+  frame[headerBytes] = rawMark;
+  return frame;
+}
+
+/** Writes the header. */
+export function sealFrame(frame: Buffer): Buffer {
   const length = frame.length - headerBytes;
   assert(length <= limits.frameBytesMax, 'whatever is sent to a peer fits a frame');
   frame.writeUInt32BE(length, 0);
@@ -96,7 +111,9 @@ export class FrameDecoder {
   }
 }
 
-function decodePayload({ buffer, byteOffset, length }: Buffer): Decoded {
+function decodePayload(payload: Buffer): Decoded {
+  if (payload[0] === rawMark) return { kind: 'frame', value: payload };
+  const { buffer, byteOffset, length } = payload;
   try {
     // Not a Buffer, so that bytes inside the value are plain Uint8Arrays, as they were on the other side.
     return { kind: 'frame', value: packr.unpack(new Uint8Array(buffer, byteOffset, length)) };

@@ -10,11 +10,12 @@ import { asFields, isCount, isFlag, isText, parseIdentity } from './shapes.ts';
 /**
  * Protocol versions that this build speaks. Each side announces its own; a link speaks the highest that both know.
  * 4: the first release, which ends a link over a message that it does not know. 5: alarms of the kinds `outdated` and `archives`; unknown kinds of
- * messages and alarms are ignored. 6: detours. 7: packed entries.
+ * messages and alarms are ignored. 6: detours. 7: compact Raft messages.
  */
 export const protocol = { min: 4, max: 7 } as const;
 
 export const hasDetours = (version: number): boolean => version >= 6;
+export const hasCompactMessages = (version: number): boolean => version >= 7;
 
 /** The version that a link speaks with the side that sent `hello`. */
 export const commonProtocol = ({ protocol: theirs }: Hello): number => Math.min(theirs.max, protocol.max);

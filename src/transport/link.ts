@@ -11,10 +11,11 @@ import { unreachable } from '../lib/assert.ts';
 import type { Clock } from '../lib/clock.ts';
 import { limits } from '../lib/limits.ts';
 import type { PeerIdentity, PeerMessage } from '../peer/ports.ts';
+import { compactFrame, parseCompact } from './compact.ts';
 import type { Connection, EndedBy } from './connection.ts';
 import { Detours } from './detours.ts';
 import { encodeFrame } from './frames.ts';
-import { hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
+import { hasCompactMessages, hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
 import { asFields } from './shapes.ts';
 import { inProtocol, parsePeerMessage } from './wire.ts';
 
@@ -81,14 +82,23 @@ export class Link {
   /** Queued, or dropped and false. */
   send(message: PeerMessage): boolean {
     const purpose = purposeOf(message);
-    const frame = encodeFrame(inProtocol(message, this.#options.protocol));
-    const isQueued = this.#options.connections[purpose].send(frame, queueBytesMax[purpose]);
+    const frame = this.#compact(message) ?? encodeFrame(inProtocol(message, this.#options.protocol));
+    const isUrgent = message.kind === 'raft'; // the core makes batches of its own, and applies entries next
+    const isQueued = this.#options.connections[purpose].send(frame, queueBytesMax[purpose], isUrgent);
     if (isQueued) this.#detours?.onSent(purpose, frame);
     return isQueued;
   }
 
   close(reason: string): void {
     this.#close(reason, 'us');
+  }
+
+  #compact(message: PeerMessage): Uint8Array | undefined {
+    if (message.kind !== 'raft' || !hasCompactMessages(this.#options.protocol)) return undefined;
+    const { from, to } = message.message;
+    return from === this.#options.self && to === this.identity.storeId
+      ? compactFrame(message.message)
+      : undefined;
   }
 
   #close(reason: string, by: EndedBy): void {
@@ -102,7 +112,7 @@ export class Link {
 
   #onFrame(value: unknown): void {
     if (asFields(value)?.['kind'] === 'ping') return;
-    const message = parsePeerMessage(value);
+    const message = value instanceof Uint8Array ? this.#expanded(value) : parsePeerMessage(value);
     if (message === undefined) return this.close('sent something that is no message');
     if (message === 'unknown') return; // of a later version
     if (message.kind === 'raft') {
@@ -112,6 +122,11 @@ export class Link {
       }
     }
     this.#options.onMessage(message);
+  }
+
+  #expanded(bytes: Uint8Array): PeerMessage | undefined {
+    const message = parseCompact(bytes, this.identity.storeId, this.#options.self);
+    return message && { kind: 'raft', message };
   }
 
   #pingLater(): void {

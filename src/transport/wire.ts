@@ -3,7 +3,6 @@
 // W1. A value that passes holds everything its type promises; one that does not is `undefined`, never an exception.
 
 import type { Alarm, CallAnswer, ForwardAnswer, PeerMessage } from '../peer/ports.ts';
-import { packEntries, unpackEntries } from './packed-entries.ts';
 import { isRaftMessage } from './raft-wire.ts';
 import {
   asFields,
@@ -15,9 +14,6 @@ import {
   isSnapshot,
   isText,
 } from './shapes.ts';
-
-/** From this protocol version on, commands are sent packed. */
-const packedProtocol = 7;
 
 /** By kind, the protocol version (handshake.ts) from which on it may be sent. */
 const alarmKinds: Readonly<Record<Alarm['kind'], number>> = {
@@ -35,7 +31,6 @@ const alarmKinds: Readonly<Record<Alarm['kind'], number>> = {
  */
 export function parsePeerMessage(value: unknown): PeerMessage | 'unknown' | undefined {
   const it = asFields(value);
-  if (it?.['kind'] === 'append') return parseAppend(it);
   const isMessage = it === undefined ? false : isPeerMessage(it);
   if (isMessage === 'unknown') return isMessage;
   if (!isMessage) return undefined;
@@ -45,23 +40,9 @@ export function parsePeerMessage(value: unknown): PeerMessage | 'unknown' | unde
 }
 
 /** The message as a peer of that protocol version understands it. */
-export function inProtocol(message: PeerMessage, protocol: number): object {
-  if (message.kind === 'raft' && message.message.kind === 'appendRequest' && protocol >= packedProtocol) {
-    const { from, to, term, previousIndex, previousTerm, commit } = message.message;
-    const entries = packEntries(message.message.entries);
-    if (entries !== undefined)
-      return { kind: 'append', from, to, term, previousIndex, previousTerm, commit, entries };
-  }
+export function inProtocol(message: PeerMessage, protocol: number): PeerMessage {
   if (message.kind !== 'alarms') return message;
   return { kind: 'alarms', alarms: message.alarms.filter(({ kind }) => alarmKinds[kind] <= protocol) };
-}
-
-/** An append with packed entries. */
-function parseAppend(it: Fields): PeerMessage | undefined {
-  const { from, to, term, previousIndex, previousTerm, commit, entries: bytes } = it;
-  const entries = isBytes(bytes) && isCount(previousIndex) ? unpackEntries(bytes, previousIndex) : undefined;
-  const message = { kind: 'appendRequest', from, to, term, previousIndex, previousTerm, entries, commit };
-  return isRaftMessage(message) ? ({ kind: 'raft', message } as PeerMessage) : undefined;
 }
 
 function isPeerMessage(it: Fields): boolean | 'unknown' {

@@ -2,11 +2,16 @@
 
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { parseCompact } from '../../src/transport/compact.ts';
 import { encodeFrame, FrameDecoder } from '../../src/transport/frames.ts';
 import { protocol, purposes } from '../../src/transport/handshake.ts';
 import type { PeerMessage } from '../../src/peer/ports.ts';
-import { parsePeerMessage } from '../../src/transport/wire.ts';
-import { append, heartbeat, once, portsFor, received, TestPeer } from './rig.ts';
+import { append, heartbeat, once, portsFor, received, storeOf, TestPeer } from './rig.ts';
+
+const expanded = (bytes: Uint8Array): object => ({
+  kind: 'raft',
+  message: parseCompact(bytes, storeOf('b'), storeOf('a')),
+});
 
 /** One connection of a dialler driven by hand. */
 class Wire {
@@ -22,7 +27,7 @@ class Wire {
     this.#socket.on('data', (chunk: Buffer) => {
       decoder.push(chunk);
       for (let next = decoder.next(); next.kind === 'frame'; next = decoder.next())
-        this.#frames.push(next.value);
+        this.#frames.push(next.value instanceof Uint8Array ? expanded(next.value) : next.value);
       this.#wake();
     });
     this.#socket.on('close', () => {
@@ -112,7 +117,7 @@ test.each([
   b.send(a, heartbeat(b, a, 5));
   expect(await wires.get('control')?.next()).toEqual(heartbeat(b, a, 5));
   b.send(a, append(b, a, 1, 10));
-  expect(parsePeerMessage(await wires.get('data')?.next())).toEqual(append(b, a, 1, 10));
+  expect(await wires.get('data')?.next()).toEqual(append(b, a, 1, 10));
   const chunk: PeerMessage = {
     kind: 'snapshotChunk',
     transfer: 1,

@@ -53,10 +53,10 @@ test.each([
 test('a hello of a newer protocol is refused in words', async () => {
   const [, b] = (await linked('a', 'b')) as [TestPeer, TestPeer];
   const socket = bare(b);
-  socket.write(encodeFrame({ kind: 'hello', protocol: { min: 7, max: 9 }, purpose: 'control' }));
+  socket.write(encodeFrame({ kind: 'hello', protocol: { min: 98, max: 99 }, purpose: 'control' }));
   expect(await firstFrame(socket)).toMatchObject({
     kind: 'refused',
-    reason: expect.stringContaining('7 to 9'),
+    reason: expect.stringContaining('98 to 99'),
   });
   expect(b.of('refused')).toMatchObject([{ peerId: undefined, reason: expect.stringContaining('upgrade') }]);
 });
@@ -81,7 +81,7 @@ test('connections above the limit are dropped, and those below it still served',
   await Promise.all(sockets.map(connected));
   await closed(bare(b));
   const [first] = sockets as [Socket];
-  first.write(encodeFrame({ kind: 'hello', protocol: { min: 7, max: 9 } }));
+  first.write(encodeFrame({ kind: 'hello', protocol: { min: 98, max: 99 } }));
   expect(await firstFrame(first)).toMatchObject({ kind: 'refused' });
 });
 
