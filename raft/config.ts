@@ -26,8 +26,11 @@ export interface RaftConfig {
   readonly inflightMessagesMax: number;
   /** Entry bytes in flight to one follower. Default 8 MiB. */
   readonly inflightBytesMax: number;
-  /** Messages to one follower between two ticks that only tell it of a commit. Default 2. */
-  readonly commitNoticesMax: number;
+  /**
+   * Commits between two ticks that a follower is told of at once, and entries that it applies at once. Further ones wait for the next append, read or tick.
+   * Default 2.
+   */
+  readonly promptCommitsMax: number;
   /** Entries that a leader holds uncommitted or not applied; the next proposal is refused. Default 8,192. */
   readonly uncommittedMax: number;
   /** Entry bytes that a leader holds uncommitted or not applied. Default 32 MiB. */
@@ -36,7 +39,7 @@ export interface RaftConfig {
   readonly applyingMax: number;
   /** Reads that wait for a heartbeat round. Default 8,192. */
   readonly readsMax: number;
-  /** Bytes of entries kept in memory behind the last one; older ones are read from disk again. Default 16 MiB. */
+  /** Bytes of entries kept in memory behind the last one, at most; older ones are read from disk again. Default 16 MiB. */
   readonly cacheBytesMax: number;
 }
 
@@ -53,7 +56,7 @@ export const raftDefaults: RaftConfig = {
   appendBytesMax: 1 * MiB,
   inflightMessagesMax: 64,
   inflightBytesMax: 8 * MiB,
-  commitNoticesMax: 2,
+  promptCommitsMax: 2,
   uncommittedMax: 8_192,
   uncommittedBytesMax: 32 * MiB,
   applyingMax: 4_096,
@@ -76,6 +79,6 @@ export function assertRaftConfig(config: RaftConfig): void {
   assert(config.appendBytesMax <= config.inflightBytesMax, 'a window holds a message');
   assert(config.inflightMessagesMax > 0, 'a window holds a message');
   assert(config.uncommittedMax > 0 && config.uncommittedBytesMax > 0, 'a leader may hold a proposal');
-  assert(config.commitNoticesMax > 0, 'a commit is told by the next tick');
+  assert(config.promptCommitsMax > 0, 'a commit is told by the next tick');
   assert(config.applyingMax > 0 && config.readsMax > 0, 'queues hold at least one');
 }

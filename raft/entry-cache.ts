@@ -92,7 +92,7 @@ export class EntryCache {
       this.#head += 1;
     }
     const evicted = this.#entries.slice(head, this.#head);
-    if (this.#head > 1_024 && this.#head * 2 > this.#entries.length) {
+    if (this.#head > 64 && this.#head * 2 > this.#entries.length) {
       this.#entries = this.#entries.slice(this.#head);
       this.#head = 0;
     }

@@ -6,6 +6,7 @@
 // F3. At most `readsMax` reads wait.
 
 import type { Prng } from '../src/lib/prng.ts';
+import type { ApplyPace } from './apply-pace.ts';
 import type { Shared } from './shared.ts';
 import { asRequestId, type LogIndex, type RequestId, type StoreId } from './types.ts';
 
@@ -19,13 +20,15 @@ interface Asked {
 
 export class ForwardedReads {
   readonly #shared: Shared;
+  readonly #pace: Pick<ApplyPace, 'onNeeded'>;
   readonly #firstRequest: number;
   #requests = 0;
   #waiting: RequestId[] = [];
   readonly #asked = new Map<RequestId, Asked>();
   #count = 0;
 
-  constructor(shared: Shared, prng: Prng) {
+  constructor(shared: Shared, prng: Prng, pace: Pick<ApplyPace, 'onNeeded'>) {
+    this.#pace = pace;
     this.#shared = shared;
     this.#firstRequest = prng.next() * requestsOfRun;
   }
@@ -60,10 +63,10 @@ export class ForwardedReads {
     if (asked === undefined) return;
     this.#asked.delete(requestId);
     this.#count -= asked.reads.length;
-    if (index === undefined) this.#refuse(asked.reads);
-    else
-      for (const read of asked.reads)
-        this.#shared.outbox.answerRead({ kind: 'confirmed', requestId: read, index });
+    if (index === undefined) return this.#refuse(asked.reads);
+    this.#pace.onNeeded(index);
+    for (const read of asked.reads)
+      this.#shared.outbox.answerRead({ kind: 'confirmed', requestId: read, index });
   }
 
   /** Refuses what has waited too long (F2). */

@@ -17,7 +17,7 @@ import { type Reader, Reads } from './reads.ts';
 import { Replication } from './replication.ts';
 import { Rounds } from './rounds.ts';
 import type { Shared } from './shared.ts';
-import type { RaftStatus } from './status.ts';
+import type { MemberProgress, RaftStatus } from './status.ts';
 import { Transfer } from './transfer.ts';
 import {
   asIndex,
@@ -107,7 +107,9 @@ export class Leadership {
     const { self, log, timer } = this.#shared;
     const needs = asIndex(log.lastIndex + 1);
     const own = { kind: 'replicate', match: log.durable, needs, lastHeardMs: timer.now } as const;
-    return new Map([[self, own], ...this.#replication.progress]);
+    const progress = new Map<StoreId, MemberProgress>().set(self, own);
+    this.#replication.addProgressTo(progress);
+    return progress;
   }
 
   /** K5. */

@@ -16,6 +16,12 @@ import { entryBytes, EntryCache } from './entry-cache.ts';
 import { type TermRun, TermRuns } from './term-runs.ts';
 import { asIndex, type Entry, type LogBase, type LogIndex, type Snapshot, type Term } from './types.ts';
 
+/**
+ * Of applied entries, only a follower that lags needs any, and it can be sent them from disk. Entries that stay in memory for longer
+ * reach V8's old generation, which costs every write.
+ */
+const appliedBytesMax = 64 * 1024;
+
 export interface LogOptions {
   readonly base: Pick<LogBase, 'index' | 'time'>;
   readonly lastIndex: LogIndex;
@@ -290,5 +296,8 @@ export class Log {
     const upTo = asIndex(Math.min(this.#durable, this.#commit));
     for (const entry of this.#cache.evict({ upTo, bytesMax: this.#cacheBytesMax }))
       if (entry.index > this.#applied) this.#unappliedBytes -= entryBytes(entry);
+    const bytesMax = this.#unappliedBytes + appliedBytesMax;
+    if (this.#cache.bytes > bytesMax)
+      this.#cache.evict({ upTo: asIndex(Math.min(upTo, this.#applied)), bytesMax });
   }
 }

@@ -57,7 +57,15 @@ function idsOf(members: readonly Member[]): readonly StoreId[] {
   return ids;
 }
 
+/** Counts instead of sorting: there are few voters, and V8 allocates a kilobyte for each sort. */
 function reachedBy(voters: readonly StoreId[], valueOf: (voter: StoreId) => number): number {
-  const falling = voters.map(valueOf).sort((a, b) => b - a);
-  return present(falling[Math.floor(voters.length / 2)], 'a majority is not larger than the voters');
+  const values = voters.map(valueOf);
+  const majority = Math.floor(voters.length / 2) + 1;
+  let highest: number | undefined;
+  for (const value of values) {
+    let count = 0;
+    for (const other of values) if (other >= value) count += 1;
+    if (count >= majority && (highest === undefined || value > highest)) highest = value;
+  }
+  return present(highest, 'a majority is not larger than the voters');
 }

@@ -55,6 +55,7 @@
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import { Prng } from '../src/lib/prng.ts';
+import { ApplyPace } from './apply-pace.ts';
 import { assertRaftConfig, type RaftConfig } from './config.ts';
 import { Configurations, firstConfiguration } from './configurations.ts';
 import { Durability } from './durability.ts';
@@ -112,9 +113,12 @@ export interface RaftOptions {
   readonly applied: LogIndex;
 }
 
+const noProgress: RaftStatus['progress'] = new Map();
+
 export class Raft {
   readonly #shared: Shared;
   readonly #roles: Roles;
+  readonly #pace: ApplyPace;
   /** Entries that were loaded to be applied, until they are taken. */
   #loaded: readonly Entry[] = [];
 
@@ -144,7 +148,8 @@ export class Raft {
       outbox,
       promotable: undefined,
     };
-    this.#roles = new Roles(this.#shared, new ForwardedReads(this.#shared, prng));
+    this.#pace = new ApplyPace(this.#shared);
+    this.#roles = new Roles(this.#shared, new ForwardedReads(this.#shared, prng, this.#pace));
   }
 
   /** Takes one input. Throws only on a broken invariant, after which the core must not be used again. */
@@ -152,6 +157,7 @@ export class Raft {
     const { disk, durability, log } = this.#shared;
     switch (input.kind) {
       case 'tick':
+        this.#pace.onTick();
         return this.#roles.tick(input.now);
       case 'receive':
         return this.#roles.receive(input.message);
@@ -225,7 +231,7 @@ export class Raft {
       configuration: log.configurations.current,
       mayControl: controlUntilMs !== undefined,
       controlUntilMs,
-      progress: role.kind === 'leader' ? role.leadership.progress : new Map(),
+      progress: role.kind === 'leader' ? role.leadership.progress : noProgress,
       leaderHeardMs: role.kind === 'leader' ? undefined : timer.leaderHeardMs,
     };
   }
@@ -247,9 +253,17 @@ export class Raft {
     if (role.kind === 'leader') role.leadership.onSnapshotSent(storeId, index);
   }
 
-  #isApplyDue(): boolean {
-    const { log, loads, config } = this.#shared;
+  #applicable(): ReturnType<Log['applicable']> {
+    const { log, config } = this.#shared;
     const range = log.applicable(config.applyingMax);
+    return range !== undefined && this.#roles.role.kind === 'follower' && this.#pace.holds(range)
+      ? undefined
+      : range;
+  }
+
+  #isApplyDue(): boolean {
+    const { log, loads } = this.#shared;
+    const range = this.#applicable();
     if (range === undefined) return false;
     return range.from >= log.firstCached || !loads.isOutstanding({ kind: 'apply' });
   }
@@ -257,7 +271,7 @@ export class Raft {
   /** The entries to apply next, from memory or as they were loaded; asks for them when they are neither (R7). */
   #takeApply(): readonly Entry[] {
     const { log, loads, config } = this.#shared;
-    const range = log.applicable(config.applyingMax);
+    const range = this.#applicable();
     const loaded = this.#loaded;
     this.#loaded = [];
     if (range === undefined) return []; // a snapshot stands for what was loaded
@@ -268,6 +282,7 @@ export class Raft {
       loads.request({ kind: 'apply' }, { from: range.from, to, bytesMax });
     }
     log.hand(entries);
+    this.#pace.onHanded(entries.length);
     return entries;
   }
 }

@@ -3,7 +3,7 @@
 // (sending.ts), commit, heartbeat rounds, other terms.
 // S1. A member that leaves the cluster still gets the entry that removes it, and its commit, as long as it answers and needs no
 //     snapshot for that.
-// S2. A follower is told of a commit at once, up to `commitNoticesMax` times between two ticks. Beyond that the next append tells
+// S2. A follower is told of a commit at once, up to `promptCommitsMax` times between two ticks. Beyond that the next append tells
 //     it, or the next tick: a client that sends one write after the other would double the messages. Reads never wait for a tick.
 
 import { assert, present } from '../src/lib/assert.ts';
@@ -59,7 +59,7 @@ export class Replication {
         storeId,
         progress: probeFrom({ match: asIndex(0), next }),
         toldCommit: asIndex(0),
-        noticesLeft: this.#shared.config.commitNoticesMax,
+        noticesLeft: this.#shared.config.promptCommitsMax,
         lastHeardMs: undefined,
         loaded: [],
         full: false,
@@ -94,11 +94,11 @@ export class Replication {
     return this.#of(follower).progress.match;
   }
 
-  get progress(): readonly (readonly [StoreId, MemberProgress])[] {
-    return [...this.#followers.values()].map(({ storeId, progress: { kind, match, next }, lastHeardMs }) => {
-      const needs = kind === 'snapshot' ? next : asIndex(match + 1);
-      return [storeId, { kind, match, needs, lastHeardMs }];
-    });
+  addProgressTo(all: Map<StoreId, MemberProgress>): void {
+    for (const { storeId, progress, lastHeardMs } of this.#followers.values()) {
+      const { kind, match, next } = progress;
+      all.set(storeId, { kind, match, needs: kind === 'snapshot' ? next : asIndex(match + 1), lastHeardMs });
+    }
   }
 
   /** The part of it that counts: nothing, while its disk is impaired. */
@@ -202,7 +202,7 @@ export class Replication {
       if (this.#isGone(follower)) this.#followers.delete(follower.storeId);
       const progress = onTime(follower.progress, { ...time, lastHeardMs: follower.lastHeardMs });
       changed ||= progress !== follower.progress || follower.noticesLeft <= 0;
-      follower.noticesLeft = this.#shared.config.commitNoticesMax;
+      follower.noticesLeft = this.#shared.config.promptCommitsMax;
       follower.progress = progress;
     }
     return changed;

@@ -20,7 +20,7 @@ function commit(node: TestNode): number[] {
 
 /** A leader that has committed entry 5 within one tick, and has told of 3 and 4. */
 function busy(): TestNode {
-  const node = established({ config: { commitNoticesMax: 2 } });
+  const node = established({ config: { promptCommitsMax: 2 } });
   node.tick(1);
   expect([commit(node), commit(node), commit(node)]).toEqual([[3], [4], []]);
   return node;

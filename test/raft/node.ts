@@ -30,8 +30,8 @@ import {
   type StoreId,
 } from '../../raft/types.ts';
 
-/** Time stands still in most of these tests, so a notice of a commit must not wait for a tick. */
-export const config: RaftConfig = { ...raftDefaults, commitNoticesMax: Number.POSITIVE_INFINITY };
+/** Time stands still in most of these tests, so a commit must not wait for a tick. */
+export const config: RaftConfig = { ...raftDefaults, promptCommitsMax: Number.POSITIVE_INFINITY };
 
 /** Store ids as readable as a test wants them: `a`, `b`, … stand for themselves. */
 export const store = (name: string): StoreId => asStoreId(name);

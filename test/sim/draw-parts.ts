@@ -30,7 +30,7 @@ export function drawRaftConfig(prng: Prng): RaftConfig {
     appendBytesMax,
     inflightMessagesMax: pick(1, 4, 64),
     inflightBytesMax: Math.max(appendBytesMax, pick(256, 4_096, raftDefaults.inflightBytesMax)),
-    commitNoticesMax: appendBytesMax === 512 ? 1 : raftDefaults.commitNoticesMax,
+    promptCommitsMax: appendBytesMax === 512 ? 1 : raftDefaults.promptCommitsMax,
     uncommittedMax: pick(4, 64, 8_192),
     uncommittedBytesMax: pick(1_024, raftDefaults.uncommittedBytesMax),
     applyingMax: pick(1, 16, 4_096),

@@ -54,7 +54,7 @@ const config: RaftConfig = {
   appendBytesMax: 1_024,
   inflightMessagesMax: 4,
   inflightBytesMax: 4_096,
-  commitNoticesMax: Number.POSITIVE_INFINITY, // a notice that is held back is a lost message, and those are searched
+  promptCommitsMax: Number.POSITIVE_INFINITY, // a notice that is held back is a lost message, and those are searched
   uncommittedMax: 64,
   uncommittedBytesMax: 65_536,
   applyingMax: 64,
