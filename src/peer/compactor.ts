@@ -49,6 +49,7 @@ export class Compactor {
   #asked: LogIndex;
   #cut: Cut | undefined;
   #stopped = false;
+  #nextLookMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -83,16 +84,17 @@ export class Compactor {
 
   #maybeTell(status: RaftStatus): void {
     const { bounds, log, clock, tell } = this.#options;
-    if (this.#flushed <= this.#asked) return;
+    const nowMs = clock.monotonicMs();
+    if (this.#flushed <= this.#asked || nowMs < this.#nextLookMs) return;
     const upTo = cutUpTo(bounds, {
       status,
       flushed: this.#flushed,
       base: log.base,
       asked: this.#asked,
       bytes: log.stats().bytes,
-      nowMs: clock.monotonicMs(),
+      nowMs,
     });
-    if (upTo === undefined) return;
+    if (upTo === undefined) return void (this.#nextLookMs = nowMs + limits.tickMs); // a status comes with every batch
     this.#asked = upTo;
     this.#cut = { kind: 'told', upTo };
     tell(upTo);

@@ -99,8 +99,11 @@ export class SegmentWriter {
   }
 
   async #append(bytes: Uint8Array, firstIndex: LogIndex): Promise<{ segment: Segment; offset: number }> {
-    const active = await this.#segmentFor(bytes.length, firstIndex);
-    await this.#expectInPlace(active);
+    // Most writes await nothing before they start: the disk works while the caller applies entries.
+    let active = this.#active;
+    if (active === undefined || active.bytes + bytes.length > this.#segmentBytesMax)
+      active = await this.#begin(firstIndex);
+    if (this.#clock.monotonicMs() - this.#lookedMs >= limits.logInPlaceMs) await this.#expectInPlace(active);
     const offset = active.bytes;
     const before = this.#clock.monotonicMs();
     await active.file.write(bytes, offset);
@@ -111,16 +114,12 @@ export class SegmentWriter {
 
   /** W4. */
   async #expectInPlace({ segment, file }: Active): Promise<void> {
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#lookedMs < limits.logInPlaceMs) return;
-    this.#lookedMs = nowMs;
+    this.#lookedMs = this.#clock.monotonicMs();
     if (await file.isInPlace()) return;
     throw new Error(`${segment.path} was removed while it was in use, or something is mounted over it`);
   }
 
-  async #segmentFor(bytes: number, firstIndex: LogIndex): Promise<Active> {
-    if (this.#active !== undefined && this.#active.bytes + bytes <= this.#segmentBytesMax)
-      return this.#active;
+  async #begin(firstIndex: LogIndex): Promise<Active> {
     await this.close();
     this.#lastSequence += 1;
     const segment = nameSegment(this.#directory, this.#lastSequence, firstIndex);
