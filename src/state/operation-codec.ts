@@ -41,6 +41,10 @@ export function operationBundle(row: OperationRow): BundleRow {
   return { ...head, text: bundleText(head, recordOf(row, undefined)) };
 }
 
+/** The log index and the id of each operation in a bundle, oldest first. */
+export const idsIn = (bundle: BundleRow): readonly (readonly [index: number, id: string])[] =>
+  decodeBundle(bundle) as readonly [number, string][];
+
 /** The operations in a bundle, oldest first. */
 export function operationsIn(bundle: BundleRow): readonly OperationRow[] {
   const rows: OperationRow[] = [];

@@ -14,7 +14,7 @@ import { limits } from '../lib/limits.ts';
 import type { OperationRow } from '../protocol/records.ts';
 import { type BundleBounds, Bundles, defaultBundle } from './bundles.ts';
 import { IdIndex } from './id-index.ts';
-import { operationsIn, recordOf } from './operation-codec.ts';
+import { idsIn, operationsIn, recordOf } from './operation-codec.ts';
 import type { BundleRow } from './row.ts';
 
 export interface OperationBounds {
@@ -42,9 +42,8 @@ export class Operations {
     assert(this.size === 0, 'what is loaded comes first');
     for (const [position, row] of rows.entries()) {
       this.bundles.load(row);
-      const found = operationsIn(row);
-      for (const { id, index } of found) this.#ids.push(id, index);
-      if (position === rows.length - 1 && !this.bundles.isLastFull) this.#open = [...found];
+      for (const [index, id] of idsIn(row)) this.#ids.push(id, index);
+      if (position === rows.length - 1 && !this.bundles.isLastFull) this.#open = [...operationsIn(row)];
       yield;
     }
   }

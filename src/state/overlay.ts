@@ -234,7 +234,7 @@ export class Overlay {
       }
     }
     return {
-      changes,
+      changes: changes.slice(), // without spare capacity: the window keeps it
       level: this.#raisedLevel,
       revisions: this.#changedRevisions(),
       security: this.#security,

@@ -43,10 +43,11 @@ export class Table<T extends ObjectRow> implements TableView<T> {
     const isNew = !this.#rows.has(name);
     this.#rows.set(name, row);
     this.#list = undefined;
-    const at = this.#partOf(name);
+    const isLast = isNew && name > (this.#parts.at(-1)?.at(-1)?.metadata.name ?? name); // as all are when a state is loaded
+    const at = isLast ? this.#parts.length - 1 : this.#partOf(name);
     const part = this.#parts[at];
     if (part === undefined) return void this.#parts.push([row]);
-    const position = firstWhere(part, (one) => one.metadata.name >= name);
+    const position = isLast ? part.length : firstWhere(part, (one) => one.metadata.name >= name);
     if (isNew) part.splice(position, 0, row);
     else part[position] = row;
     if (part.length > partRowsMax) this.#parts.splice(at + 1, 0, part.splice(part.length >>> 1));
