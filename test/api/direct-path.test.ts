@@ -245,9 +245,22 @@ test('a client that sends nothing hears 408, and one that breaks off its body 40
 });
 
 test('an idle connection is closed', async () => {
-  const client = new Client((await watched({ keepAliveMs: 50 })).port);
+  const client = new Client((await watched({ answerStallMs: 200, keepAliveMs: 300 })).port);
   expect((await client.send(get('settings/motd')).answer()).status).toBe(200);
   await client.until(() => client.ended);
+});
+
+test('no request is served while a reply waits for its client', async () => {
+  const { port, peer } = await watched({ answerStallMs: 600_000 });
+  peer.write({ after: settingRow('large', 'x'.repeat(16_000_000), 3) });
+  const client = new Client(port).send(get('settings/large'));
+  client.socket.removeAllListeners('data').pause();
+  await once(client.socket, 'readable');
+  client.send(put('a', data));
+  await new Client(port).send(get('settings/motd')).answer();
+  expect(peer.proposed).toEqual([]);
+  client.socket.resume();
+  while (peer.proposed.length === 0) await turn();
 });
 
 test('a client that takes nothing of its answer is cut off', async () => {

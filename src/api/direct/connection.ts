@@ -21,11 +21,11 @@ export interface DirectServer {
 export class DirectConnection {
   readonly socket: Socket;
   readonly #server: DirectServer;
-  #phase: 'new' | 'serving' | 'idle' = 'new';
+  /** `idle`: the client has taken its reply, and has been silent for `answerStallMs` since. */
+  #phase: 'new' | 'serving' | 'answered' | 'idle' = 'new';
   /** A request whose body has not arrived in full. */
   #unfinished: Buffer | undefined;
   #timeoutMs = 0;
-  #isPaused = false;
 
   constructor(socket: Socket, server: DirectServer) {
     this.socket = socket;
@@ -41,24 +41,16 @@ export class DirectConnection {
     const { socket } = this;
     if (!socket.writable) return;
     socket.write(text);
-    if (socket.writableLength === 0) return this.#onTaken();
-    this.#setTimeout(this.#server.bounds.answerStallMs);
-    socket.write('', () => this.#onTaken());
-  }
-
-  #onTaken(): void {
-    this.#phase = 'idle';
-    this.#setTimeout(this.#server.bounds.keepAliveMs);
-    if (this.socket.readableEnded) this.socket.end();
-    if (!this.#isPaused) return;
-    this.#isPaused = false;
-    this.socket.resume();
+    this.#phase = 'answered';
+    if (socket.readableEnded) socket.end();
+    else if (socket.isPaused()) socket.resume();
   }
 
   readonly #onData = (chunk: Buffer): void => {
-    if (this.#phase === 'serving') {
-      this.#isPaused = true;
-      this.socket.pause().unshift(chunk); // C1
+    const { socket } = this;
+    if (this.#phase === 'serving' || socket.writableLength > 0) {
+      socket.pause().unshift(chunk); // C1
+      if (this.#phase !== 'serving') socket.write('', () => socket.resume());
       return;
     }
     const { bounds } = this.#server;
@@ -72,13 +64,17 @@ export class DirectConnection {
       return;
     }
     this.#phase = 'serving';
-    this.#setTimeout(bounds.keepAliveMs);
+    this.#setTimeout(bounds.answerStallMs);
     if (typeof request !== 'object' || !this.#server.serve(this, request, bytes)) this.#handOver(bytes);
   };
 
   readonly #onTimeout = (): void => {
-    if (this.#phase === 'new' || this.#unfinished !== undefined) this.#handOver(this.#unfinished);
-    else cut(this.socket);
+    if (this.#phase === 'new' || this.#unfinished !== undefined) return this.#handOver(this.#unfinished);
+    if (this.#phase !== 'answered' || this.socket.writableLength > 0) return cut(this.socket);
+    const { keepAliveMs, answerStallMs } = this.#server.bounds;
+    this.#phase = 'idle';
+    this.#timeoutMs = 0; // the timer has run out
+    this.#setTimeout(Math.max(1, keepAliveMs - answerStallMs));
   };
 
   /** A client that has closed its side still gets the reply to a complete request. */
