@@ -91,8 +91,8 @@ test('runs fail and are cancelled, and their logs live as long as they do', asyn
   await client.runJob('shell', { args: ['echo three'] });
   await reaches('shell-3', 'succeeded');
   await cluster.until(
-    'the first log is gone',
-    async () => (await output('job/shell')).join() === 'two,three',
+    'the log of the cancelled run is gone, and that of the last failure stays',
+    async () => (await output('job/shell')).join() === 'one,three',
   );
   await client.delete('jobs', 'shell');
   const folders = cluster.agents.map(({ dataDir }) => join(dataDir, 'logs/runs')).filter(existsSync);

@@ -109,8 +109,8 @@ export const electionMutations: readonly Mutation[] = [
     file: 'raft/quorum.ts',
     edits: [
       {
-        find: 'falling[Math.floor(voters.length / 2)]',
-        replace: 'falling[Math.floor(voters.length / 2) - 1]',
+        find: 'Math.floor(voters.length / 2) + 1',
+        replace: 'Math.floor(voters.length / 2)',
       },
     ],
   },
