@@ -60,6 +60,7 @@ async function bundle(): Promise<void> {
     logLevel: 'warn',
     publicDir: false,
     plugins: [keepPlaces, escapeWideCharacters],
+    resolve: { preserveSymlinks: true }, // the bundle is the same wherever node_modules is
     ssr: { noExternal: packages },
     build: {
       ssr: join(dist, 'src/programs.js'),
