@@ -244,5 +244,7 @@ function writeCount(bytes: Buffer, value: number, offset: number): void {
 }
 
 function readCount(bytes: Buffer, offset: number): number {
-  return bytes.readUInt32LE(offset) + bytes.readUInt32LE(offset + 4) * 2 ** 32;
+  const [low, high] = [bytes.readUInt32LE(offset), bytes.readUInt32LE(offset + 4)];
+  // The product would be a boxed number even if it is 0, and V8 would box every term and index that follows from it.
+  return high === 0 ? low : low + high * 2 ** 32;
 }
