@@ -2,7 +2,7 @@
 //
 //   systemctl daemon-reload | enable UNIT… | disable [--now] UNIT… | start|restart|stop UNIT… | is-active UNIT… | boot
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import {
   chownSync,
   existsSync,
@@ -76,23 +76,25 @@ function supervise(unit: string): void {
     (_, name: string) => variables.get(name) ?? '',
   );
   const [command = '', ...args] = line.split(' ');
+  let child: ChildProcess | undefined;
+  let isStopping = false;
   const run = (): void => {
     // CONTAINER_HOST: agents of tests never find the containers of this machine.
     const { PATH, CONTAINER_HOST = 'unix:///nowhere/engine.sock' } = process.env;
     const env = { PATH, CONTAINER_HOST, ...Object.fromEntries(variables) };
-    const child = spawn(command, args, { ...owner, env, cwd: '/', stdio: 'inherit' });
-    const end = (): void => {
-      child.off('exit', again);
-      child.once('exit', () => process.exit());
-      child.kill('SIGTERM');
-    };
-    const again = (): void => {
-      process.off('SIGTERM', end);
+    child = spawn(command, args, { ...owner, env, cwd: '/', stdio: 'inherit' });
+    child.once('exit', () => {
+      if (isStopping) process.exit();
+      child = undefined;
       setTimeout(run, Number(service.get('RestartSec')) * 1_000);
-    };
-    child.once('exit', again);
-    process.once('SIGTERM', end);
+    });
   };
+  // `stop` repeats its signal. As with systemd, the unit has stopped only once its process has ended.
+  process.on('SIGTERM', () => {
+    if (child === undefined) process.exit();
+    if (!isStopping) child.kill('SIGTERM');
+    isStopping = true;
+  });
   run();
 }
 
