@@ -4,8 +4,10 @@
 // F1. It ends when every rollout has ended: complete, or failed, or its service gone. One that failed is told at once, with
 //     the last lines that the replica wrote, while the others are followed on.
 // F2. Whoever stops watching stops nothing: a rollout goes on without us.
+// F3. The first service with ports makes the agents start their proxies, which may take longer than its replicas. Its rollout ends when
+//     they listen, so that the next line of a script reaches it.
 
-import type { Assignment } from '../protocol/objects.ts';
+import type { Assignment, Node } from '../protocol/objects.ts';
 import { type FailedReplica, type Rollout, rolloutOf } from '../protocol/rollout.ts';
 import type { Tone } from './colour.ts';
 import { objectName } from './kinds.ts';
@@ -65,8 +67,8 @@ export async function followRollouts(
   /** Services of which a failed replica was told. */
   const explained = new Set<string>();
   let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
-  for await (const objects of observe(client, ['Service', 'Assignment'], { signal, say })) {
-    rollouts = rolloutsIn(objects, names);
+  for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
+    rollouts = withProxies(rolloutsIn(objects, names), objects);
     for (const [name, rollout] of rollouts) {
       if (rollout === undefined || rollout.state === 'failed') failed.add(name);
       else if (rollout.state === 'complete') failed.delete(name);
@@ -118,6 +120,28 @@ function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<str
     }),
   );
 }
+
+// F3
+function withProxies(
+  rollouts: ReadonlyMap<string, Rollout | undefined>,
+  objects: Objects,
+): ReadonlyMap<string, Rollout | undefined> {
+  const starting = objects.of('Node').find(startsProxy);
+  if (starting === undefined) return rollouts;
+  const message = `the proxy of ${starting.metadata.name} does not listen yet`;
+  return new Map(
+    [...rollouts].map(([name, rollout]) => {
+      const isHeld = rollout?.state === 'complete' && objects.get('Service', name)?.spec.ports.length !== 0;
+      return [name, isHeld ? { ...rollout, state: 'progressing', message } : rollout];
+    }),
+  );
+}
+
+const startsProxy = ({ status: { state, capabilities, proxy } }: Node): boolean =>
+  state === 'ready' &&
+  capabilities?.includes('network') === true &&
+  proxy?.port === undefined &&
+  proxy?.problems === undefined;
 
 function lineOf(name: string, rollout: Rollout | undefined): LiveLine {
   const key = objectName('service', name);

@@ -5,7 +5,7 @@ import type { ObjectSource } from '../../src/cli/observe.ts';
 import { followRollouts } from '../../src/cli/rollout-follow.ts';
 import type { WatchUpdate } from '../../src/client/watch.ts';
 import type { Assignment, Condition, OrionObject, Service } from '../../src/protocol/objects.ts';
-import { assignment, service } from './objects.ts';
+import { assignment, node, service } from './objects.ts';
 
 const at = <T extends OrionObject>(object: T, resourceVersion: number): T => ({
   ...object,
@@ -95,6 +95,34 @@ test('a rollout is followed until it is complete', async () => {
     'service/hello revision 4: complete: 0/3 updated, 1 ready: it is Complete',
     '',
   ]);
+});
+
+test('the rollout of a service with ports ends when the proxies listen, or say why they cannot', async () => {
+  const done = rolling('hello', 'Complete', 9);
+  const withPorts = { ...done, spec: { ...done.spec, ports: [{ name: 'http' }] } };
+  const box = (name: string, version: number, status: object = {}) => {
+    const one = node(name, '10.0.0.1');
+    return at({ ...one, status: { ...one.status, capabilities: ['network'], ...status } }, version);
+  };
+  const others = [box('lost', 5, { state: 'down' }), box('old', 5, { capabilities: [] })];
+  const nodes = [...others, box('pi-1', 5), box('pi-2', 5)];
+  const { end, told } = await follow(
+    ['hello'],
+    [withPorts, ...nodes],
+    [
+      change(11, box('pi-1', 11, { proxy: { port: 8_060 } })),
+      change(12, box('pi-2', 12, { proxy: { problems: ['it does not run'] } })),
+    ],
+  );
+  expect(end).toBe('complete');
+  expect(told.split('\n').map((line) => line.replace(/.*ready: /, ''))).toEqual([
+    'the proxy of pi-1 does not listen yet',
+    'the proxy of pi-2 does not listen yet',
+    'it is Complete',
+    '',
+  ]);
+  const withoutPorts = { ...done, spec: { ...done.spec, ports: [] } };
+  expect((await follow(['hello'], [withoutPorts, ...nodes], [])).end).toBe('complete');
 });
 
 test('a failure is told once, with the last lines, while the others are followed to their end', async () => {
