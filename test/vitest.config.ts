@@ -1,7 +1,10 @@
+import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** End-to-end tests that `npm test` runs: the product's main promises, each in seconds. */
 const shortEndToEnd = ['cli-writes', 'dev', 'failover', 'output'].map((name) => `test/e2e/${name}.test.ts`);
@@ -33,9 +36,23 @@ const isolated = [
   'test/peer/{driver-ticks,endings}.test.ts',
 ];
 
+/**
+ * Long tests import the build, which their clusters run anyway. Node then loads those modules itself: vitest would transform them for
+ * each file, and turn every use of an import into a call of a getter, which slows the simulators.
+ */
+const importBuild: Plugin = {
+  name: 'import-build',
+  enforce: 'pre',
+  resolveId(source, importer) {
+    if (importer === undefined || !source.startsWith('.') || !source.endsWith('.ts')) return undefined;
+    const built = join(root, 'dist', relative(root, join(dirname(importer), source))).replace(/ts$/, 'js');
+    return existsSync(built) ? built : undefined;
+  },
+};
+
 // Every test belongs to exactly one project. Without `--project`, vitest finds a file in any of them.
 export default defineConfig({
-  root: fileURLToPath(new URL('..', import.meta.url)),
+  root,
   test: {
     projects: [
       {
@@ -55,7 +72,16 @@ export default defineConfig({
           exclude: [...ignored, ...long],
         },
       },
-      { extends: true, test: { name: 'long', include: long, exclude: ignored } },
+      {
+        extends: true,
+        plugins: [importBuild],
+        test: {
+          name: 'long',
+          include: long,
+          exclude: ignored,
+          server: { deps: { external: [/\/dist\/(?:src|raft|agent|tui|bench|test)\//] } },
+        },
+      },
     ],
     // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
     env: { CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}` },
