@@ -30,8 +30,9 @@ import { JobReconciler } from './job-reconciler.ts';
 import { Liveness } from './liveness.ts';
 import type { ControlCommand } from './plan.ts';
 import type { PluginScores } from './plugin-scores.ts';
-import { type Claim, type Reservation, SchedulingPass, type SchedulingView, Standings } from './scheduler.ts';
+import { type Claim, type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 import { reconcileService } from './service-reconciler.ts';
+import { Standings } from './standings.ts';
 
 export interface ControlOptions {
   readonly view: View;
@@ -56,6 +57,8 @@ interface Run {
   readonly wallMs: number;
   readonly liveness: Liveness;
   readonly queue: Set<string>;
+  /** Services whose priority is not the default (K8). */
+  readonly ranked: Set<string>;
   /** The creations of each service whose commands have not settled (K2). */
   readonly inFlight: Map<string, readonly Reservation[]>;
   commandsInFlight: number;
@@ -122,6 +125,11 @@ export class Control {
       wallMs,
       liveness: new Liveness({ monotonicMs: nowMs, wallMs }),
       queue: new Set(),
+      ranked: new Set(
+        [...this.#options.view.services.values()]
+          .filter((one) => priorityOf(one) !== 0)
+          .map(({ metadata }) => metadata.name),
+      ),
       inFlight: new Map(),
       commandsInFlight: 0,
       nodesInFlight: new Set(),
@@ -156,7 +164,11 @@ export class Control {
     this.#options.scores?.onChanges(changes);
     for (const { before, after } of changes) {
       const row = after ?? before;
-      if (row?.kind === 'Service') this.#enqueue(run, [row.metadata.name]);
+      if (row?.kind === 'Service') {
+        if (after === undefined || priorityOf(row) === 0) run.ranked.delete(row.metadata.name);
+        else run.ranked.add(row.metadata.name);
+        this.#enqueue(run, [row.metadata.name]);
+      }
       if (
         after?.kind === 'Service' &&
         isAvailable(after) &&
@@ -274,7 +286,7 @@ export class Control {
 
   #work(run: Run): void {
     if (run.commandsInFlight > limits.controlCommandsMax / 2) return; // K4: the next that settles wakes it
-    const names = this.#byPriority(run.queue);
+    const names = this.#byPriority(run);
     const endMs = this.#options.nowMs() + limits.controlTurnMs;
     const pass = this.#schedulingPass(run);
     for (const name of names) {
@@ -296,13 +308,10 @@ export class Control {
   }
 
   /** K8. */
-  #byPriority(queue: ReadonlySet<string>): Iterable<string> {
+  #byPriority({ queue, ranked }: Run): readonly string[] {
     const { services } = this.#options.view;
-    const priority = (name: string): number => priorityOf(services.get(name));
-    const names = [...queue];
-    return names.some((name) => priority(name) !== 0)
-      ? names.sort((a, b) => priority(b) - priority(a))
-      : names;
+    const priority = (name: string): number => (ranked.has(name) ? priorityOf(services.get(name)) : 0);
+    return ranked.size === 0 ? [...queue] : [...queue].sort((a, b) => priority(b) - priority(a));
   }
 
   #schedulingPass(run: Run): SchedulingPass {

@@ -29,7 +29,6 @@ import {
   misfit,
   ownFilters,
   type Room,
-  roomOf,
   roomWith,
   roomWithout,
 } from '../protocol/fit.ts';
@@ -38,6 +37,7 @@ import { isLive, priorityOf } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
 import type { PluginScores, Score } from './plugin-scores.ts';
 import { isLeaving } from './slots.ts';
+import { type Standing, Standings } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -60,16 +60,6 @@ export interface Reservation {
   readonly revision: number;
   readonly index: number;
   readonly node: string;
-}
-
-/** What stands on a node by its rows. */
-interface Standing {
-  readonly node: Node;
-  readonly assignments: readonly Assignment[];
-  readonly room: Room;
-  readonly replicasTotal: number;
-  /** The key of the last search that it fitted: later passes do not judge it again. */
-  fitted: string | undefined;
 }
 
 /** A node as this pass goes on (D1). */
@@ -135,39 +125,6 @@ const hasStarted: Reason = {
 /** As much of the state as a pass reads. */
 export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode' | 'assignmentsOfService'> {
   readonly services: Pick<View['services'], 'get'>;
-}
-
-/** What stands on each node, kept from pass to pass: only nodes whose rows have changed are added up again. */
-export class Standings {
-  #known: readonly Standing[] = [];
-  #positions: ReadonlyMap<string, number> = new Map();
-
-  /** In the order of names, and the position of each name. */
-  of(view: SchedulingView): {
-    readonly standings: readonly Standing[];
-    readonly positions: ReadonlyMap<string, number>;
-  } {
-    const standings: Standing[] = [];
-    let areSameNames = true;
-    for (const node of view.nodes.values()) {
-      const { name } = node.metadata;
-      const assignments = view.assignmentsOfNode(name);
-      let before = this.#known[standings.length];
-      if (before?.node.metadata.name !== name) {
-        areSameNames = false;
-        before = this.#known[this.#positions.get(name) ?? -1];
-      }
-      const isSame =
-        before?.node === node &&
-        (before.assignments === assignments || before.assignments.length + assignments.length === 0);
-      standings.push((isSame ? before : undefined) ?? standingOf(node, assignments));
-    }
-    if (!areSameNames || standings.length !== this.#known.length) {
-      this.#positions = new Map(standings.map(({ node }, position) => [node.metadata.name, position]));
-    }
-    this.#known = standings;
-    return { standings, positions: this.#positions };
-  }
 }
 
 /** Room that is being freed for a replica of `service` on `node`. */
@@ -263,8 +220,8 @@ export class SchedulingPass {
     return permitted(places, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
       if (reason === undefined || !isWantOfRoom(reason)) return [];
-      const { node, assignments } = candidate.standing;
-      return { node: node.metadata.name, room: candidate.room, assignments };
+      const { name, assignments } = candidate.standing;
+      return { node: name, room: candidate.room, assignments };
     });
   }
 
@@ -411,7 +368,7 @@ export class SchedulingPass {
       const place = { candidate, room, own: 0, value, barrier: undefined };
       places.push(place);
       const isUntouched = room === standing.room && (claims?.size ?? 0) === 0;
-      const fitsAgain = isUntouched && standing.fitted === key && liveNodes.has(standing.node.metadata.name);
+      const fitsAgain = isUntouched && standing.fitted === key && liveNodes.has(standing.name);
       const reason = fitsAgain ? undefined : this.#commonMisfit(service, candidate, room);
       if (reason === undefined) fitting.push(place);
       else addTo(reasons, reason);
@@ -470,10 +427,8 @@ export class SchedulingPass {
     const { view, reservations, standings: known = new Standings() } = this.#options;
     const { standings, positions } = known.of(view);
     const list = standings.map((standing, position): Candidate => {
-      const { node, room, replicasTotal } = standing;
-      const { cpu, memory } = node.status.capacity;
-      const milliInUse = milli(cpu) - room.milliCpu;
-      return { standing, position, room, milliInUse, bytesInUse: memory - room.memory, replicasTotal };
+      const { room, milliInUse, bytesInUse, replicasTotal } = standing;
+      return { standing, position, room, milliInUse, bytesInUse, replicasTotal };
     });
     this.#candidates = { list, positions };
     for (const reservation of reservations) {
@@ -499,7 +454,7 @@ export class SchedulingPass {
   }
 }
 
-const nameOf = ({ candidate }: Place): string => candidate.standing.node.metadata.name;
+const nameOf = ({ candidate }: Place): string => candidate.standing.name;
 
 function byNode(assignments: readonly Assignment[]): ReadonlyMap<string, readonly Assignment[]> {
   const groups = new Map<string, Assignment[]>();
@@ -542,11 +497,6 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
     lacksRoom: [...reasons.keys()].some(isWantOfRoom),
     isProvisional: reasons.has(hasSession),
   };
-}
-
-function standingOf(node: Node, assignments: readonly Assignment[]): Standing {
-  const replicasTotal = assignments.filter(isLive).length;
-  return { node, assignments, room: roomOf(node, assignments), replicasTotal, fitted: undefined };
 }
 
 function fulfils({ spec }: Assignment, reservation: Reservation): boolean {

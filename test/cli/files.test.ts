@@ -253,6 +253,7 @@ test.each([
     'POST /api/apply': applied('web'),
     'GET /api/services': { body: { items: [complete('web')], resourceVersion: '9' } },
     'GET /api/assignments': { body: { items: [], resourceVersion: '9' } },
+    'GET /api/nodes': { body: { items: [], resourceVersion: '9' } },
   });
   const args = ['apply', '-f', 'orion.yaml', ...flags, '--peers', api.url];
   const { exitCode, stdout, stderr } = await orion(args, { NO_COLOR: '1' }, {}, { isTerminal });
@@ -426,6 +427,7 @@ test('apply in a script warns of what does not run, and ends with 0 all the same
       body: { items: [{ ...one, status: { ...one.status, conditions } }], resourceVersion: '9' },
     },
     'GET /api/assignments': { body: { items: [{ ...replica, status }], resourceVersion: '9' } },
+    'GET /api/nodes': { body: { items: [], resourceVersion: '9' } },
   });
   const { stderr, exitCode } = await orion(['apply', '-f', 'orion.yaml', '--peers', api.url]);
   expect(exitCode).toBe(0);
