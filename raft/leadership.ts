@@ -229,7 +229,8 @@ export class Leadership {
       this.#beginRound();
       this.#reads.confirm(this.#rounds.quorumRound); // a quorum of one needs no answer
     }
-    this.#replication.flush(this.#rounds.current);
+    const awaited = this.#transfer.isUnderWay ? this.#shared.log.lastIndex : this.#reads.awaited;
+    this.#replication.flush(this.#rounds.current, awaited);
     this.#transfer.flush();
     for (const follower of this.#replication.takeUninformed(this.#reads.awaited)) this.#heartbeat(follower);
   }

@@ -20,7 +20,7 @@ import { asIndex, type Entry, type LogBase, type LogIndex, type Snapshot, type T
  * Of applied entries, only a follower that lags needs any, and it can be sent them from disk. Entries that stay in memory for longer
  * reach V8's old generation, which costs every write.
  */
-const appliedBytesMax = 64 * 1024;
+export const appliedBytesMax = 64 * 1024;
 
 export interface LogOptions {
   readonly base: Pick<LogBase, 'index' | 'time'>;

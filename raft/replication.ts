@@ -5,9 +5,13 @@
 //     snapshot for that.
 // S2. A follower is told of a commit at once, up to `promptCommitsMax` times between two ticks. Beyond that the next append tells
 //     it, or the next tick: a client that sends one write after the other would double the messages. Reads never wait for a tick.
+// S3. A follower that was not needed for the last commit is sent entries at once, too, up to `promptCommitsMax` times between two
+//     ticks. Beyond that they gather until the next tick, so that it takes one message and one sync for many. If a faster follower
+//     stalls meanwhile, a commit is at most a tick late. Reads and transfers of leadership never wait for a tick.
 
 import { assert, present } from '../src/lib/assert.ts';
 import type { ImpairedFollowers } from './impaired-followers.ts';
+import { appliedBytesMax } from './log.ts';
 import { membersOf } from './membership.ts';
 import {
   type InflightOptions,
@@ -25,6 +29,9 @@ import { asIndex, type Entry, type LogIndex, type Message, type StoreId, type Te
 
 type AppendResponse = Extract<Message, { kind: 'appendResponse' }>;
 type HeartbeatResponse = Extract<Message, { kind: 'heartbeatResponse' }>;
+
+/** S3. Entries gather only while they stay in memory, in bytes. */
+const gatheredBytesMax = appliedBytesMax / 2;
 
 export class Replication {
   readonly #shared: Shared;
@@ -60,6 +67,7 @@ export class Replication {
         progress: probeFrom({ match: asIndex(0), next }),
         toldCommit: asIndex(0),
         noticesLeft: this.#shared.config.promptCommitsMax,
+        appendsLeft: this.#shared.config.promptCommitsMax,
         lastHeardMs: undefined,
         loaded: [],
         full: false,
@@ -201,16 +209,31 @@ export class Replication {
     for (const follower of this.#followers.values()) {
       if (this.#isGone(follower)) this.#followers.delete(follower.storeId);
       const progress = onTime(follower.progress, { ...time, lastHeardMs: follower.lastHeardMs });
-      changed ||= progress !== follower.progress || follower.noticesLeft <= 0;
-      follower.noticesLeft = this.#shared.config.promptCommitsMax;
+      changed ||= progress !== follower.progress || follower.noticesLeft <= 0 || follower.appendsLeft <= 0;
+      follower.noticesLeft = follower.appendsLeft = this.#shared.config.promptCommitsMax;
       follower.progress = progress;
     }
     return changed;
   }
 
-  /** Sends whatever may be sent; probes note `round`, the heartbeat round that was last begun. */
-  flush(round: number): void {
-    for (const follower of this.#followers.values()) this.#sending.flush(follower, round);
+  /** Sends whatever is due; probes note `round`, the heartbeat round that was last begun. Entries up to `awaited` do not gather. */
+  flush(round: number, awaited: LogIndex): void {
+    for (const follower of this.#followers.values()) {
+      if (this.#gathers(follower, awaited)) continue;
+      const { next } = follower.progress;
+      this.#sending.flush(follower, round);
+      if (follower.progress.next > next) follower.appendsLeft -= 1;
+    }
+  }
+
+  /** S3. */
+  #gathers({ progress, appendsLeft }: Follower, awaited: LogIndex): boolean {
+    const { log } = this.#shared;
+    const { kind, match, next } = progress;
+    if (appendsLeft > 0 || kind !== 'replicate' || match >= log.commit) return false;
+    if (next <= awaited || next > log.lastIndex) return false;
+    const gathered = log.slice({ from: next, to: log.lastIndex, bytesMax: gatheredBytesMax });
+    return gathered?.at(-1)?.index === log.lastIndex;
   }
 
   /** S1: it knows that it left, or does not answer, or lacks too much. */
