@@ -79,6 +79,11 @@ export class Leadership {
     return this.#isDirty;
   }
 
+  /** Monotonic ms. */
+  get heartbeatDueMs(): number {
+    return this.#heartbeatDueMs;
+  }
+
   /** A quorum has confirmed this leader so recently that nobody else can be wanted (§4.2.3). */
   get isSticky(): boolean {
     const { timer, config } = this.#shared;

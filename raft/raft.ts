@@ -35,7 +35,8 @@
 //  10. Unapplied entries, entries in flight, reads and held messages are bounded by `RaftConfig`; beyond it the answer is BUSY.
 //
 // Duties of the driver:
-//   - It ticks at least every `tickMs` with the current time, and also right before it relies on `mayControl`.
+//   - It ticks at least every `tickMs` with the current time, and also right before it relies on `mayControl`. While only heartbeats
+//     come and go, it may tick after each of them and at `restsUntilMs` instead.
 //   - It reports `peerLost` only for a process that has ended, and before any message of a later process of that peer.
 //   - It reports `diskStalled` once a write takes too long, and `diskFull` while there is still room for the write in flight and for
 //     later changes of term and vote.
@@ -212,6 +213,15 @@ export class Raft {
     const persist = durability.takeOperation();
     const apply = this.#takeApply();
     return outbox.take(persist, apply);
+  }
+
+  /** When the next heartbeat is to be sent, or is overdue from the leader (monotonic ms). */
+  get restsUntilMs(): number {
+    const { timer, config } = this.#shared;
+    const { role } = this.#roles;
+    if (role.kind === 'leader') return role.leadership.heartbeatDueMs;
+    const heardMs = role.kind === 'follower' ? timer.leaderHeardMs : undefined;
+    return heardMs === undefined ? timer.now : heardMs + config.heartbeatMs + config.tickMs;
   }
 
   status(): RaftStatus {

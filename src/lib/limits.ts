@@ -137,6 +137,8 @@ export const limits = {
   applyPortionEntries: 64,
   /** Between two ticks of the Raft core, in milliseconds. */
   tickMs: 20,
+  /** With nothing but heartbeats for so long, the core ticks only with them, in milliseconds. */
+  restAfterMs: 1_000,
   /** A process that stands still for this long says so, in milliseconds: half of the shortest election time-out. */
   stallMs: 250,
   /** A write to the log that takes this long makes a leader hand over, in milliseconds. */

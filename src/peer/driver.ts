@@ -17,6 +17,8 @@
 //     this peer tells its core of itself is always taken: there is little of it, and none of it comes twice.
 // D6. A backlog is applied in portions of about `limits.applyTurnEntries`, or for about `limits.applyTurnMs`: in between ticks and
 //     messages are taken, so that a follower that catches up answers heartbeats, and a leader sends them.
+// D7. After `limits.restAfterMs` with nothing but heartbeats, the driver ticks only with them: each wake-up costs an idle peer far more
+//     than the tick itself. Any other input, or a heartbeat that is overdue, ends the rest.
 //
 // Why the driver has no thread of its own: crossing to another thread and back costs 20 µs for a single write, and 4.5 µs of processor
 // time under load (`npm run bench -- crossing`). It would only keep stalls of the API away from Raft, and large bodies, the one known
@@ -92,6 +94,11 @@ const stallTicks = Math.ceil(limits.diskStallMs / limits.tickMs);
 const giveUpTicks = Math.ceil(limits.diskGiveUpMs / limits.tickMs);
 const installTicks = Math.ceil(limits.installGiveUpMs / limits.tickMs);
 
+const isRoutine = (input: Input): boolean =>
+  input.kind === 'tick' ||
+  (input.kind === 'receive' &&
+    (input.message.kind === 'heartbeatRequest' || input.message.kind === 'heartbeatResponse'));
+
 export class Driver {
   readonly #raft: Raft;
   readonly #log: LogStore;
@@ -107,7 +114,9 @@ export class Driver {
   /** What is being written may wait for room on the disk: it does not hang, and the core knows. */
   #isFull = false;
   #cancelTick: () => void = () => undefined;
-  #tickedMs: number | undefined;
+  #tickDueMs = Number.POSITIVE_INFINITY;
+  /** When there was last more to do than heartbeats (D7). */
+  #busyMs = 0;
   /** The last time that the core was told. */
   #toldMs = Number.NEGATIVE_INFINITY;
 
@@ -119,6 +128,7 @@ export class Driver {
   }
 
   start(): void {
+    this.#busyMs = this.#clock.monotonicMs();
     this.#tick();
   }
 
@@ -161,22 +171,36 @@ export class Driver {
   #tick(): void {
     this.#watchDisk();
     if (this.#stopped) return;
-    this.#watchLoop();
     this.#push({ kind: 'tick', now: this.#clock.monotonicMs() });
-    this.#cancelTick = this.#clock.after(limits.tickMs, () => this.#tick());
+    this.#tickAfter(limits.tickMs);
+  }
+
+  #tickAfter(delayMs: number): void {
+    const now = this.#clock.monotonicMs();
+    const stalledMs = now - this.#tickDueMs;
+    if (stalledMs >= limits.stallMs) this.#events.onStall(Math.round(stalledMs));
+    this.#tickDueMs = now + delayMs;
+    this.#cancelTick();
+    this.#cancelTick = this.#clock.after(delayMs, () => this.#tick());
+  }
+
+  /** D7. */
+  #paceTicks(inputs: readonly Input[]): void {
+    const now = this.#clock.monotonicMs();
+    const usesDisk = this.#writingTicks !== undefined || this.#installingTicks !== undefined;
+    if (usesDisk || !inputs.every(isRoutine)) {
+      this.#busyMs = now;
+      if (this.#tickDueMs - now > limits.tickMs + 1) this.#tickAfter(limits.tickMs);
+    } else if (now - this.#busyMs >= limits.restAfterMs) {
+      const restMs = Math.ceil(this.#raft.restsUntilMs - now) + 1; // timers may fire a little early
+      if (restMs > limits.tickMs) this.#tickAfter(restMs);
+    }
   }
 
   #step(input: Input): void {
     if (input.kind !== 'tick') return this.#raft.step(input);
     this.#toldMs = this.#clock.monotonicMs();
     this.#raft.step({ kind: 'tick', now: this.#toldMs });
-  }
-
-  #watchLoop(): void {
-    const now = this.#clock.monotonicMs();
-    const stalledMs = now - (this.#tickedMs ?? now) - limits.tickMs;
-    this.#tickedMs = now;
-    if (stalledMs >= limits.stallMs) this.#events.onStall(Math.round(stalledMs));
   }
 
   /** D3. */
@@ -217,6 +241,7 @@ export class Driver {
         applied += ready.apply.length;
       }
       if (this.#stopped) return;
+      this.#paceTicks(inputs);
       this.#events.onStatus(this.#raft.status());
       if (this.#raft.hasReady()) this.#runSoon(); // D6
     } catch (error) {

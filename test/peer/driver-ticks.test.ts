@@ -1,12 +1,13 @@
 // The driver and time: what a tick says.
 
 import { expect, test, vi } from 'vitest';
-import { asStoreId } from '../../raft/types.ts';
+import { asRequestId, asStoreId } from '../../raft/types.ts';
 import type { LogStore } from '../../src/peer/ports.ts';
 import { Driver } from '../../src/peer/driver.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { TestNode } from '../raft/node.ts';
+import { config, TestNode } from '../raft/node.ts';
+import { b, heartbeat } from '../raft/three.ts';
 
 /** A clock on which a process can sleep between two turns of its loop. */
 class StallingClock extends FakeClock {
@@ -17,9 +18,9 @@ class StallingClock extends FakeClock {
   }
 }
 
-function makeDriver(onStall: (ms: number) => void = () => undefined) {
+function makeDriver(onStall: (ms: number) => void = () => undefined, names = ['a', 'b', 'c']) {
   const clock = new StallingClock();
-  const { raft } = new TestNode('a', { names: ['a', 'b', 'c'] });
+  const { raft } = new TestNode('a', { names });
   const ignore = (): void => undefined;
   const events = {
     send: ignore,
@@ -80,5 +81,48 @@ test('what is queued alone, and taken late, brings the time with it', () => {
   clock.settle();
   expect(step.mock.calls.map(([input]) => input.kind)).toEqual(['peerLost', 'tick']);
   expect(step).toHaveBeenLastCalledWith({ kind: 'tick', now: clock.monotonicMs() });
+  driver.stop();
+});
+
+/** Counts the ticks that `raft` takes while `pass` runs. */
+function ticksOf(raft: TestNode['raft'], pass: () => void): number {
+  const step = vi.spyOn(raft, 'step');
+  pass();
+  const ticks = step.mock.calls.filter(([input]) => input.kind === 'tick').length;
+  step.mockRestore();
+  return ticks;
+}
+
+test('an idle follower ticks once for each heartbeat, and at the usual pace when they stop', () => {
+  const stalls: number[] = [];
+  const { clock, raft, driver } = makeDriver((ms) => stalls.push(ms));
+  const beat = (times: number): void => {
+    for (let round = 1; round <= times; round += 1) {
+      clock.advance(config.heartbeatMs);
+      driver.tryPush({ kind: 'receive', message: heartbeat(b, 1, round) });
+      clock.settle();
+    }
+  };
+  driver.start();
+  beat(limits.restAfterMs / config.heartbeatMs + 2);
+  expect(ticksOf(raft, () => beat(10))).toBe(10);
+  clock.advance(config.heartbeatMs + limits.tickMs + 1);
+  expect(ticksOf(raft, () => clock.advance(10 * limits.tickMs))).toBe(10);
+  expect(stalls).toEqual([]);
+  driver.stop();
+});
+
+test('an idle leader ticks once for each heartbeat, and at the usual pace from the next request on', async () => {
+  const { clock, raft, driver } = makeDriver(undefined, ['a']);
+  driver.start();
+  for (let ms = 0; ms < config.electionMaxMs + 2 * limits.restAfterMs; ms += limits.tickMs) {
+    clock.advance(limits.tickMs);
+    await Promise.resolve(); // its writes end
+  }
+  expect(raft.status().mayControl).toBe(true);
+  expect(ticksOf(raft, () => clock.advance(10 * (config.heartbeatMs + 1)))).toBe(10);
+  driver.tryPush({ kind: 'read', requestId: asRequestId(1) });
+  clock.settle();
+  expect(ticksOf(raft, () => clock.advance(10 * limits.tickMs))).toBe(10);
   driver.stop();
 });
