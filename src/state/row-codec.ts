@@ -72,14 +72,33 @@ export function isInOrder(value: unknown, mayLack = false): boolean {
 }
 
 function orderedText(value: unknown): string {
+  if (typeof value === 'string') return quoted(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(orderedText).join(',')}]`;
   const members = value as Readonly<Record<string, unknown>>;
   let text = '';
-  for (const key of Object.keys(members).sort(byCodeUnits)) {
+  for (const key of sortedKeys(members)) {
     const member = members[key];
-    if (member !== undefined)
-      text += `${text === '' ? '' : ','}${JSON.stringify(key)}:${orderedText(member)}`;
+    if (member !== undefined) text += `${text === '' ? '' : ','}${quoted(key)}:${orderedText(member)}`;
   }
   return `{${text}}`;
 }
+
+/** Most objects have few keys, and V8 allocates a kilobyte for each call of `sort`. */
+function sortedKeys(members: object): readonly string[] {
+  const keys = Object.keys(members);
+  if (keys.length > 32) return keys.sort(byCodeUnits);
+  for (let next = 1; next < keys.length; next += 1) {
+    const key = keys[next] as string;
+    let at = next;
+    for (; at > 0 && (keys[at - 1] as string) > key; at -= 1) keys[at] = keys[at - 1] as string;
+    keys[at] = key;
+  }
+  return keys;
+}
+
+/** As `JSON.stringify`, which takes long to set up. */
+const quoted = (text: string): string => (isPlain.test(text) ? `"${text}"` : JSON.stringify(text));
+
+/** Printable ASCII without `"` and `\`. */
+const isPlain = /^[ !#-[\]-~]*$/;
