@@ -176,14 +176,14 @@ test('delete says what it deleted', async () => {
 
 test('version tells of this program, of every peer and of every agent', async () => {
   const { stdout, stderr } = await shell.run('version');
-  const client = `client  ${version}  level ${supportedLevel}\n`; // this program runs from its sources: it has no build
+  const client = `client  ${buildOf(version)}  level ${supportedLevel}\n`;
   const build = `${version}\\+[0-9a-f]{8}`;
   expect(stdout.startsWith(client)).toBe(true);
   expect(stdout).toMatch(new RegExp(`PEER +VERSION +LEVEL +API\\npeer-1 +${build} +${supportedLevel} `));
   expect(stdout).toMatch(new RegExp(`AGENT +VERSION +LEVEL\\nnode-1 +${build} +${supportedLevel}\\n`));
-  expect(stderr).toMatch(new RegExp(`^warning: this program is ${version} and the peers are ${build}: `));
+  expect(stderr).toBe('');
   const told = await shell.json<{ client: string; peers: object[] }>('version');
-  expect([told.client, told.peers.length]).toEqual([version, 3]);
+  expect([told.client, told.peers.length]).toEqual([buildOf(version), 3]);
   const outcome = await orion(['version', '--peers', 'http://127.0.0.1:2']);
   expect(outcome).toMatchObject({ exitCode: 3, stdout: client });
 });
