@@ -288,6 +288,7 @@ export class Leadership {
     if (index <= log.commit || log.termAt(index) !== this.#term) return;
     assert(index >= this.#noopIndex, 'R6: the no-op is the first entry of its term');
     log.advanceCommit(index);
+    this.#replication.onCommitted();
     this.#members.onCommitted();
   }
 

@@ -6,8 +6,8 @@
 // S2. A follower is told of a commit at once, up to `promptCommitsMax` times between two ticks. Beyond that the next append tells
 //     it, or the next tick: a client that sends one write after the other would double the messages. Reads never wait for a tick.
 // S3. A follower that was not needed for the last commit is sent entries at once, too, up to `promptCommitsMax` times between two
-//     ticks. Beyond that they gather until the next tick, so that it takes one message and one sync for many. If a faster follower
-//     stalls meanwhile, a commit is at most a tick late. Reads and transfers of leadership never wait for a tick.
+//     ticks. Under more load they gather, and it takes one message and one sync for each tick. If a faster follower stalls
+//     meanwhile, a commit is at most a tick late. Reads and transfers of leadership never wait for a tick.
 
 import { assert, present } from '../src/lib/assert.ts';
 import type { ImpairedFollowers } from './impaired-followers.ts';
@@ -67,6 +67,7 @@ export class Replication {
         progress: probeFrom({ match: asIndex(0), next }),
         toldCommit: asIndex(0),
         noticesLeft: this.#shared.config.promptCommitsMax,
+        wasNeeded: true,
         appendsLeft: this.#shared.config.promptCommitsMax,
         lastHeardMs: undefined,
         loaded: [],
@@ -175,6 +176,11 @@ export class Replication {
     }
   }
 
+  onCommitted(): void {
+    const { commit } = this.#shared.log;
+    for (const follower of this.#followers.values()) follower.wasNeeded = follower.progress.match >= commit;
+  }
+
   onHeartbeatResponse({ from, round, full }: HeartbeatResponse): void {
     const follower = this.#of(from);
     follower.lastHeardMs = this.#shared.timer.now;
@@ -205,12 +211,14 @@ export class Replication {
   /** Tries anew where nothing has moved for too long; true when there is something to send for it. */
   tick(): boolean {
     const time = { now: this.#shared.timer.now, patienceMs: this.#shared.config.electionMinMs };
+    const { promptCommitsMax } = this.#shared.config;
     let changed = false;
     for (const follower of this.#followers.values()) {
       if (this.#isGone(follower)) this.#followers.delete(follower.storeId);
       const progress = onTime(follower.progress, { ...time, lastHeardMs: follower.lastHeardMs });
       changed ||= progress !== follower.progress || follower.noticesLeft <= 0 || follower.appendsLeft <= 0;
-      follower.noticesLeft = follower.appendsLeft = this.#shared.config.promptCommitsMax;
+      follower.noticesLeft = promptCommitsMax;
+      follower.appendsLeft = follower.appendsLeft > 0 ? promptCommitsMax : 1;
       follower.progress = progress;
     }
     return changed;
@@ -227,10 +235,10 @@ export class Replication {
   }
 
   /** S3. */
-  #gathers({ progress, appendsLeft }: Follower, awaited: LogIndex): boolean {
+  #gathers({ progress, wasNeeded, appendsLeft }: Follower, awaited: LogIndex): boolean {
     const { log } = this.#shared;
-    const { kind, match, next } = progress;
-    if (appendsLeft > 0 || kind !== 'replicate' || match >= log.commit) return false;
+    const { kind, next } = progress;
+    if (wasNeeded || appendsLeft > 0 || kind !== 'replicate') return false;
     if (next <= awaited || next > log.lastIndex) return false;
     const gathered = log.slice({ from: next, to: log.lastIndex, bytesMax: gatheredBytesMax });
     return gathered?.at(-1)?.index === log.lastIndex;

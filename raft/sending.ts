@@ -19,6 +19,8 @@ export interface Follower {
   toldCommit: LogIndex;
   /** Messages that may still tell it of nothing but a commit, until the next tick. */
   noticesLeft: number;
+  /** It held the last entry that was committed, at that moment. */
+  wasNeeded: boolean;
   /** Times that it is still sent entries at once although commits do not need it, until the next tick. */
   appendsLeft: number;
   lastHeardMs: number | undefined;
