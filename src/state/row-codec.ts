@@ -46,7 +46,8 @@ export function decodeBundle({ text }: BundleRow): readonly unknown[] {
 /** Of any plain value. */
 export function canonicalText(value: unknown): string {
   // What comes from a disk is in order, as is what those make who write most: twice as fast, for the same text.
-  return isInOrder(value, true) ? JSON.stringify(value) : orderedText(value);
+  const ordered = isInOrder(value, true) ? value : orderedCopy(value);
+  return ordered === unorderable ? orderedText(value) : JSON.stringify(ordered);
 }
 
 /**
@@ -71,15 +72,37 @@ export function isInOrder(value: unknown, mayLack = false): boolean {
   return true;
 }
 
+/** Stands for a value with a key that no object keeps in its place: one that begins with a digit, or `__proto__`. */
+const unorderable = Symbol('unorderable');
+
+/** A copy with its keys in order. It and its text take a third of the memory of a text that is put together piece by piece. */
+function orderedCopy(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) {
+    const items = value.map(orderedCopy);
+    return items.includes(unorderable) ? unorderable : items;
+  }
+  const members = value as Readonly<Record<string, unknown>>;
+  const copy: Record<string, unknown> = {};
+  for (const key of sortedKeys(members)) {
+    const member = orderedCopy(members[key]);
+    if (member === unorderable || key.charCodeAt(0) <= nine || key === '__proto__') return unorderable;
+    copy[key] = member;
+  }
+  return copy;
+}
+
+const nine = '9'.charCodeAt(0);
+
 function orderedText(value: unknown): string {
-  if (typeof value === 'string') return quoted(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(orderedText).join(',')}]`;
   const members = value as Readonly<Record<string, unknown>>;
   let text = '';
   for (const key of sortedKeys(members)) {
     const member = members[key];
-    if (member !== undefined) text += `${text === '' ? '' : ','}${quoted(key)}:${orderedText(member)}`;
+    if (member !== undefined)
+      text += `${text === '' ? '' : ','}${JSON.stringify(key)}:${orderedText(member)}`;
   }
   return `{${text}}`;
 }
@@ -96,9 +119,3 @@ function sortedKeys(members: object): readonly string[] {
   }
   return keys;
 }
-
-/** As `JSON.stringify`, which takes long to set up. */
-const quoted = (text: string): string => (isPlain.test(text) ? `"${text}"` : JSON.stringify(text));
-
-/** Printable ASCII without `"` and `\`. */
-const isPlain = /^[ !#-[\]-~]*$/;

@@ -37,6 +37,8 @@ test.each([
   ['members in the order of their code units', { b: 1, a: { d: 2, c: [] } }, '{"a":{"c":[],"d":2},"b":1}'],
   ['no member that is undefined', { a: undefined, b: null }, '{"b":null}'],
   ['members that look like numbers in the order of their text', { 10: 1, 9: 2 }, '{"10":1,"9":2}'],
+  ['such members also deep inside', { b: [{ 10: 1, 9: 2 }], a: 0 }, '{"a":0,"b":[{"10":1,"9":2}]}'],
+  ['a member called __proto__', JSON.parse('{"a":1,"__proto__":{"b":2}}'), '{"__proto__":{"b":2},"a":1}'],
   ['strings as they are, also broken ones', { a: '\ud800\n"ü€' }, '{"a":"\\ud800\\n\\"ü€"}'],
 ])('the text of a row has %s', (_, value, text) => {
   expect(encodeRow(asRow(value))).toBe(text);
