@@ -416,14 +416,21 @@ interface LeaderPart {
 
 /** Controllers work while this peer may control, and not a moment longer. */
 function followLeadership(peer: Peer, parts: readonly LeaderPart[]): () => Promise<void> {
-  const stop = (): void => parts.forEach((part) => part.stop());
+  let timer: NodeJS.Timeout | undefined;
+  const start = (term: number): void => {
+    for (const part of parts) part.start(term);
+    timer ??= setInterval(() => parts.forEach((part) => part.tick()), limits.controlTickMs);
+  };
+  const stop = (): void => {
+    clearInterval(timer);
+    timer = undefined;
+    for (const part of parts) part.stop();
+  };
   const unsubscribe = [
-    peer.onControlTerm((term) => (term === undefined ? stop() : parts.forEach((part) => part.start(term)))),
+    peer.onControlTerm((term) => (term === undefined ? stop() : start(term))),
     peer.onChanges((_index, changes) => parts.forEach((part) => part.onChanges(changes))),
   ];
-  const timer = setInterval(() => parts.forEach((part) => part.tick()), limits.controlTickMs);
   return async () => {
-    clearInterval(timer);
     for (const end of unsubscribe) end();
     stop();
   };

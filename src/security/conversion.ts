@@ -31,6 +31,9 @@ export interface ConversionOptions {
   readonly report: (fields: object, message: string) => void;
 }
 
+/** Between two looks while the cluster is not being locked, in milliseconds. */
+const restingMs = 1_000;
+
 export class Conversion {
   readonly #options: ConversionOptions;
   #mode: ClusterSecurity['mode'];
@@ -45,7 +48,8 @@ export class Conversion {
   }
 
   start(): void {
-    this.#cancelTimer = this.#options.clock.after(limits.controlTickMs, () => {
+    const delayMs = this.#mode === 'converting' ? limits.controlTickMs : restingMs;
+    this.#cancelTimer = this.#options.clock.after(delayMs, () => {
       void this.#look().finally(() => {
         if (!this.#isStopped) this.start();
       });
