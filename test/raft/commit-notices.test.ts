@@ -36,7 +36,7 @@ test('the first commits of a tick are told at once, and the last one by the next
 
 test('a read on a follower does not wait for a tick, even if its entry reaches that follower late', () => {
   const node = busy();
-  node.propose('x');
+  node.propose('x'.repeat(100_000)); // too large to be held back from the other follower
   node.settle();
   const appends = node.takeSent('appendRequest');
   for (const request of appends.filter(({ to }) => to !== b)) node.receive(acceptOf(request));
