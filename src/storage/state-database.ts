@@ -47,6 +47,11 @@ const deflateBytesMax = 64 * 1024;
 const deflation = { level: 1, windowBits: 14, memLevel: 6 } as const;
 /** Rows read, or made ready to be written, in one go: one or two milliseconds. */
 const rowsAtOnce = 256;
+/**
+ * A long write goes on in smaller portions, since a request waits for one in each of its turns of the event loop. It does so for at
+ * most `forMs`: where turns are long, it would otherwise end too late.
+ */
+const gently = { rowsAtOnce: 32, forMs: 2_000 };
 /** Bytes read in one go, if they are fewer than those of so many rows. */
 const bytesAtOnce = 256 * 1024;
 /** A larger value counts as several rows. */
@@ -172,16 +177,17 @@ export class StateDatabase {
   ): Promise<void> {
     await onState(`writing ${this.path}`, async () => {
       const batch = this.#level.batch();
-      let count = 0;
+      const hurryMs = performance.now() + gently.forMs;
+      let rowsLeft = rowsAtOnce;
       for (const [key, text] of rows) {
         if (key === levelKey && text !== undefined) this.#format = formatOf(text);
         const value = text === undefined ? undefined : seal(key, text);
         if (value === undefined) batch.del(key);
         else batch.put(key, value);
-        count += costOf(value);
-        if (count < rowsAtOnce) continue;
-        count = 0;
+        rowsLeft -= costOf(value);
+        if (rowsLeft > 0) continue;
         await turn();
+        rowsLeft = performance.now() < hurryMs ? gently.rowsAtOnce : rowsAtOnce;
       }
       batch.put(recordKey, seal(recordKey, JSON.stringify({ format: this.#format, ...record() })));
       await batch.write({ sync: true });
