@@ -3,6 +3,7 @@
 // K1. At most one question is open. One without an answer fails after `timeoutMs`, and no other check waits for it.
 // K2. The first question follows after `firstMs`. While `isEager` says so, the next ones follow quickly, so that a replica is known to be
 //     ready soon after it is; then one comes `everyMs` after the other.
+// K3. If `everyMs` is a multiple of `gridMs`, so are their times: many checks then share one wake-up, which costs more than a question.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults } from '../../src/protocol/health.ts';
@@ -12,6 +13,9 @@ import type { Answer, Probe } from './probe.ts';
 const eagerMs = 100;
 /** The same while requests wait for the replica, and for how long that pace is kept, in milliseconds. */
 const awaited = { pauseMs: 10, forMs: 60_000 };
+
+/** K3, in milliseconds. */
+const gridMs = 100;
 
 export interface CheckTime {
   readonly clock: Clock;
@@ -91,9 +95,10 @@ export class RepeatedCheck {
     onAnswer(answer);
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
+    const sinceMs = everyMs % gridMs === 0 ? Math.round(askedMs / gridMs) * gridMs : askedMs; // K3
     const pauseMs = isEager()
       ? Math.min(everyMs, this.#eagerPauseMs(nowMs - this.#beganMs))
-      : Math.max(0, askedMs + everyMs - nowMs);
+      : Math.max(0, sinceMs + everyMs - nowMs);
     this.#cancel = clock.after(pauseMs, () => this.#ask());
   }
 
