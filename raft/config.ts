@@ -27,8 +27,8 @@ export interface RaftConfig {
   /** Entry bytes in flight to one follower. Default 8 MiB. */
   readonly inflightBytesMax: number;
   /**
-   * Commits between two ticks that a follower is told of at once, and entries that it applies at once. Further ones wait for the next append, read or tick.
-   * Default 2.
+   * Between two ticks: commits that a follower is told of at once, entries that it applies at once, and appends that it is sent at once
+   * though no commit needs it. Further ones wait for the next tick at most. Default 2.
    */
   readonly promptCommitsMax: number;
   /** Entries that a leader holds uncommitted or not applied; the next proposal is refused. Default 8,192. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { RepeatedCheck } from '../../agent/checks/repeated-check.ts';
-import { FakeClock } from '../lib/fake-clock.ts';
+import { RepeatedCheck } from '../../../agent/checks/repeated-check.ts';
+import { FakeClock } from '../../lib/fake-clock.ts';
 
 /** When a check is asked within three and a half periods, from its start. */
 function timesOf(firstMs: number, everyMs: number): number[] {
