@@ -7,13 +7,15 @@
 //     none can be missing, doubled, or come from another log.
 // B4. One write is in flight at a time. A later one, or any byte after a batch, proves that it was durable.
 // B5. Each batch carries the hard state, so that any segment can be the first to be read.
+// B6. If the last sector would have a single bit set, its padding ends with 0xff, which readers ignore. One flipped bit could otherwise
+//     make it blank, and the batch would pass for torn.
 // Why no number of the last batch known synced: by B4 it is always the number before.
 //
 // Numbers are little endian; u64 holds a whole number below 2^53, and 0 where there is none.
 //    0 u32 magic           16 u32 previous       32 u64 first index     56 16 bytes vote
 //    4 u32 bytes           20 u32 blank sectors  40 u64 truncate from   72 u32 checksum of bytes 0 to 71
 //    8 u64 number          24 u64 entry count    48 u64 term            76 u32 checksum of bytes 0 to 71 and 80 on
-// Each entry: u32 payload bytes, u32 kind, u64 term, f64 time, payload. Zeros fill the last sector.
+// Each entry: u32 payload bytes, u32 kind, u64 term, f64 time, payload. Zeros fill the last sector (B6).
 
 import { crc32 } from 'node:zlib';
 import {
@@ -83,6 +85,7 @@ export class BatchEncoder {
       at += entryHeaderBytes + payload.length;
     }
     bytes.fill(0, at);
+    if (at < bytes.length && endsWithOneBit(bytes)) bytes[bytes.length - 1] = 0xff; // B6
     writeHeader(bytes, batch);
     return { bytes, header: present(decodeHeader(bytes, 0), 'what was encoded is sound') };
   }
@@ -92,6 +95,15 @@ export class BatchEncoder {
     if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(keptBufferBytesMax);
     return this.#buffer.subarray(0, length);
   }
+}
+
+/** Whether exactly one bit of the last sector is set. */
+function endsWithOneBit(bytes: Buffer): boolean {
+  let bits = 0;
+  for (let at = bytes.length - sectorBytes; at < bytes.length && bits < 2; at += 1) {
+    for (let rest = bytes[at] ?? 0; rest !== 0; rest &= rest - 1) bits += 1;
+  }
+  return bits === 1;
 }
 
 function writeHeader(bytes: Buffer, batch: Batch): void {

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
-import { type Batch, BatchEncoder, decodeEntries, decodeHeader } from '../../src/storage/batch.ts';
+import { type Batch, BatchEncoder, decodeEntries, decodeHeader, isTorn } from '../../src/storage/batch.ts';
 import { command, commands, configuration, plain, someStore } from './log-fixtures.ts';
 
 const batch: Batch = {
@@ -89,4 +89,17 @@ test('a change of members has the note that goes with it; one without is as it a
   assert(without.payload.kind === 'configuration', 'it is one');
   const { bytes } = new BatchEncoder().encode({ ...batch, entries: [without] });
   expect(bytes.includes(JSON.stringify(without.payload.membership))).toBe(true);
+});
+
+test('no flipped bit makes a batch pass for torn, even if its entries set a single bit of its last sector', () => {
+  const entries = [command(7, { term: 2, bytes: 512 - 80 - 24 + 1, fill: 1 })];
+  const { bytes, header } = new BatchEncoder().encode({ ...batch, entries });
+  expect([bytes.length, bytes[512], bytes[513]]).toEqual([1_024, 1, 0]);
+  expect(decodeEntries(bytes, 0, header)?.map(plain)).toEqual(entries.map(plain));
+  const torn = Array.from({ length: bytes.length * 8 }, (_, bit) => bit).filter((bit) => {
+    const flipped = Buffer.from(bytes);
+    flipped[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));
+    return isTorn(flipped, 0);
+  });
+  expect(torn).toEqual([]);
 });
