@@ -3,7 +3,8 @@
 // K1. At most one question is open. One without an answer fails after `timeoutMs`, and no other check waits for it.
 // K2. The first question follows after `firstMs`. While `isEager` says so, the next ones follow quickly, so that a replica is known to be
 //     ready soon after it is; then one comes `everyMs` after the other.
-// K3. If `everyMs` is a multiple of `gridMs`, so are their times: many checks then share one wake-up, which costs more than a question.
+// K3. A check whose period is a multiple of `gridMs` asks at multiples of it. Many checks then share one wake-up of the agent, which
+//     costs more than a question.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults } from '../../src/protocol/health.ts';

@@ -68,7 +68,7 @@ export async function followRollouts(
   const explained = new Set<string>();
   let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
   for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
-    rollouts = withProxies(rolloutsIn(objects, names), objects);
+    rollouts = heldForProxies(rolloutsIn(objects, names), objects);
     for (const [name, rollout] of rollouts) {
       if (rollout === undefined || rollout.state === 'failed') failed.add(name);
       else if (rollout.state === 'complete') failed.delete(name);
@@ -121,12 +121,12 @@ function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<str
   );
 }
 
-// F3
-function withProxies(
+/** F3. */
+function heldForProxies(
   rollouts: ReadonlyMap<string, Rollout | undefined>,
   objects: Objects,
 ): ReadonlyMap<string, Rollout | undefined> {
-  const starting = objects.of('Node').find(startsProxy);
+  const starting = objects.of('Node').find(isProxyStarting);
   if (starting === undefined) return rollouts;
   const message = `the proxy of ${starting.metadata.name} does not listen yet`;
   return new Map(
@@ -137,7 +137,7 @@ function withProxies(
   );
 }
 
-const startsProxy = ({ status: { state, capabilities, proxy } }: Node): boolean =>
+const isProxyStarting = ({ status: { state, capabilities, proxy } }: Node): boolean =>
   state === 'ready' &&
   capabilities?.includes('network') === true &&
   proxy?.port === undefined &&

@@ -1,4 +1,4 @@
-// What stands on each node, kept from one scheduling pass to the next.
+// The standing of each node: its replicas and the room they leave, kept from one scheduling pass to the next.
 //
 // A pass looks at every node, however little it places. So a standing holds all that such a look needs, and only those of nodes whose
 // rows have changed are added up again.
@@ -8,13 +8,13 @@ import type { Assignment, Node } from '../protocol/objects.ts';
 import { isLive } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
 
-/** What stands on a node by its rows. */
+/** A node and its replicas, as the rows of the state have them. */
 export interface Standing {
   readonly name: string;
   readonly node: Node;
   readonly assignments: readonly Assignment[];
   readonly room: Room;
-  /** What its replicas reserve, and their number. */
+  /** The cpu and memory that its replicas reserve, and their number. */
   readonly milliInUse: number;
   readonly bytesInUse: number;
   readonly replicasTotal: number;

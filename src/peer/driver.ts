@@ -94,7 +94,7 @@ const stallTicks = Math.ceil(limits.diskStallMs / limits.tickMs);
 const giveUpTicks = Math.ceil(limits.diskGiveUpMs / limits.tickMs);
 const installTicks = Math.ceil(limits.installGiveUpMs / limits.tickMs);
 
-const isRoutine = (input: Input): boolean =>
+const isTickOrHeartbeat = (input: Input): boolean =>
   input.kind === 'tick' ||
   (input.kind === 'receive' &&
     (input.message.kind === 'heartbeatRequest' || input.message.kind === 'heartbeatResponse'));
@@ -188,7 +188,7 @@ export class Driver {
   #paceTicks(inputs: readonly Input[]): void {
     const now = this.#clock.monotonicMs();
     const usesDisk = this.#writingTicks !== undefined || this.#installingTicks !== undefined;
-    if (usesDisk || !inputs.every(isRoutine)) {
+    if (usesDisk || !inputs.every(isTickOrHeartbeat)) {
       this.#busyMs = now;
       if (this.#tickDueMs - now > limits.tickMs + 1) this.#tickAfter(limits.tickMs);
     } else if (now - this.#busyMs >= limits.restAfterMs) {

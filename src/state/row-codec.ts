@@ -72,7 +72,7 @@ export function isInOrder(value: unknown, mayLack = false): boolean {
   return true;
 }
 
-/** Stands for a value with a key that no object keeps in its place: one that begins with a digit, or `__proto__`. */
+/** Stands for a value with a key that a copy may not keep in its place. */
 const unorderable = Symbol('unorderable');
 
 /** A copy with its keys in order. It and its text take a third of the memory of a text that is put together piece by piece. */
@@ -86,13 +86,14 @@ function orderedCopy(value: unknown): unknown {
   const copy: Record<string, unknown> = {};
   for (const key of sortedKeys(members)) {
     const member = orderedCopy(members[key]);
-    if (member === unorderable || key.charCodeAt(0) <= nine || key === '__proto__') return unorderable;
+    if (member === unorderable || !keepsItsPlace(key)) return unorderable;
     copy[key] = member;
   }
   return copy;
 }
 
-const nine = '9'.charCodeAt(0);
+/** Objects move keys that are whole numbers to the front, and an assignment to `__proto__` makes no key. */
+const keepsItsPlace = (key: string): boolean => key.charCodeAt(0) > '9'.charCodeAt(0) && key !== '__proto__';
 
 function orderedText(value: unknown): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -51,7 +51,7 @@ const rowsAtOnce = 256;
  * A long write goes on in smaller portions, since a request waits for one in each of its turns of the event loop. It does so for at
  * most `forMs`: where turns are long, it would otherwise end too late.
  */
-const gently = { rowsAtOnce: 32, forMs: 2_000 };
+const smallPortions = { rowsAtOnce: 32, forMs: 2_000 };
 /** Bytes read in one go, if they are fewer than those of so many rows. */
 const bytesAtOnce = 256 * 1024;
 /** A larger value counts as several rows. */
@@ -177,7 +177,7 @@ export class StateDatabase {
   ): Promise<void> {
     await onState(`writing ${this.path}`, async () => {
       const batch = this.#level.batch();
-      const hurryMs = performance.now() + gently.forMs;
+      const hurryMs = performance.now() + smallPortions.forMs;
       let rowsLeft = rowsAtOnce;
       for (const [key, text] of rows) {
         if (key === levelKey && text !== undefined) this.#format = formatOf(text);
@@ -187,7 +187,7 @@ export class StateDatabase {
         rowsLeft -= costOf(value);
         if (rowsLeft > 0) continue;
         await turn();
-        rowsLeft = performance.now() < hurryMs ? gently.rowsAtOnce : rowsAtOnce;
+        rowsLeft = performance.now() < hurryMs ? smallPortions.rowsAtOnce : rowsAtOnce;
       }
       batch.put(recordKey, seal(recordKey, JSON.stringify({ format: this.#format, ...record() })));
       await batch.write({ sync: true });
