@@ -63,13 +63,13 @@ class LogStream {
 
 export function useLogStream(query: LogQuery): LogStream {
   const stream = useMemo(() => new LogStream(query), [JSON.stringify(query)]);
-  const [, setDrawnMs] = useState(0);
+  const [, setDraws] = useState(0);
   useEffect(() => {
     let reading: AbortController | undefined;
     let frame: number | undefined;
-    const draw = (nowMs: number): void => {
+    const draw = (): void => {
       frame = undefined;
-      setDrawnMs(nowMs);
+      setDraws((count) => count + 1); // not the time of the frame: an equal state would not render
     };
     const onVisibility = (): void => {
       reading?.abort();
