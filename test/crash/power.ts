@@ -4,6 +4,8 @@
 // rest).
 //
 // P1. While the image is copied the writer is stopped and the loop device idle, so that the copy is of one moment.
+// P2. Each copy is a new file. A mount namespace that any process makes meanwhile keeps the last copy mounted, and `mount`
+//     would then show that older file system for the same file.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -58,7 +60,7 @@ async function cutOne(seed: number, cuts: number): Promise<void> {
     for (let cut = 0; cut < cuts; cut += 1) {
       const goal = twin.steps + prng.int({ from: 1, to: stepsBetween + 1 });
       await until('the writer goes on', () => (readProgress(progressFile)?.steps ?? -1) >= goal);
-      const copy = join(folder, 'copy');
+      const copy = join(folder, `copy-${cut}`); // P2
       await copyAtOneMoment({ writer, image, copy });
       await judgeCopy(
         copy,
@@ -66,6 +68,7 @@ async function cutOne(seed: number, cuts: number): Promise<void> {
         twin,
         present(readProgress(progressFile), 'it writes'),
       );
+      rmSync(copy);
       process.kill(present(writer.pid, 'it runs'), 'SIGCONT');
     }
   } finally {
