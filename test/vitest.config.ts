@@ -24,16 +24,16 @@ const long = [
 
 const ignored = ['dist/**', 'node_modules/**'];
 
-/**
- * These tests share their processes: to load the sources anew for each file takes longer than the tests. Files that replace modules or
- * change their process stay apart, as do folders whose harness registers its hooks when it is imported.
- */
-const sharedFolders = 'cli|client|config|control|importing|lib|packing|peer|protocol|raft|starting|state|tui';
-const shared = [`test/@(${sharedFolders})/**/*.test.ts`];
+/** Short tests share their processes, since loading the sources takes longer than most tests. These replace modules or change their process. */
 const isolated = [
-  'test/state/{hash-portions,stored}.test.ts',
+  'test/agent/{gpus,runtimes,workloads}.test.ts',
+  'test/agent/containers/*.test.ts',
   'test/cli/{contexts,dev,files,sources}.test.ts',
+  'test/install/*.test.ts',
   'test/peer/{driver-ticks,endings}.test.ts',
+  'test/proxy/http/{routes,slow-clients}.test.ts',
+  'test/sim/whole/*.test.ts',
+  'test/state/{hash-portions,stored}.test.ts',
 ];
 
 /**
@@ -59,7 +59,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'shared',
-          include: shared,
+          include: ['test/**/*.test.ts'],
           exclude: [...ignored, ...long, ...isolated],
           isolate: false,
         },
@@ -68,7 +68,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'short',
-          include: [`test/!(${sharedFolders})/**/*.test.ts`, 'test/*.test.ts', ...isolated],
+          include: isolated,
           exclude: [...ignored, ...long],
         },
       },

@@ -2,7 +2,9 @@ import type { AddressInfo } from 'node:net';
 import { expect, test, vi } from 'vitest';
 import { readBackup } from '../../src/protocol/backup.ts';
 import { backupHeader } from './fake-backup.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 async function* texts(...contents: readonly string[]): AsyncGenerator<string> {
   yield* contents;

@@ -12,7 +12,9 @@ import { noArchives } from './no-archives.ts';
 import { noUsage } from './no-usage.ts';
 import { noLocking, openRegistrar } from './open-registrar.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
-import { app, json, peer, problemIn } from './harness.ts';
+import { app, json, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const hello = serviceRow('hello', 1);
 const changed: Service = {

@@ -2,7 +2,9 @@
 
 import { beforeEach, describe, expect, test } from 'vitest';
 import { assignmentRow, nodeRow, serviceRow, settingRow } from './fake-rows.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const read = (url: string, known?: string) =>
   app.inject({ url, ...(known === undefined ? {} : { headers: { 'if-none-match': known } }) });

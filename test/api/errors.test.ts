@@ -6,7 +6,9 @@ import { errorMeanings } from '../../src/protocol/error-meanings.ts';
 import { type ErrorCode } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { refused } from './fake-control-plane.ts';
-import { app, json, logged, peer, problemIn, put } from './harness.ts';
+import { app, json, logged, peer, problemIn, put, useApi } from './harness.ts';
+
+useApi();
 
 describe('errors', () => {
   test.each<[ErrorCode, number]>([

@@ -1,4 +1,4 @@
-// An API over a control plane in the test's hand, new for each test of the file that imports it.
+// An API over a control plane in the test's hand.
 
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach } from 'vitest';
@@ -21,31 +21,34 @@ export let logged: string[];
 /** Requests that ended. */
 export let ended: string[];
 
-beforeEach(() => {
-  peer = new FakeControlPlane();
-  logged = [];
-  ended = [];
-  const metrics: MetricSink = {
-    contentType: 'text/plain; version=0.0.4',
-    text: async () => 'orion_info 1\n',
-    onRequest: ({ method, route, status }) => ended.push(`${method} ${route} ${status}`),
-  };
-  ({ app, plugins } = buildApi({
-    controlPlane: peer,
-    bodies: createBodies(),
-    metrics,
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: ['http://pi-1:6060'],
-    log: (_fields, message) => logged.push(message),
-  }));
-});
+/** Gives each test of the calling file a new API and peer. */
+export function useApi(): void {
+  beforeEach(() => {
+    peer = new FakeControlPlane();
+    logged = [];
+    ended = [];
+    const metrics: MetricSink = {
+      contentType: 'text/plain; version=0.0.4',
+      text: async () => 'orion_info 1\n',
+      onRequest: ({ method, route, status }) => ended.push(`${method} ${route} ${status}`),
+    };
+    ({ app, plugins } = buildApi({
+      controlPlane: peer,
+      bodies: createBodies(),
+      metrics,
+      logs: { open: () => () => {} },
+      planner: noPlan,
+      usage: noUsage,
+      archives: noArchives,
+      registrar: openRegistrar,
+      locking: noLocking,
+      allowedHosts: ['http://pi-1:6060'],
+      log: (_fields, message) => logged.push(message),
+    }));
+  });
 
-afterEach(() => app.close());
+  afterEach(() => app.close());
+}
 
 export const json = { 'content-type': 'application/json' };
 

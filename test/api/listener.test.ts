@@ -6,7 +6,9 @@ import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { listenAt } from '../../src/api-listener.ts';
 import { freePort } from '../transport/free-port.ts';
-import { app } from './harness.ts';
+import { app, useApi } from './harness.ts';
+
+useApi();
 
 /** Of a peer without credentials. */
 const openEntrance = { accept: (socket: Socket, take: (socket: Socket) => void) => take(socket) };

@@ -6,7 +6,9 @@ import { servingLimits } from '../../src/lib/limits.ts';
 import type { List } from '../../src/protocol/api.ts';
 import type { OrionObject, Setting } from '../../src/protocol/objects.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const put = (name: string, data = 'x', labels: Record<string, string> = {}): void => {
   const row = settingRow(name, data, peer.view.appliedIndex + 1);

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const added = { id: 'pi-4', api: 'http://10.0.0.4:6060', raft: '10.0.0.4:7060' };
 

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { app, ended, put } from './harness.ts';
+import { app, ended, put, useApi } from './harness.ts';
+
+useApi();
 
 test('metrics are served as the text that they are', async () => {
   const answer = await app.inject({ method: 'GET', url: '/metrics' });

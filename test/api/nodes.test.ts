@@ -1,6 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { nodeRow } from './fake-rows.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const post = (verb: string, payload?: object, headers: Record<string, string> = {}) =>
   app.inject({

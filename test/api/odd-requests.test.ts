@@ -4,7 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, test } from 'vitest';
 import { exchange, statusIn } from '../contract/raw.ts';
 import { parseAnswer } from '../contract/wire.ts';
-import { app, peer } from './harness.ts';
+import { app, peer, useApi } from './harness.ts';
+
+useApi();
 
 /** Every answer ends its connection: none is waited for. */
 const patienceMs = 20_000;

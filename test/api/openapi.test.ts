@@ -8,7 +8,9 @@ import { openApiDocument } from '../../src/api/openapi.ts';
 import { errorsOf } from '../../src/api/routes/route.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import { routes } from '../../src/api/routes/table.ts';
-import { app } from './harness.ts';
+import { app, useApi } from './harness.ts';
+
+useApi();
 
 /** `METHOD /path/{name}` of every route of the server, from the tree that it prints; HEAD goes with GET. */
 function served(): string[] {

@@ -7,7 +7,9 @@ import type { Origin } from '../../src/protocol/command.ts';
 import type { AuditAnswer } from '../../src/protocol/operations.ts';
 import type { OperationRow } from '../../src/protocol/records.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
-import { app, json, peer, problemIn, put } from './harness.ts';
+import { app, json, peer, problemIn, put, useApi } from './harness.ts';
+
+useApi();
 
 const newest = (): Origin => present(peer.origins.at(-1), 'a write was submitted');
 

@@ -1,7 +1,9 @@
 // Requests of plugins in an open cluster. test/e2e/plugins.test.ts has a locked one, and the audit.
 
 import { expect, test } from 'vitest';
-import { plugins } from './harness.ts';
+import { plugins, useApi } from './harness.ts';
+
+useApi();
 
 test.each([
   [undefined, 'GET', '/api/nodes', /has no role/],

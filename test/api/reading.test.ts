@@ -1,7 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type ErrorCode } from '../../src/lib/errors.ts';
 import { assignmentRow, nodeRow, serviceRow, settingRow } from './fake-rows.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 describe('reading', () => {
   beforeEach(() => {

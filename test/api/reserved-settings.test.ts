@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { dnsSetting } from '../../src/protocol/dns-zones.ts';
-import { peer, problemIn, put } from './harness.ts';
+import { peer, problemIn, put, useApi } from './harness.ts';
+
+useApi();
 
 test('a setting that the cluster reads itself is checked before it is written', async () => {
   const refused = await put(dnsSetting, { data: '- zone: example.org\n  provider: nobody\n' });

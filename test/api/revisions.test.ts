@@ -4,7 +4,9 @@ import { expect, test } from 'vitest';
 import type { RevisionRow } from '../../src/protocol/records.ts';
 import { spec } from '../state/lab.ts';
 import { serviceRow } from './fake-rows.ts';
-import { app, json, peer, problemIn } from './harness.ts';
+import { app, json, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const revision = (number: number, more: Partial<RevisionRow> = {}): RevisionRow => ({
   kind: 'Revision',

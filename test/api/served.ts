@@ -1,7 +1,7 @@
 // An API on a real socket, and clients that send it raw text. Both end with the test.
 
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { type Api, type ApiOptions, buildApi } from '../../src/api/api.ts';
 import { createBodies } from '../../src/api/bodies.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
@@ -12,12 +12,6 @@ import { noArchives } from './no-archives.ts';
 import { noPlan } from './no-plan.ts';
 import { noUsage } from './no-usage.ts';
 import { noLocking, openRegistrar } from './open-registrar.ts';
-
-/** What a test made, to be ended with it. */
-const made: (() => Promise<unknown> | void)[] = [];
-afterEach(async () => {
-  for (const end of made.splice(0).toReversed()) await end();
-});
 
 export interface Served {
   readonly api: Api;
@@ -56,7 +50,7 @@ export async function serve(
     ...more,
   });
   await api.app.listen({ port: 0, host: '127.0.0.1' });
-  made.push(() => api.app.close());
+  onTestFinished(() => api.app.close());
   return { api, peer, port: (api.app.server.address() as AddressInfo).port, logs };
 }
 
@@ -72,7 +66,7 @@ export class Client {
     this.socket.on('data', (data: Buffer) => this.#note(() => (this.heard += data.toString())));
     this.socket.on('close', () => this.#note(() => (this.ended = true)));
     this.socket.on('error', () => undefined);
-    made.push(() => void this.socket.destroy());
+    onTestFinished(() => void this.socket.destroy());
   }
 
   #note(what: () => void): void {

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 const url = '/api/cluster/transfer';
 

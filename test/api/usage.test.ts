@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { nodeRow, serviceRow } from './fake-rows.ts';
-import { app, peer, problemIn } from './harness.ts';
+import { app, peer, problemIn, useApi } from './harness.ts';
+
+useApi();
 
 test('the leader tells what is used; what does not exist is named', async () => {
   peer.write({ after: serviceRow('hello') }, { after: nodeRow('n1') });

@@ -8,7 +8,9 @@ import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import type { FakeClock } from '../lib/fake-clock.ts';
 import { nodeRow, serviceRow, settingRow } from './fake-rows.ts';
 import { FakeReader } from './fake-reader.ts';
-import { bounds, clock, hub, logged, peer, put, watch } from './watch-rig.ts';
+import { bounds, clock, hub, logged, peer, put, useWatchHub, watch } from './watch-rig.ts';
+
+useWatchHub();
 
 test('a watcher hears where it stands, then each change from there on, once and in order', () => {
   put('early');

@@ -1,4 +1,4 @@
-// A hub of watchers over a control plane in the test's hand, new for each test of the file that imports it.
+// A hub of watchers over a control plane in the test's hand.
 
 import { beforeEach, expect } from 'vitest';
 import { WatchHub } from '../../src/api/watch-hub.ts';
@@ -15,13 +15,21 @@ export let bounds: ServingLimits;
 export let hub: WatchHub;
 export let logged: string[];
 
-beforeEach(() => {
-  peer = new FakeControlPlane();
-  clock = new FakeClock();
-  bounds = { ...servingLimits, watchQueueBytesMax: 2_000, watchTurnBytes: 1_000 };
-  logged = [];
-  hub = new WatchHub({ controlPlane: peer, clock, bounds, log: (_fields, message) => logged.push(message) });
-});
+/** Gives each test of the calling file a new hub and peer. */
+export function useWatchHub(): void {
+  beforeEach(() => {
+    peer = new FakeControlPlane();
+    clock = new FakeClock();
+    bounds = { ...servingLimits, watchQueueBytesMax: 2_000, watchTurnBytes: 1_000 };
+    logged = [];
+    hub = new WatchHub({
+      controlPlane: peer,
+      clock,
+      bounds,
+      log: (_fields, message) => logged.push(message),
+    });
+  });
+}
 
 /** At `where`, or at the hub of this test. */
 export function watch(

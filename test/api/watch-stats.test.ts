@@ -5,7 +5,9 @@ import type { Watcher } from '../../src/api/watcher.ts';
 import { servingLimits } from '../../src/lib/limits.ts';
 import type { LeaderStats } from '../../src/protocol/watch.ts';
 import { clusterAt } from './fake-stats.ts';
-import { clock, hub, peer, watch } from './watch-rig.ts';
+import { clock, hub, peer, useWatchHub, watch } from './watch-rig.ts';
+
+useWatchHub();
 
 const stats = (at: number): LeaderStats => ({
   at,

@@ -4,7 +4,9 @@ import { leftMs } from '../../src/api/request.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { refused } from './fake-control-plane.ts';
 import { nodeRow, serviceRow } from './fake-rows.ts';
-import { app, peer, problemIn, put } from './harness.ts';
+import { app, peer, problemIn, put, useApi } from './harness.ts';
+
+useApi();
 
 test('a command has what is left of the time of its request since that had come', async () => {
   await put('motd', { data: 'one' });

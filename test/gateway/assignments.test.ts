@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
-import { clock, joined, liveness, peer } from './harness.ts';
+import { clock, joined, liveness, peer, useGateway } from './harness.ts';
+
+useGateway();
 
 describe('assignments', () => {
   test('changes build on what was sent last, and hold what the node must know alone', async () => {

@@ -3,7 +3,9 @@ import { parseCapabilities, parseTolerant } from '../../src/protocol/capabilitie
 import { agentUpSchema } from '../../src/protocol/agent.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
-import { clock, FakeAgent, hello, joined, liveness, peer } from './harness.ts';
+import { clock, FakeAgent, hello, joined, liveness, peer, useGateway } from './harness.ts';
+
+useGateway();
 
 test('a session survives fields and messages that a later version may send', async () => {
   const agent = await joined('n1');

@@ -1,4 +1,4 @@
-// A gateway with agents over real sockets, new for each test of the file that imports it; time stands until moved.
+// A gateway with agents over real sockets; time stands until moved.
 
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -128,47 +128,50 @@ export async function joined(
 }
 export const reports = () => peer.proposed.filter((body) => body.kind === 'assignment.report');
 
-beforeEach(async () => {
-  peer = new FakeControlPlane();
-  clock = new FakeClock();
-  liveness = [];
-  events = [];
-  agents = [];
-  gateway = createGateway({
-    controlPlane: peer,
-    liveness: {
-      sessionOpened: (node) => liveness.push(`opened ${node}`),
-      sessionClosed: (node) => liveness.push(`closed ${node}`),
-      heartbeat: (node) => liveness.push(`heartbeat ${node}`),
-    },
-    onEvent: (event) => events.push(event),
-    lookup,
-    clock,
-    log: () => {},
+/** Gives each test of the calling file a new gateway and peer. */
+export function useGateway(): void {
+  beforeEach(async () => {
+    peer = new FakeControlPlane();
+    clock = new FakeClock();
+    liveness = [];
+    events = [];
+    agents = [];
+    gateway = createGateway({
+      controlPlane: peer,
+      liveness: {
+        sessionOpened: (node) => liveness.push(`opened ${node}`),
+        sessionClosed: (node) => liveness.push(`closed ${node}`),
+        heartbeat: (node) => liveness.push(`heartbeat ${node}`),
+      },
+      onEvent: (event) => events.push(event),
+      lookup,
+      clock,
+      log: () => {},
+    });
+    server = createServer();
+    sockets = new Set();
+    server.on('connection', (socket) => {
+      sockets.add(socket);
+      socket.on('close', () => sockets.delete(socket));
+    });
+    const permitted = hostGuard([]);
+    routeUpgrades(server, {
+      routes: {
+        '/ws': { access: 'agent', upgrade: gateway.upgrade },
+        '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
+      },
+      admit: ({ headers: { host, origin } }) => {
+        if (!permitted({ host, origin })) throw new OrionError('FORBIDDEN', 'as the test wants it');
+      },
+      callers: { isLocked: false, admit: () => Promise.resolve() },
+      log: () => {},
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   });
-  server = createServer();
-  sockets = new Set();
-  server.on('connection', (socket) => {
-    sockets.add(socket);
-    socket.on('close', () => sockets.delete(socket));
-  });
-  const permitted = hostGuard([]);
-  routeUpgrades(server, {
-    routes: {
-      '/ws': { access: 'agent', upgrade: gateway.upgrade },
-      '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
-    },
-    admit: ({ headers: { host, origin } }) => {
-      if (!permitted({ host, origin })) throw new OrionError('FORBIDDEN', 'as the test wants it');
-    },
-    callers: { isLocked: false, admit: () => Promise.resolve() },
-    log: () => {},
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-});
 
-afterEach(async () => {
-  for (const agent of agents) agent.socket.terminate();
-  await gateway.close();
-  await new Promise((resolve) => server.close(resolve));
-});
+  afterEach(async () => {
+    for (const agent of agents) agent.socket.terminate();
+    await gateway.close();
+    await new Promise((resolve) => server.close(resolve));
+  });
+}

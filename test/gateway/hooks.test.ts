@@ -3,7 +3,9 @@ import type { AgentDown } from '../../src/protocol/agent.ts';
 import type { HookRun } from '../../src/protocol/hooks.ts';
 import type { Service } from '../../src/protocol/objects.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
-import { clock, events, joined, peer, until } from './harness.ts';
+import { clock, events, joined, peer, until, useGateway } from './harness.ts';
+
+useGateway();
 
 const capable = { 'orion-capabilities': 'tolerant,hooks' };
 

@@ -2,7 +2,9 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/logs.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
-import { clock, gateway, joined, liveness, peer, until } from './harness.ts';
+import { clock, gateway, joined, liveness, peer, until, useGateway } from './harness.ts';
+
+useGateway();
 
 describe('logs', () => {
   const time = '2026-01-01T00:00:00.000Z';

@@ -8,7 +8,9 @@ import type { Assignment, Route, Service } from '../../src/protocol/objects.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { clock as gatewayClock, joined, peer as gatewayPeer } from './harness.ts';
+import { clock as gatewayClock, joined, peer as gatewayPeer, useGateway } from './harness.ts';
+
+useGateway();
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' }>;
 

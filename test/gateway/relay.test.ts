@@ -11,7 +11,9 @@ import { decodeFrame, encodeFrame } from '../../src/protocol/tunnel-frames.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
-import { gateway, hello, liveness, peer, server as leader, until } from './harness.ts';
+import { gateway, hello, liveness, peer, server as leader, until, useGateway } from './harness.ts';
+
+useGateway();
 
 let follower: Server;
 let before: Gateway;

@@ -1,7 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { assignmentRow } from '../api/fake-rows.ts';
-import { FakeAgent, clock, held, hello, joined, liveness, peer, reports, status, until } from './harness.ts';
+import {
+  clock,
+  FakeAgent,
+  held,
+  hello,
+  joined,
+  liveness,
+  peer,
+  reports,
+  status,
+  until,
+  useGateway,
+} from './harness.ts';
+
+useGateway();
 
 describe('reports', () => {
   test('an agent that reports is heard once, with what is newest', async () => {

@@ -7,9 +7,9 @@ import { agentProtocolVersion } from '../../src/protocol/agent.ts';
 import { refused } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
 import {
-  FakeAgent,
   clock,
   events,
+  FakeAgent,
   held,
   hello,
   joined,
@@ -19,7 +19,10 @@ import {
   sockets,
   status,
   until,
+  useGateway,
 } from './harness.ts';
+
+useGateway();
 
 describe('opening a session', () => {
   test('a node is registered, then welcomed, then given its complete set', async () => {

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { joined, peer, until } from './harness.ts';
+import { joined, peer, until, useGateway } from './harness.ts';
+
+useGateway();
 
 const evictions = (): readonly object[] => peer.proposed.filter(({ kind }) => kind === 'node.evict');
 

@@ -7,7 +7,9 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { limits } from '../../src/lib/limits.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/tunnel-frames.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
-import { clock, type FakeAgent, gateway, joined, peer, server } from './harness.ts';
+import { clock, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
+
+useGateway();
 
 let agent: FakeAgent;
 let client: WebSocket;

@@ -3,7 +3,9 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
-import { clock, gateway, joined, peer, until } from './harness.ts';
+import { clock, gateway, joined, peer, until, useGateway } from './harness.ts';
+
+useGateway();
 
 const capable = { 'orion-capabilities': 'tolerant,usage' };
 const running = (name: string, node: string, index: number) => ({

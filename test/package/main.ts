@@ -3,7 +3,7 @@
 // Ends with a line "N passed, N failed, N skipped"; exit code 1 on a failure.
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -71,28 +71,25 @@ const filesOf = (project: Project): string[] =>
   readdirSync(join(project.folder, 'node_modules/orion'), { recursive: true, encoding: 'utf8' }).toSorted();
 
 try {
-  const repository = writeRepository();
   const packed = new Project(join(folder, 'packed'), hereFolder);
   let program = '';
   let archive = '';
 
   await check('npm pack, install, compile a program', async () => {
-    symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
-    const destination = ['--pack-destination', folder];
-    await packed.run('npm', 'pack', '--loglevel=error', ...destination, repository);
+    // The build that runs this test. The installation from git builds anew, and must have the same files.
+    await packed.run('npm', 'pack', '--loglevel=error', '--pack-destination', folder, root);
     archive = join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? 'no archive');
-    rmSync(join(repository, 'node_modules'));
     await packed.install(archive, '@types/node@20');
     program = join(packed.folder, await compileProgram(packed, compiler));
   });
 
   await check('npm install from git', async () => {
     const cloned = new Project(join(folder, 'cloned'), hereFolder);
-    await cloned.install(`git+file://${repository}`);
+    await cloned.install(`git+file://${writeRepository()}`);
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
-    if (files.join('\n') !== expected.join('\n')) {
-      throw new Error(`${files.length} files from git, ${expected.length} from the package`);
-    }
+    const odd = [...files, ...expected].filter((file) => !files.includes(file) || !expected.includes(file));
+    if (odd.length > 0)
+      throw new Error(`only from git or only in the package (is dist/ stale?): ${odd.join(' ')}`);
     await cloned.run('npx', 'orion', '--help');
   });
 

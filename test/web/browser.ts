@@ -52,8 +52,16 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
 export const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true });
 
-export const see = (within: Page | Locator, text: string | RegExp): Promise<void> =>
-  within.getByText(text).first().waitFor();
+/** Waits for `text`. A failure says what the page shows instead. */
+export async function see(within: Page | Locator, text: string | RegExp): Promise<void> {
+  const found = within.getByText(text).first();
+  try {
+    await found.waitFor();
+  } catch (error) {
+    const shown = await found.page().locator('body').innerText();
+    throw new Error(`${found.page().url()} does not show ${text}, but:\n${shown}`, { cause: error });
+  }
+}
 
 /** Navigates as the browser's history does, without loading the page again, and waits until the view is complete. */
 export async function visit(page: Page, path: string): Promise<void> {
