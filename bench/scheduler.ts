@@ -11,6 +11,7 @@ import { supportedLevel } from '../src/protocol/level.ts';
 import type { Placement } from '../src/protocol/placement-schema.ts';
 import { type Applicable, State } from '../src/state/state.ts';
 import { emptyStateHash } from '../src/state/state-hash.ts';
+import { collectGarbage } from './garbage.ts';
 
 /** Time for applying in one turn, in milliseconds. */
 const applyTurnMs = 2;
@@ -40,7 +41,7 @@ interface Row extends Scenario {
 /** `runs` times each: a row has the median run, and the longest turn of all. */
 export async function benchScheduler(runs: number, nodes: readonly number[]): Promise<void> {
   const rows: Row[] = [];
-  await measure({ nodes: 100, replicas: 2_000, replicasAService: 10, placement: 'spread' }); // compiles the code
+  for (const scenario of scenariosOf(100)) await measure(scenario); // compiles the code
   for (const scenario of nodes.flatMap(scenariosOf)) {
     const measured: Row[] = [];
     for (let run = 0; run < runs; run += 1) measured.push(await measure(scenario));
@@ -79,6 +80,7 @@ function scenariosOf(nodes: number): readonly Scenario[] {
 
 async function measure(scenario: Scenario): Promise<Row> {
   const cluster = new Cluster(scenario.nodes);
+  collectGarbage(); // the cluster of the run before
   const services = servicesOf(scenario);
   cluster.run({ kind: 'manifest.apply', manifests: [{ owner: 'bench', services }], prune: false });
   const { planMs, applyMs, longestTurnMs } = await cluster.settle(scenario.replicas);

@@ -162,6 +162,7 @@ export class Control {
     const run = this.#run;
     if (run === undefined) return;
     this.#options.scores?.onChanges(changes);
+    run.standings.onChanges(changes);
     for (const { before, after } of changes) {
       const row = after ?? before;
       if (row?.kind === 'Service') {

@@ -1,5 +1,6 @@
 // The scheduler chooses a node for a replica, or explains why no node fits.
-// Owns: one pass over the nodes of the view. Does not own: the filters (protocol/fit.ts), which apply checks again.
+// Owns: one pass over the nodes of the view. Does not own: the filters (protocol/fit.ts), which apply checks again, and the
+// order of the nodes that fit (ranking.ts).
 //
 // D1. What was placed in a pass, or is on its way to be applied, is subtracted before the next replica is placed.
 // D2. The same view and the same questions give the same answers: ties are broken by name.
@@ -17,7 +18,6 @@
 //     that find a new leader do not take everything. The wait ends when the node is connected, or is not ready any more.
 // D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
 
-import { unreachable } from '../lib/assert.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../protocol/avoidance.ts';
 import { nodeOfIndex } from '../protocol/every-node.ts';
 import {
@@ -35,9 +35,10 @@ import {
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isLive, priorityOf } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
-import type { PluginScores, Score } from './plugin-scores.ts';
+import type { PluginScores } from './plugin-scores.ts';
+import { byScore, bySpread, choose, highestScored, LeastUsed } from './ranking.ts';
 import { isLeaving } from './slots.ts';
-import { type Standing, Standings } from './standings.ts';
+import { type Demand, type Standing, Standings, type Use } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -68,10 +69,7 @@ interface Candidate {
   /** In the order of names. */
   readonly position: number;
   room: Room;
-  /** What its replicas reserve, and their number. */
-  milliInUse: number;
-  bytesInUse: number;
-  replicasTotal: number;
+  use: Use;
 }
 
 interface Candidates {
@@ -91,6 +89,8 @@ interface Place {
   own: number;
   /** Nodes with the same value of `spreadBy` share it. */
   readonly value: { own: number };
+  /** It has room for any such service. */
+  fits: boolean;
   /** Why this service may not use a node that others may. */
   barrier: Reason | undefined;
 }
@@ -105,10 +105,8 @@ interface Search {
   barred: Place[];
   /** All nodes, in the order of names (D2). */
   readonly places: readonly Place[];
-  /** Those with room for any such service, in the same order. */
-  fitting: readonly Place[];
-  /** Of these, the ones without a barrier. */
-  open: readonly Place[];
+  /** Those that fitted at first, once a service is spread over them. */
+  leastUsed: LeastUsed<Place> | undefined;
   /** Nodes that would fit, were their agents connected (D9). */
   readonly awaited: readonly Place[];
   /** Of the other nodes. */
@@ -149,7 +147,7 @@ export interface SchedulingOptions {
   readonly claims?: ReadonlyMap<string, Claim>;
   /** Milliseconds since 1970. */
   readonly wallMs: number;
-  /** Of earlier passes over the same view. */
+  /** Of earlier passes over the same view, and told of its changes. */
   readonly standings?: Standings;
   /** D10. Default: the strategy decides alone. */
   readonly scores?: Pick<PluginScores, 'of'> | undefined;
@@ -157,6 +155,7 @@ export interface SchedulingOptions {
 
 export class SchedulingPass {
   readonly #options: SchedulingOptions;
+  readonly #standings: Standings;
   #candidates: Candidates | undefined;
   /** Nodes of the replicas placed in this pass, by service. */
   readonly #placed = new Map<string, Candidate[]>();
@@ -169,6 +168,7 @@ export class SchedulingPass {
 
   constructor(options: SchedulingOptions) {
     this.#options = options;
+    this.#standings = options.standings ?? new Standings();
   }
 
   /** Milliseconds since 1970. */
@@ -189,7 +189,6 @@ export class SchedulingPass {
     count(chosen, 1);
     search.counted.push(chosen);
     this.#maybeBar(search, service, chosen);
-    if (!isOpen(chosen)) search.open = without(search.open, chosen);
     return { kind: 'placed', node: nameOf(chosen) };
   }
 
@@ -246,10 +245,10 @@ export class SchedulingPass {
 
   #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
     if (service.spec.placement.strategy === 'roundRobin') {
-      for (const place of search.fitting) this.#stillFits(search, service, place); // whose turn it is depends on all
+      for (const place of search.places) if (place.fits) this.#stillFits(search, service, place); // whose turn it is depends on all
     }
     for (;;) {
-      const chosen = this.#best(search, search.open, service, wanted);
+      const chosen = this.#bestOfAll(search, service, wanted);
       if (chosen === undefined || this.#stillFits(search, service, chosen)) return chosen;
     }
   }
@@ -266,6 +265,18 @@ export class SchedulingPass {
     return this.#withoutReplaced(search, service, wanted, () => awaited.some((place) => order(place) < 0));
   }
 
+  #bestOfAll(search: Search, service: Service, wanted: Wanted): Place | undefined {
+    const { placement, everyNode } = service.spec;
+    if (
+      placement.strategy !== 'spread' ||
+      everyNode === true ||
+      this.#options.scores?.of(service) !== undefined
+    )
+      return this.#best(search, search.places.filter(isUsable), service, wanted);
+    const leastUsed = (search.leastUsed ??= new LeastUsed(search.places.filter(({ fits }) => fits)));
+    return this.#withoutReplaced(search, service, wanted, () => leastUsed.choose(isUsable));
+  }
+
   /** Of the places `fitting`. */
   #best(search: Search, fitting: readonly Place[], service: Service, wanted: Wanted): Place | undefined {
     const { index } = wanted;
@@ -277,6 +288,7 @@ export class SchedulingPass {
 
   /** D4: while `judge` runs, replicas that are to be replaced do not count. */
   #withoutReplaced<T>(search: Search, service: Service, { replaced }: Wanted, judge: () => T): T {
+    if (replaced.length === 0) return judge();
     const left = replaced.flatMap((row) => {
       const isOwn = row.spec.service === service.metadata.name && isLive(row);
       return (isOwn && this.#placeOn(search, row.spec.node)) || [];
@@ -309,8 +321,7 @@ export class SchedulingPass {
       place.room = room;
       return true;
     }
-    search.fitting = without(search.fitting, place);
-    search.open = without(search.open, place);
+    place.fits = false;
     addTo(search.reasons, reason);
     return false;
   }
@@ -319,7 +330,7 @@ export class SchedulingPass {
     if (this.#search?.service === service) return this.#search;
     const { name } = service.metadata;
     const key = `${priorityOf(service)} ${fitKey(service)}`;
-    const search = this.#searches.get(key) ?? this.#newSearch(service, key);
+    const search = this.#searches.get(key) ?? this.#newSearch(service, this.#standings.demandOf(key));
     this.#searches.set(key, search);
     this.#search = search;
     if (search.service === service) return search;
@@ -337,7 +348,6 @@ export class SchedulingPass {
     for (const place of placed) this.#maybeBar(search, service, place);
     for (const node of this.#troubledNodes(service))
       this.#maybeBar(search, service, this.#placeOn(search, node));
-    search.open = search.barred.length === 0 ? search.fitting : search.fitting.filter(isOpen);
     search.service = service;
     return search;
   }
@@ -348,11 +358,10 @@ export class SchedulingPass {
     if (place.barrier !== undefined) search.barred.push(place);
   }
 
-  #newSearch(service: Service, key: string): Search {
+  #newSearch(service: Service, demand: Demand): Search {
     const { liveNodes, claims } = this.#options;
     const { spreadBy } = service.spec.placement;
     const places: Place[] = [];
-    const fitting: Place[] = [];
     const awaited: Place[] = [];
     const reasons = new Map<Reason, number>();
     const everywhere = { own: 0 };
@@ -365,18 +374,17 @@ export class SchedulingPass {
     for (const candidate of this.#all().list) {
       const { room, standing } = candidate;
       const value = spreadBy === undefined ? everywhere : valueOf(standing.node, spreadBy);
-      const place = { candidate, room, own: 0, value, barrier: undefined };
-      places.push(place);
       const isUntouched = room === standing.room && (claims?.size ?? 0) === 0;
-      const fitsAgain = isUntouched && standing.fitted === key && liveNodes.has(standing.name);
+      const fitsAgain = isUntouched && standing.fitted === demand && liveNodes.has(standing.name);
       const reason = fitsAgain ? undefined : this.#commonMisfit(service, candidate, room);
-      if (reason === undefined) fitting.push(place);
-      else addTo(reasons, reason);
-      if (reason === undefined && isUntouched) standing.fitted = key;
+      const place = { candidate, room, own: 0, value, fits: reason === undefined, barrier: undefined };
+      places.push(place);
+      if (reason !== undefined) addTo(reasons, reason);
+      else if (isUntouched) standing.fitted = demand;
       if (reason === hasSession && this.#misfitOfNode(service, candidate, room) === undefined)
         awaited.push(place);
     }
-    return { service: undefined, counted: [], barred: [], places, fitting, open: fitting, awaited, reasons };
+    return { service: undefined, counted: [], barred: [], places, leastUsed: undefined, awaited, reasons };
   }
 
   #misfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
@@ -424,11 +432,11 @@ export class SchedulingPass {
   /** Made on the first question: most passes have nothing to place. */
   #all(): Candidates {
     if (this.#candidates !== undefined) return this.#candidates;
-    const { view, reservations, standings: known = new Standings() } = this.#options;
-    const { standings, positions } = known.of(view);
+    const { view, reservations } = this.#options;
+    const { standings, positions } = this.#standings.of(view);
     const list = standings.map((standing, position): Candidate => {
-      const { room, milliInUse, bytesInUse, replicasTotal } = standing;
-      return { standing, position, room, milliInUse, bytesInUse, replicasTotal };
+      const { room, use } = standing;
+      return { standing, position, room, use };
     });
     this.#candidates = { list, positions };
     for (const reservation of reservations) {
@@ -445,9 +453,12 @@ export class SchedulingPass {
   #add(candidate: Candidate, service: Service): void {
     const { cpu, memory } = service.spec.resources;
     candidate.room = roomWith(candidate.room, service);
-    candidate.milliInUse += milli(cpu);
-    candidate.bytesInUse += memory;
-    candidate.replicasTotal += 1;
+    const { use } = candidate;
+    candidate.use = {
+      milliCpu: use.milliCpu + milli(cpu),
+      memory: use.memory + memory,
+      replicas: use.replicas + 1,
+    };
     const placed = this.#placed.get(service.metadata.name);
     if (placed === undefined) this.#placed.set(service.metadata.name, [candidate]);
     else placed.push(candidate);
@@ -469,17 +480,13 @@ function byNode(assignments: readonly Assignment[]): ReadonlyMap<string, readonl
 const addTo = (reasons: Map<Reason, number>, reason: Reason): void =>
   void reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
 
-function without(places: readonly Place[], place: Place): readonly Place[] {
-  const at = places.indexOf(place);
-  return at === -1 ? places : places.toSpliced(at, 1);
-}
-
 const isOpen = ({ barrier }: Place): boolean => barrier === undefined;
+const isUsable = (place: Place): boolean => place.fits && isOpen(place);
 
 /** Why each node but those that `search` found open cannot be used. */
-function reasonsIn({ fitting, reasons }: Search): ReadonlyMap<Reason, number> {
+function reasonsIn({ places, reasons }: Search): ReadonlyMap<Reason, number> {
   const all = new Map(reasons);
-  for (const { barrier } of fitting) if (barrier !== undefined) addTo(all, barrier);
+  for (const { fits, barrier } of places) if (fits && barrier !== undefined) addTo(all, barrier);
   return all;
 }
 
@@ -516,50 +523,4 @@ interface Wanted {
 function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
   const node = nodeOfIndex(service, index);
   return node === undefined ? places : places.filter((place) => nameOf(place) === node);
-}
-
-/** `fitting` stands in the order of names: of equals the first name wins (D2). */
-function choose(fitting: readonly Place[], service: Service, index: number): Place | undefined {
-  const { strategy } = service.spec.placement;
-  switch (strategy) {
-    case 'spread':
-      return first(fitting, (a, b) => bySpread(a, b) || byUse(a, b));
-    case 'binpack':
-      return first(fitting, (a, b) => a.value.own - b.value.own || byUse(b, a));
-    case 'roundRobin': {
-      const fewest = fitting.reduce((least, { value }) => Math.min(least, value.own), Infinity); // D7
-      const usable = fitting.filter(({ value }) => value.own === fewest);
-      return usable[index % Math.max(1, usable.length)];
-    }
-    default:
-      return unreachable(strategy);
-  }
-}
-
-/** D10. */
-function highestScored(places: readonly Place[], score: Score | undefined): readonly Place[] {
-  if (score === undefined) return places;
-  const order = byScore(score);
-  const best = first(places, order);
-  return best === undefined ? [] : places.filter((place) => order(place, best) === 0);
-}
-
-const byScore =
-  (score: Score) =>
-  (a: Place, b: Place): number =>
-    a.value.own - b.value.own || score(nameOf(b), b.own) - score(nameOf(a), a.own);
-
-/** The first by `order`. Sorting all of them for one costs several times as much. */
-function first(places: readonly Place[], order: (a: Place, b: Place) => number): Place | undefined {
-  let best = places[0];
-  for (const place of places) if (best !== undefined && order(place, best) < 0) best = place;
-  return best;
-}
-
-/** By replicas of the service: for the same value of `spreadBy`, then on the node. */
-const bySpread = (a: Place, b: Place): number => a.value.own - b.value.own || a.own - b.own;
-
-/** By cpu in use, then memory, then replicas. */
-function byUse({ candidate: a }: Place, { candidate: b }: Place): number {
-  return a.milliInUse - b.milliInUse || a.bytesInUse - b.bytesInUse || a.replicasTotal - b.replicasTotal;
 }

@@ -23,10 +23,13 @@ export function slotsOf(service: Service, assignments: readonly Assignment[]): S
   for (const assignment of assignments) {
     if (assignment.spec.serviceUid !== service.metadata.uid) continue;
     const { index } = assignment.spec;
-    byIndex.set(index, [...(byIndex.get(index) ?? []), assignment]);
+    const rows = byIndex.get(index);
+    if (rows === undefined) byIndex.set(index, [assignment]);
+    else rows.push(assignment);
   }
   return indexesOf(service).map((index) => {
-    const rows = byIndex.get(index) ?? [];
+    const rows = byIndex.get(index);
+    if (rows === undefined) return { index, current: undefined, old: [], isVacating: false };
     const last = rows.filter(({ spec }) => spec.revision === revision && spec.successor === undefined);
     const current = last.filter(holdsSlot);
     return {

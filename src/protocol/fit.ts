@@ -23,8 +23,8 @@ export interface Room {
   readonly setBytes: number;
   /** Ids of graphics processors that no replica has, in the order in which they are given out. */
   readonly gpus: readonly string[];
-  /** Replicas that run or may run on it, by service. Those placed in a pass count only for services that ask for `apart`. */
-  readonly replicas: ReadonlyMap<string, number>;
+  /** The service of each replica that runs or may run on it. Those placed in a pass count only for services that ask for `apart`. */
+  readonly services: readonly string[];
 }
 
 /** The service of a replica that is to be placed. */
@@ -152,9 +152,9 @@ const matchesWhere: FitFilter = {
 const isApart: FitFilter = {
   name: 'apart',
   concerns: ({ spec }) => spec.placement.apart === true,
-  check: (service, _node, room) => service.spec.placement.apart !== true || replicasOf(service, room) === 0,
+  check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),
   explain: (count) => `${count} node(s) have a replica already`,
-  detail: (service, _node, room) => (replicasOf(service, room) === 0 ? 'has none' : 'has a replica already'),
+  detail: (service, _node, room) => (hasReplica(service, room) ? 'has a replica already' : 'has none'),
 };
 
 /** Whether the labels of `node` permit a replica that stands on it to stay. */
@@ -162,7 +162,7 @@ export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
   hasAllLabels(spec.placement, node.metadata.labels) &&
   unmetTerms(spec.placement, node.metadata.labels).length === 0;
 
-const replicasOf = ({ metadata }: Asking, room: Room): number => room.replicas.get(metadata.name) ?? 0;
+const hasReplica = ({ metadata }: Asking, room: Room): boolean => room.services.includes(metadata.name);
 
 export function takenPorts(spec: ServiceSpec, room: Room): number[] {
   return fixedPorts(spec).filter((port) => room.ports.has(port));
@@ -255,36 +255,44 @@ export function allocated(assignments: Iterable<Assignment>): Resources {
   return { cpu: milliCpu / 1_000, memory };
 }
 
+const noPorts: ReadonlySet<number> = new Set();
+
 export function roomOf({ status }: Node, assignments: readonly Assignment[]): Room {
-  let milliCpu = milli(status.capacity.cpu);
-  let { memory } = status.capacity;
-  let setBytes = limits.agentSetBytesMax;
-  const ports = new Set<number>();
-  const replicas = new Map<string, number>();
+  const { cpu, memory, gpus = [] } = status.capacity;
+  const whole: Room = {
+    milliCpu: milli(cpu),
+    memory,
+    ports: noPorts,
+    gpus: gpus.map(({ id }) => id),
+    setBytes: limits.agentSetBytesMax,
+    services: [],
+  };
+  return roomBeside(whole, assignments);
+}
+
+/** What `assignments` leave of `room`. */
+export function roomBeside(room: Room, assignments: readonly Assignment[]): Room {
+  let { milliCpu, memory, setBytes, gpus } = room;
+  const taken: number[] = [];
+  const services = room.services.slice();
   for (const assignment of assignments) {
-    const { workload, service } = assignment.spec;
+    const { workload, service, gpus: given } = assignment.spec;
     setBytes -= toldBytesOf(workload);
     if (!isReserving(assignment)) continue;
     milliCpu -= milli(workload.resources.cpu);
     memory -= workload.resources.memory;
-    for (const { port } of workload.ports) if (port !== undefined) ports.add(port);
-    for (const port of Object.values(assignment.status.ports)) ports.add(port);
-    replicas.set(service, (replicas.get(service) ?? 0) + 1);
+    for (const { port } of workload.ports) if (port !== undefined) taken.push(port);
+    const { ports } = assignment.status;
+    for (const name in ports) taken.push(ports[name] as number);
+    if (given !== undefined) gpus = gpus.filter((id) => !given.includes(id));
+    services.push(service);
   }
-  return { milliCpu, memory, ports, gpus: freeGpus(status, assignments), setBytes, replicas };
-}
-
-const noGpus: readonly string[] = [];
-
-function freeGpus({ capacity }: Node['status'], assignments: readonly Assignment[]): readonly string[] {
-  if (capacity.gpus === undefined) return noGpus;
-  const taken = new Set(assignments.filter(isReserving).flatMap(({ spec }) => spec.gpus ?? noGpus));
-  return capacity.gpus.map(({ id }) => id).filter((id) => !taken.has(id));
+  const ports = taken.length === 0 ? room.ports : new Set([...room.ports, ...taken]);
+  return { milliCpu, memory, ports, gpus, setBytes, services };
 }
 
 /** `room` after one replica of `service` was placed in it. */
 export function roomWith(room: Room, { metadata, spec }: Asking): Room {
-  const { replicas } = room;
   const fixed = fixedPorts(spec);
   return {
     milliCpu: room.milliCpu - milli(spec.resources.cpu),
@@ -292,7 +300,7 @@ export function roomWith(room: Room, { metadata, spec }: Asking): Room {
     ports: fixed.length === 0 ? room.ports : new Set([...room.ports, ...fixed]),
     gpus: spec.placement.gpus === undefined ? room.gpus : room.gpus.slice(spec.placement.gpus),
     setBytes: room.setBytes - toldBytesOf(spec),
-    replicas: spec.placement.apart === true ? withCount(replicas, metadata.name, 1) : replicas,
+    services: spec.placement.apart === true ? [...room.services, metadata.name] : room.services,
   };
 }
 
@@ -302,21 +310,16 @@ export function roomWithout(room: Room, assignment: Assignment): Room {
   if (!isReserving(assignment)) return { ...room, setBytes };
   const { resources } = assignment.spec.workload;
   const freed = portsOf(assignment);
+  const at = room.services.indexOf(assignment.spec.service);
   return {
     milliCpu: room.milliCpu + milli(resources.cpu),
     memory: room.memory + resources.memory,
     ports: new Set([...room.ports].filter((port) => !freed.includes(port))),
     gpus: assignment.spec.gpus === undefined ? room.gpus : [...room.gpus, ...assignment.spec.gpus],
     setBytes,
-    replicas: withCount(room.replicas, assignment.spec.service, -1),
+    services: room.services.filter((_, position) => position !== at),
   };
 }
-
-const withCount = (
-  counts: ReadonlyMap<string, number>,
-  name: string,
-  more: number,
-): ReadonlyMap<string, number> => new Map(counts).set(name, (counts.get(name) ?? 0) + more);
 
 /** Beside a workload: the names and numbers of its assignment. */
 const aboutBytes = 512;
@@ -332,5 +335,5 @@ export function portsOf({ spec, status }: Assignment): number[] {
 }
 
 function fixedPorts({ ports }: Pick<ServiceSpec, 'ports'>): number[] {
-  return ports.flatMap(({ port }) => (port === undefined ? [] : [port]));
+  return ports.map(({ port }) => port).filter((port) => port !== undefined);
 }

@@ -12,10 +12,11 @@ export function withConditions(
   time: string,
 ): Condition[] {
   const byType = new Map(conditions.map((condition) => [condition.type, condition]));
-  for (const update of updates) {
-    const before = byType.get(update.type);
-    const lastTransitionTime = before?.status === update.status ? before.lastTransitionTime : time;
-    byType.set(update.type, { ...update, lastTransitionTime });
+  for (const { type, status, reason, message } of updates) {
+    const before = byType.get(type);
+    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : time;
+    // Not a spread with a further key: V8 would make a hidden class for each condition.
+    byType.set(type, { type, status, reason, message, lastTransitionTime });
   }
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
 }

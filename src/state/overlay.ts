@@ -8,6 +8,7 @@
 // O4. Derived status agrees with the rows it is derived from, in every entry (status.ts).
 
 import { assert } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import type { Assignment, Event, Job, Metadata, Node, Route, Run, Service } from '../protocol/objects.ts';
 import type { RevisionRow } from '../protocol/records.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
@@ -312,6 +313,15 @@ function merged<T extends ObjectRow>(
   belongs: (row: T) => boolean,
 ): readonly T[] {
   if (writes === undefined) return base;
+  if (writes.size === 1) {
+    // As most entries do: no other row has to be read.
+    const [[name, row]] = [...writes] as [[string, T | undefined]];
+    const at = firstWhere(base, ({ metadata }) => metadata.name >= name);
+    const replaced = base[at]?.metadata.name === name ? 1 : 0;
+    return row !== undefined && belongs(row)
+      ? base.toSpliced(at, replaced, row)
+      : base.toSpliced(at, replaced);
+  }
   const rows = base.filter((row) => !writes.has(row.metadata.name));
   for (const row of writes.values()) if (row !== undefined && belongs(row)) rows.push(row);
   return rows.sort((a, b) => byCodeUnits(a.metadata.name, b.metadata.name));

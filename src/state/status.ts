@@ -9,62 +9,81 @@ import { stoppedReason } from '../protocol/progress.ts';
 import { isAsleep, sleepingReason, sleepText } from '../protocol/sleep.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
 
-/**
- * Updates the numbers of replicas and the condition Available of `service`. `assignments` are all that bear its name. The controllers
- * set the other conditions and `observedGeneration`.
- */
-export function withServiceStatus(
-  service: Service,
-  options: {
-    readonly assignments: readonly Assignment[];
-    readonly isNodeReady: (node: string) => boolean;
-    readonly time: string;
-    /** In the order of names. */
-    readonly nodes: () => Iterable<Node>;
-    /** From level 2 on a replica that completed counts as available. */
-    readonly level: number;
-  },
-): Service {
-  const { metadata, spec } = service;
+interface StatusOptions {
+  /** All that bear the name of the service. */
+  readonly assignments: readonly Assignment[];
+  readonly isNodeReady: (node: string) => boolean;
+  readonly time: string;
+  /** In the order of names. */
+  readonly nodes: () => Iterable<Node>;
+  /** From level 2 on a replica that completed counts as available. */
+  readonly level: number;
+}
+
+/** Updates the numbers of replicas and the condition Available. The controllers set the other conditions and `observedGeneration`. */
+export function withServiceStatus(service: Service, options: StatusOptions): Service {
+  const { spec } = service;
   const { nodes: _nodes, ...rest } = service.status;
-  const nodes = spec.everyNode === true && {
-    nodes: nodesFor(service, options.assignments, options.nodes()),
-  };
-  const status = { ...rest, ...nodes };
+  const status =
+    spec.everyNode === true
+      ? { ...rest, nodes: nodesFor(service, options.assignments, options.nodes()) }
+      : rest;
   const asked = askedOf({ spec, status });
-  const own = options.assignments.filter((assignment) => assignment.spec.serviceUid === metadata.uid);
-  const serving = own.filter(
-    (assignment) => isReady(assignment) && options.isNodeReady(assignment.spec.node),
-  );
-  const completed = own.filter(
-    (assignment) =>
-      options.level >= 2 && assignment.spec.revision === status.revision && isCompleted(assignment),
-  );
-  const askedIndexesIn = (assignments: readonly Assignment[]): ReadonlySet<number> =>
-    new Set(assignments.map((assignment) => assignment.spec.index).filter((i) => asked.has(i)));
-  const served = askedIndexesIn(serving);
-  // A replica that another one replaces beside it counts once.
-  const current = serving.filter((assignment) => assignment.spec.revision === status.revision);
-  const done = [...askedIndexesIn(completed)].filter((index) => !served.has(index)).length;
-  const unready = own.filter((one) => isLive(one) && one.status.state === 'running' && !isReady(one));
-  const waiting = [...askedIndexesIn(unready)].filter((index) => !served.has(index)).length;
+  const { running, current, serving, completed, unready } = tally(service, options);
+  const count = (indexes: ReadonlySet<number>, but?: ReadonlySet<number>): number => {
+    let found = 0;
+    for (const index of indexes) if (asked.has(index) && but?.has(index) !== true) found += 1;
+    return found;
+  };
+  const availability =
+    resting(spec) ??
+    available({
+      running: count(serving),
+      completed: count(completed, serving),
+      unready: count(unready, serving),
+      desired: asked.size,
+    });
   return {
     ...service,
     status: {
       ...status,
       desired: asked.size,
-      running: own.filter((assignment) => assignment.status.state === 'running').length,
-      ready: new Set(current.map((assignment) => assignment.spec.index)).size,
-      conditions: withConditions(
-        status.conditions,
-        [
-          resting(spec) ??
-            available({ running: served.size, completed: done, unready: waiting, desired: asked.size }),
-        ],
-        options.time,
-      ),
+      running,
+      ready: current.size,
+      conditions: withConditions(status.conditions, [availability], options.time),
     },
   };
+}
+
+/** Sets of indexes: a replica that another one replaces beside it counts once. */
+interface Tally extends Readonly<Record<'serving' | 'completed' | 'unready', ReadonlySet<number>>> {
+  /** Serving, and of the current revision. */
+  readonly current: ReadonlySet<number>;
+  /** Processes. */
+  readonly running: number;
+}
+
+/** One pass, since each change of a replica counts all of its service again. */
+function tally({ metadata, status }: Service, { assignments, isNodeReady, level }: StatusOptions): Tally {
+  const serving = new Set<number>();
+  const current = new Set<number>();
+  const completed = new Set<number>();
+  const unready = new Set<number>();
+  let running = 0;
+  for (const one of assignments) {
+    const { state } = one.status;
+    if (state !== 'running' && state !== 'exited') continue;
+    const { serviceUid, revision, index, node } = one.spec;
+    if (serviceUid !== metadata.uid) continue;
+    if (state === 'running') running += 1;
+    if (isReady(one)) {
+      if (!isNodeReady(node)) continue;
+      serving.add(index);
+      if (revision === status.revision) current.add(index);
+    } else if (state === 'running' && isLive(one)) unready.add(index);
+    else if (level >= 2 && revision === status.revision && isCompleted(one)) completed.add(index);
+  }
+  return { running, current, serving, completed, unready };
 }
 
 /** Of a service that is meant to have no replicas now. */

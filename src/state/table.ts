@@ -8,6 +8,7 @@
 //     row cost 15 µs, and each read after a write 30 ms.
 
 import { assert, present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
 import type { Assignment, Run, Service } from '../protocol/objects.ts';
 import { settingsOf } from '../protocol/references.ts';
@@ -186,16 +187,4 @@ function ungroup<T extends ObjectRow>(groups: Map<string, Table<T>>, key: string
   const table = groups.get(key);
   table?.delete(name);
   if (table?.size === 0) groups.delete(key);
-}
-
-/** The first position whose item `holds`; those before do not, those behind all do. */
-function firstWhere<T>(items: readonly T[], holds: (item: T) => boolean): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(items[middle] as T)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { Standings } from '../../src/control/standings.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 
@@ -124,6 +125,32 @@ test('from any story, exactly the replicas asked for run, each once, and then no
       await world.tick(6_000);
       await world.settle();
       expect(world.lab.state.appliedIndex).toBe(index);
+    }),
+    { numRuns: 60 },
+  );
+});
+
+test('standings that are kept from pass to pass equal those that are added up anew', async () => {
+  const step = fc.oneof(
+    { weight: 20, arbitrary: event },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constant('remove'), node }) },
+    { weight: 1, arbitrary: fc.record({ kind: fc.constant('resize'), node }) },
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
+      const world = newWorld();
+      const kept = new Standings();
+      world.onChanges = (changes) => kept.onChanges(changes);
+      const web = { replicas: 5, resources: { cpu: 0.25, memory: 10 } };
+      world.run(applying('other', { other: web }));
+      for (const one of steps) {
+        if (one.kind === 'remove') {
+          await happen(world, { kind: 'lose', node: one.node });
+          world.run({ kind: 'node.delete', name: one.node });
+        } else if (one.kind === 'resize') world.connect(one.node, { cpu: 8 });
+        else await happen(world, one);
+        expect(kept.of(world.lab.state)).toEqual(new Standings().of(world.lab.state));
+      }
     }),
     { numRuns: 60 },
   );

@@ -1,0 +1,130 @@
+// Which of the nodes that fit a replica is the best one, by the strategy of its service. The rules are D2, D7 and D10 of scheduler.ts.
+
+import { present, unreachable } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
+import type { Service } from '../protocol/objects.ts';
+import type { Score } from './plugin-scores.ts';
+import type { Standing, Use } from './standings.ts';
+
+/** A node, as far as its rank for one service depends on it. */
+export interface Ranked {
+  readonly candidate: {
+    readonly standing: Standing;
+    /** In the order of names. */
+    readonly position: number;
+    readonly use: Use;
+  };
+  /** Replicas of the service on this node. */
+  readonly own: number;
+  /** Nodes with the same value of `spreadBy` share it. */
+  readonly value: { readonly own: number };
+}
+
+/** `fitting` stands in the order of names: of equals the first name wins. */
+export function choose<T extends Ranked>(
+  fitting: readonly T[],
+  service: Service,
+  index: number,
+): T | undefined {
+  const { strategy } = service.spec.placement;
+  switch (strategy) {
+    case 'spread':
+      return first(fitting, (a, b) => bySpread(a, b) || byUse(a.candidate.use, b.candidate.use));
+    case 'binpack':
+      return first(fitting, (a, b) => a.value.own - b.value.own || byUse(b.candidate.use, a.candidate.use));
+    case 'roundRobin': {
+      const fewest = fitting.reduce((least, { value }) => Math.min(least, value.own), Infinity);
+      const usable = fitting.filter(({ value }) => value.own === fewest);
+      return usable[index % Math.max(1, usable.length)];
+    }
+    default:
+      return unreachable(strategy);
+  }
+}
+
+export function highestScored<T extends Ranked>(
+  places: readonly T[],
+  score: Score | undefined,
+): readonly T[] {
+  if (score === undefined) return places;
+  const order = byScore(score);
+  const best = first(places, order);
+  return best === undefined ? [] : places.filter((place) => order(place, best) === 0);
+}
+
+export const byScore =
+  (score: Score) =>
+  (a: Ranked, b: Ranked): number =>
+    a.value.own - b.value.own ||
+    score(b.candidate.standing.name, b.own) - score(a.candidate.standing.name, a.own);
+
+/** By replicas of the service: for the same value of `spreadBy`, then on the node. */
+export const bySpread = (a: Ranked, b: Ranked): number => a.value.own - b.value.own || a.own - b.own;
+
+const byUse = (a: Use, b: Use): number =>
+  a.milliCpu - b.milliCpu || a.memory - b.memory || a.replicas - b.replicas;
+
+/** The first by `order`. Sorting all of them for one costs several times as much. */
+function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | undefined {
+  let best = places[0];
+  for (const place of places) if (best !== undefined && order(place, best) < 0) best = place;
+  return best;
+}
+
+interface Entry<T> {
+  readonly place: T;
+  readonly position: number;
+  /** As it was when the entry was put in order. */
+  readonly use: Use;
+}
+
+const entryOf = <T extends Ranked>(place: T): Entry<T> => ({
+  place,
+  position: place.candidate.position,
+  use: place.candidate.use,
+});
+
+const byEntry = <T>(a: Entry<T>, b: Entry<T>): number => byUse(a.use, b.use) || a.position - b.position;
+
+/**
+ * Gives the answers of `choose` for the strategy `spread`, mostly after a look at a few nodes, since it keeps them in the order of their
+ * use. Within a pass use only grows: an entry that is out of date stands too early, and moves back when it is met.
+ */
+export class LeastUsed<T extends Ranked> {
+  readonly #entries: Entry<T>[];
+  readonly #values: ReadonlySet<Ranked['value']>;
+
+  constructor(places: readonly T[]) {
+    this.#entries = places.map(entryOf).sort(byEntry);
+    this.#values = new Set(places.map(({ value }) => value));
+  }
+
+  choose(isUsable: (place: T) => boolean): T | undefined {
+    let fewest = Infinity;
+    for (const { own } of this.#values) fewest = Math.min(fewest, own);
+    let best: T | undefined;
+    for (let at = 0; at < this.#entries.length; at += 1) {
+      const place = this.#upToDate(at);
+      if ((best !== undefined && bySpread(place, best) >= 0) || !isUsable(place)) continue;
+      best = place;
+      if (best.own === 0 && best.value.own === fewest) break;
+    }
+    return best;
+  }
+
+  /** The node that belongs at `at`, if all before it are up to date. */
+  #upToDate(at: number): T {
+    const entries = this.#entries;
+    for (;;) {
+      const { place, use } = present(entries[at], 'entries only move');
+      if (use === place.candidate.use) return place;
+      const entry = entryOf(place);
+      entries.splice(at, 1);
+      entries.splice(
+        firstWhere(entries, (other) => byEntry(entry, other) < 0),
+        0,
+        entry,
+      );
+    }
+  }
+}
