@@ -11,7 +11,6 @@ import { supportedLevel } from '../src/protocol/level.ts';
 import type { Placement } from '../src/protocol/placement-schema.ts';
 import { type Applicable, State } from '../src/state/state.ts';
 import { emptyStateHash } from '../src/state/state-hash.ts';
-import { collectGarbage } from './garbage.ts';
 
 /** Time for applying in one turn, in milliseconds. */
 const applyTurnMs = 2;
@@ -80,7 +79,6 @@ function scenariosOf(nodes: number): readonly Scenario[] {
 
 async function measure(scenario: Scenario): Promise<Row> {
   const cluster = new Cluster(scenario.nodes);
-  collectGarbage(); // the cluster of the run before
   const services = servicesOf(scenario);
   cluster.run({ kind: 'manifest.apply', manifests: [{ owner: 'bench', services }], prune: false });
   const { planMs, applyMs, longestTurnMs } = await cluster.settle(scenario.replicas);

@@ -2,6 +2,8 @@
 // the heap after each tenth of it. Replicas are replaced, services come and go, events are dropped, peers fail over, and somebody
 // walks through the views meanwhile; what is on the screen at the end is a thousandth of what went by.
 
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { renderTable } from '../src/cli/table.ts';
 import type { OrionObject } from '../src/protocol/objects.ts';
 import { present } from '../src/lib/assert.ts';
@@ -13,7 +15,6 @@ import { emptyMemory } from '../tui/model/memory.ts';
 import type { Input, Now } from '../tui/model/messages.ts';
 import { Model } from '../tui/model/model.ts';
 import type { Change } from '../tui/model/world.ts';
-import { collectGarbage } from './garbage.ts';
 
 const nodeCount = 100;
 const serviceCount = 40;
@@ -253,6 +254,9 @@ class Watched {
 
 const serviceOf = (name: string): OrionObject =>
   service(name, { replicas: replicasEach, ready: replicasEach, running: replicasEach, revision: 1 });
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
 
 function heapMiB(): number {
   collectGarbage();
