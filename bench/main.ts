@@ -29,7 +29,9 @@ import { benchWeb } from './web.ts';
 
 const count = (byDefault: number, at = 3): number => Number(process.argv[at] ?? byDefault);
 
-const benches: Readonly<Record<string, { readonly usage: string; readonly run: () => Promise<void> }>> = {
+const benches: Readonly<
+  Record<string, { readonly usage: string; readonly run: () => Promise<void> | void }>
+> = {
   agents: {
     usage: 'agents [RUNS] [NODES]',
     run: () => benchAgents(count(3), process.argv[4] === undefined ? [10, 100, 500] : [count(0, 4)]),
