@@ -13,8 +13,8 @@ import { emptyStateHash } from '../src/state/state-hash.ts';
 /** Time for applying in one turn, in milliseconds. */
 const applyTurnMs = 2;
 const term = 1;
-/** Runs with 100 nodes before the measured one, in which V8 compiles the code. */
-const warmUps = 4;
+/** A smaller scenario is repeated until it has placed as many replicas: a single one may end between two garbage collections. */
+const replicasMin = 20_000;
 
 const placements = {
   spread: {},
@@ -36,18 +36,20 @@ export interface Row extends Scenario {
   readonly longestTurnMs: number;
 }
 
-async function measure(scenario: Scenario): Promise<Row> {
-  const cluster = new Cluster(scenario.nodes);
-  const services = servicesOf(scenario);
-  cluster.run({ kind: 'manifest.apply', manifests: [{ owner: 'bench', services }], prune: false });
-  const { planMs, applyMs, longestTurnMs } = await cluster.settle(scenario.replicas);
-  return {
-    ...scenario,
-    placementsPerSecond: Math.round((scenario.replicas / planMs) * 1_000),
-    planMs,
-    applyMs,
-    longestTurnMs,
-  };
+/** Repeats `scenario`, each time with a new cluster, until `replicas` are placed. */
+async function measure(scenario: Scenario, replicas: number): Promise<Row> {
+  let [placed, planMs, applyMs, longestTurnMs] = [0, 0, 0, 0];
+  for (; placed < replicas; placed += scenario.replicas) {
+    const cluster = new Cluster(scenario.nodes);
+    const manifests = [{ owner: 'bench', services: servicesOf(scenario) }];
+    cluster.run({ kind: 'manifest.apply', manifests, prune: false });
+    const times = await cluster.settle(scenario.replicas);
+    planMs += times.planMs;
+    applyMs += times.applyMs;
+    longestTurnMs = Math.max(longestTurnMs, times.longestTurnMs);
+  }
+  const placementsPerSecond = Math.round((placed / planMs) * 1_000);
+  return { ...scenario, placementsPerSecond, planMs, applyMs, longestTurnMs };
 }
 
 function servicesOf({ replicas, replicasAService, placement }: Scenario): readonly ManifestService[] {
@@ -115,7 +117,7 @@ class Cluster {
 
   run(body: CommandBody): CommandResult {
     return present(
-      this.#apply({ kind: 'command', command: { ...body, schema: 1 } }),
+      this.#apply({ kind: 'command', command: Object.assign({ schema: 1 } as const, body) }),
       'a command has a result',
     );
   }
@@ -152,5 +154,5 @@ class Cluster {
 }
 
 const asked = JSON.parse(process.argv[2] ?? '') as Scenario;
-for (let run = 0; run < warmUps; run += 1) await measure({ ...asked, nodes: 100, replicas: 2_000 });
-process.stdout.write(JSON.stringify(await measure(asked)));
+await measure({ ...asked, nodes: 100, replicas: 2_000 }, 4_000); // V8 compiles the code
+process.stdout.write(JSON.stringify(await measure(asked, replicasMin)));

@@ -7,10 +7,12 @@ export type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 
 /** `conditions` with `updates` replaced or added by type; a status that stays keeps its `lastTransitionTime`. */
 export function withConditions(
-  conditions: readonly Condition[],
+  conditions: Condition[],
   updates: readonly ConditionUpdate[],
   time: string,
 ): Condition[] {
+  // Versions of an object share what has not changed: the window keeps thousands of them.
+  if (updates.every((update) => conditions.some((one) => says(one, update)))) return conditions;
   const byType = new Map(conditions.map((condition) => [condition.type, condition]));
   for (const { type, status, reason, message } of updates) {
     const before = byType.get(type);
@@ -20,3 +22,9 @@ export function withConditions(
   }
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
 }
+
+const says = (condition: Condition, { type, status, reason, message }: ConditionUpdate): boolean =>
+  condition.type === type &&
+  condition.status === status &&
+  condition.reason === reason &&
+  condition.message === message;
