@@ -381,7 +381,7 @@ export class Control {
   /** True when it was applied, false when it should be planned anew; never throws. */
   async #propose(run: Run, command: ControlCommand): Promise<boolean> {
     try {
-      const fenced = Object.assign({ fence: { term: run.term } }, command); // a spread takes six times as long
+      const fenced = Object.assign({}, command, { fence: { term: run.term } }); // a spread takes six times as long
       const { result } = await this.#options.propose(run.term, fenced);
       if (result.kind !== 'refused') return true;
       if (result.code !== 'STALE') this.#options.onError(new OrionError(result.code, result.message));
