@@ -70,7 +70,7 @@ export class ArchiveKeeper {
 
   #tick(): void {
     const { archives, clock } = this.#options;
-    this.#cancel = clock.after(limits.archiveLookMs, () => this.#tick());
+    this.#cancel = clock.after(limits.archiveLookMs, () => this.#tick(), 'periodic');
     this.#copyMissing();
     void this.#askLearners();
     void archives.store.removeUnused().catch((error: unknown) => this.#tell(error));

@@ -361,10 +361,11 @@ export class Gateway implements LogSource, SessionHost {
   // ── Silence ────────────────────────────────────────────────────────────────────────────────────────────
 
   #sweepLater(): void {
-    this.#cancelSweep = this.clock.after(limits.agentHeartbeatMs, () => {
+    const sweep = (): void => {
       this.#sweep(this.clock.monotonicMs());
       this.#sweepLater();
-    });
+    };
+    this.#cancelSweep = this.clock.after(limits.agentHeartbeatMs, sweep, 'periodic');
   }
 
   #sweep(nowMs: number): void {

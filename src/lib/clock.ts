@@ -1,5 +1,5 @@
 // The clock as a port: each part gets its clock from outside, so that tests and simulations control the time.
-// `monotonicMs` drives every time-out; `wallMs` is only ever stamped into a command or shown to a person.
+// `monotonicMs` drives every time-out; `wallMs` is stamped into commands and shown to people.
 
 import { performance } from 'node:perf_hooks';
 
@@ -8,17 +8,25 @@ export interface Clock {
   monotonicMs(): number;
   /** Milliseconds since 1970 (UTC). May jump either way. */
   wallMs(): number;
-  /** Calls `callback` once after `delayMs`; the answer cancels it. */
-  after(delayMs: number, callback: () => void): () => void;
+  /**
+   * Calls `callback` once after `delayMs`; the answer cancels it. `periodic`: the caller repeats this, and lets the clock move the call by up
+   * to half the delay. Such calls then share their wake-ups, each of which costs an idle peer more than the work does.
+   */
+  after(delayMs: number, callback: () => void, pace?: 'periodic'): () => void;
   /** Calls `callback` once whatever input is at hand by now has been taken: what makes a batch of a burst. */
   soon(callback: () => void): void;
 }
 
+/** From `nowMs` to the multiple of `periodMs` that is nearest to one period later. */
+export const alignedDelayMs = (periodMs: number, nowMs: number): number =>
+  Math.round(nowMs / periodMs + 1) * periodMs - nowMs;
+
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
-  after: (delayMs, callback) => {
-    const timer = setTimeout(callback, delayMs);
+  after: (delayMs, callback, pace) => {
+    // By the wall clock, so that the pings of different peers arrive together, too.
+    const timer = setTimeout(callback, pace === 'periodic' ? alignedDelayMs(delayMs, Date.now()) : delayMs);
     return () => clearTimeout(timer);
   },
   soon: (callback) => void setImmediate(callback),

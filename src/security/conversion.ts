@@ -49,11 +49,12 @@ export class Conversion {
 
   start(): void {
     const delayMs = this.#mode === 'converting' ? limits.controlTickMs : restingMs;
-    this.#cancelTimer = this.#options.clock.after(delayMs, () => {
+    const look = (): void => {
       void this.#look().finally(() => {
         if (!this.#isStopped) this.start();
       });
-    });
+    };
+    this.#cancelTimer = this.#options.clock.after(delayMs, look, 'periodic');
   }
 
   stop(): void {

@@ -81,7 +81,7 @@ export class SpaceWatch {
 
   #lookAgain(): void {
     this.#release(true);
-    this.#cancelLook = this.#clock.after(limits.diskLookMs, () => this.#lookAgain());
+    this.#cancelLook = this.#clock.after(limits.diskLookMs, () => this.#lookAgain(), 'periodic');
     void this.#look();
   }
 

@@ -130,7 +130,7 @@ export class Link {
   }
 
   #pingLater(): void {
-    this.#cancelPing = this.#options.clock.after(limits.linkPingMs, () => this.#ping());
+    this.#cancelPing = this.#options.clock.after(limits.linkPingMs, () => this.#ping(), 'periodic');
   }
 
   #ping(): void {
