@@ -130,6 +130,16 @@ test('from any story, exactly the replicas asked for run, each once, and then no
   );
 });
 
+/** The order of the services in a room means nothing. */
+function contentOf(known: Standings, world: World): unknown {
+  const { standings, positions } = known.of(world.lab.state);
+  const sorted = standings.map(({ room, ...rest }) => [
+    rest,
+    { ...room, services: room.services.toSorted() },
+  ]);
+  return { sorted, positions };
+}
+
 test('standings that are kept from pass to pass equal those that are added up anew', async () => {
   const step = fc.oneof(
     { weight: 20, arbitrary: event },
@@ -149,7 +159,7 @@ test('standings that are kept from pass to pass equal those that are added up an
           world.run({ kind: 'node.delete', name: one.node });
         } else if (one.kind === 'resize') world.connect(one.node, { cpu: 8 });
         else await happen(world, one);
-        expect(kept.of(world.lab.state)).toEqual(new Standings().of(world.lab.state));
+        expect(contentOf(kept, world)).toEqual(contentOf(new Standings(), world));
       }
     }),
     { numRuns: 60 },

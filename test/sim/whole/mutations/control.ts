@@ -28,7 +28,7 @@ export const controlMutations: readonly Mutation[] = [
     file: 'src/protocol/fit.ts',
     edits: [
       {
-        find: 'check: (service, _node, room) => service.spec.placement.apart !== true || replicasOf(service, room) === 0,',
+        find: 'check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),',
         replace: 'check: () => true,',
       },
     ],
