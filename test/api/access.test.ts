@@ -6,7 +6,6 @@ import { get, type IncomingMessage } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import type { CallerFacts } from '../../src/api/callers.ts';
 import { routes } from '../../src/api/routes/table.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -17,10 +16,7 @@ import { AccessTokens } from '../../src/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
-import { noPlan } from './no-plan.ts';
+import { stubParts } from './stub-parts.ts';
 
 const machines = { '10.0.0.7': 'agent', '10.0.0.8': 'peer' } as const;
 const keys = [clusterKeysOf(randomBytes(32)).token];
@@ -45,19 +41,10 @@ beforeEach(() => {
     tokenSigner: () => (hasKeys ? tokenOf : undefined),
   };
   ({ app } = buildApi({
+    ...stubParts(),
     access,
     controlPlane: peer,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
     clock,
-    log: () => {},
   }));
 });
 

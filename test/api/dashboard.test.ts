@@ -7,7 +7,6 @@ import { gunzipSync } from 'node:zlib';
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import { everyone } from '../../src/api/callers.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/protocol/objects.ts';
@@ -18,10 +17,7 @@ import { setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noArchives } from './no-archives.ts';
-import { noPlan } from './no-plan.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
+import { stubParts } from './stub-parts.ts';
 
 type Headers = Record<string, string>;
 
@@ -46,6 +42,7 @@ beforeEach(async () => {
   keys = [randomBytes(32)];
   isLocked = true;
   ({ app } = buildApi({
+    ...stubParts(),
     access: {
       ...everyone,
       isLocked: () => isLocked,
@@ -54,17 +51,7 @@ beforeEach(async () => {
     },
     dashboardFolder: join(folder, 'web'),
     controlPlane: peer,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
     clock,
-    log: () => {},
   }));
   // Injected requests never close their sockets, which cannot be cut.
   app.addHook('onResponse', async ({ raw }) => void raw.socket.emit('close'));

@@ -3,16 +3,12 @@
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach } from 'vitest';
 import { type Api, buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import { errorMeanings } from '../../src/protocol/error-meanings.ts';
 import type { MetricSink } from '../../src/api/context.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noPlan } from './no-plan.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
+import { stubParts } from './stub-parts.ts';
 
 export let peer: FakeControlPlane;
 export let app: FastifyInstance;
@@ -33,15 +29,9 @@ export function useApi(): void {
       onRequest: ({ method, route, status }) => ended.push(`${method} ${route} ${status}`),
     };
     ({ app, plugins } = buildApi({
+      ...stubParts(),
       controlPlane: peer,
-      bodies: createBodies(),
       metrics,
-      logs: { open: () => () => {} },
-      planner: noPlan,
-      usage: noUsage,
-      archives: noArchives,
-      registrar: openRegistrar,
-      locking: noLocking,
       allowedHosts: ['http://pi-1:6060'],
       log: (_fields, message) => logged.push(message),
     }));

@@ -6,13 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { type Api, buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import { servingLimits } from '../../src/lib/limits.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noArchives } from './no-archives.ts';
-import { noPlan } from './no-plan.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
+import { stubParts } from './stub-parts.ts';
 
 let leader: WebSocketServer;
 let api: Api;
@@ -31,18 +27,9 @@ beforeEach(async () => {
   controlPlane.term = undefined;
   controlPlane.leader = `http:${urlOf(leader)}`;
   api = buildApi({
+    ...stubParts(),
     controlPlane,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
     tunnels: { find: notHere, open: notHere },
-    log: () => {},
     bounds: { ...servingLimits, streamsPerClientMax: 1 },
   });
   await api.app.listen({ host: '127.0.0.1', port: 0 });

@@ -6,17 +6,13 @@ import { type AddressInfo, connect } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { type Api, buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import { watchRequestOf } from '../../src/api/watch-request.ts';
 import { servingLimits } from '../../src/lib/limits.ts';
 import type { OrionObject } from '../../src/protocol/objects.ts';
 import type { WatchMessage } from '../../src/protocol/watch.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noPlan } from './no-plan.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
 import { settingRow } from './fake-rows.ts';
+import { stubParts } from './stub-parts.ts';
 
 let peer: FakeControlPlane;
 let api: Api;
@@ -25,17 +21,8 @@ let port: number;
 beforeEach(async () => {
   peer = new FakeControlPlane();
   api = buildApi({
+    ...stubParts(),
     controlPlane: peer,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => {},
     bounds: { ...servingLimits, streamsPerClientMax: 2 },
   });
   await api.app.listen({ port: 0, host: '127.0.0.1' });
