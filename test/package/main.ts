@@ -88,8 +88,10 @@ try {
     await cloned.install(`git+file://${writeRepository()}`);
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
     const odd = [...files, ...expected].filter((file) => !files.includes(file) || !expected.includes(file));
-    if (odd.length > 0)
-      throw new Error(`only from git or only in the package (is dist/ stale?): ${odd.join(' ')}`);
+    if (odd.length > 0) {
+      const remedy = 'If they are left from an older build, delete dist/ and run this again';
+      throw new Error(`git and the package differ in these files: ${odd.join(' ')}. ${remedy}`);
+    }
     await cloned.run('npx', 'orion', '--help');
   });
 
