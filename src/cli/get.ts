@@ -13,7 +13,7 @@ export class GetCommand extends KindCommand {
     category: 'Looking',
     description: 'List objects of a kind, or show one of them.',
     details:
-      'Kinds: services (svc), nodes (no), assignments (asg), settings (set, cfg), events (ev), routes (rt), jobs, runs, plugins, peers. With -w the command ' +
+      'Kinds: services (svc), nodes (no), assignments (asg, replicas), settings (set, cfg), events (ev), routes (rt), jobs, runs, plugins, peers. With -w the command ' +
       'also prints each change: a line of the table, or with -o json a line with `type` and `object`.',
     examples: [
       ['All services', '$0 get services'],

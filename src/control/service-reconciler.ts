@@ -11,6 +11,8 @@
 //     they are to stand `apart` (relocation.ts).
 // V7. A replica that finds no room takes that of services with a lower priority (preemption.ts).
 // V8. The first replicas wait for the services that `dependsOn` names (dependencies.ts).
+// V9. The conditions of a changed spec are applied before its first new replica. A creation marks the spec as observed, and readers would
+//     take the conditions of the spec before for those of this one.
 
 import { limits } from '../lib/limits.ts';
 import { failureOf, nodesUsable, nodesUsableType } from '../protocol/avoidance.ts';
@@ -99,17 +101,22 @@ export function reconcileService(
   });
   const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(slots)]; // V6
   const stops = [...excess, ...retried, ...moved].map((one) => stopping(one, service));
+  const parts =
+    retried.length > 0
+      ? [conditions, stops, steps.commands] // the row of a failed replica goes when it is stopped: what it showed of its node is kept before
+      : hasOutdatedConditions(service)
+        ? [stops, conditions, steps.commands] // V9
+        : [stops, steps.commands, conditions];
   return {
-    // The row of a failed replica goes when it is stopped: what it showed of its node is written down before.
-    commands:
-      retried.length > 0
-        ? [...conditions, ...stops, ...steps.commands, ...hooks.commands]
-        : [...stops, ...steps.commands, ...conditions, ...hooks.commands],
+    commands: new Array<ControlCommand>().concat(...parts, hooks.commands),
     unplaced: steps.obstacles.length > 0 || steps.isWaiting,
     lookAgainMs,
     claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
   };
 }
+
+const hasOutdatedConditions = ({ metadata, status }: Service): boolean =>
+  status.observedGeneration > 0 && status.observedGeneration < metadata.generation;
 
 type Planned = Omit<Steps, 'isSteady'>;
 

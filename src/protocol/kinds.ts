@@ -16,7 +16,7 @@ interface KindFacts {
 export const kinds = {
   Service: { table: 'service', plural: 'services', short: ['svc'] },
   Node: { table: 'node', plural: 'nodes', short: ['no'] },
-  Assignment: { table: 'assignment', plural: 'assignments', short: ['asg'] },
+  Assignment: { table: 'assignment', plural: 'assignments', short: ['asg', 'replicas', 'replica'] },
   Setting: { table: 'setting', plural: 'settings', short: ['set', 'cfg'] },
   Event: { table: 'event', plural: 'events', short: ['ev'] },
   Token: { table: 'token', plural: 'tokens', short: ['tok'] },

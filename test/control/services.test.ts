@@ -1,7 +1,9 @@
 // What becomes of services, told as stories: the real state, the real controllers, agents that obey.
 
 import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
 import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import { rolloutOf } from '../../src/protocol/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 
@@ -56,6 +58,24 @@ test('scaling up starts the missing replicas alone, scaling down stops the highe
   await world.settle();
   expect(world.lab.state.assignments.size).toBe(0);
 });
+
+test.each([3, limits.controlCommandsMax + 10])(
+  'after scaling to %i replicas, no entry shows the rollout as complete before all are ready',
+  async (replicas) => {
+    const world = await worldWith({ replicas: 2 });
+    const readyWhenComplete = new Set<number>();
+    world.onChanges = () => {
+      const { state, ready } = rolloutOf(
+        world.lab.service('web'),
+        world.lab.state.assignmentsOfService('web'),
+      );
+      if (state === 'complete') readyWhenComplete.add(ready);
+    };
+    world.run(applying('shop', { web: { replicas } }));
+    await world.settle();
+    expect([...readyWhenComplete]).toEqual([replicas]);
+  },
+);
 
 test('a removed service ends with no replica and no row', async () => {
   const world = await worldWith({ replicas: 3 });
