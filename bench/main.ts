@@ -19,6 +19,7 @@ import { benchReads } from './reads.ts';
 import { benchScheduler } from './scheduler.ts';
 import { benchStartUp } from './start-up.ts';
 import { benchSteady } from './steady.ts';
+import { stealMeter } from './steal.ts';
 import { benchStorage } from './storage.ts';
 import { benchTui } from './tui.ts';
 import { benchTuiHeap } from './tui-heap.ts';
@@ -84,5 +85,9 @@ if (bench === undefined) {
   process.stderr.write(`usage: npm run bench -- ${usages.join(' | ')}\n`);
   process.exitCode = 2;
 } else {
+  const stolenShare = stealMeter();
   await bench.run();
+  const percent = Math.round(stolenShare() * 100);
+  if (percent > 0)
+    process.stderr.write(`The host of this machine withheld ${percent} % of the processor time (steal).\n`);
 }

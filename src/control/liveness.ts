@@ -30,6 +30,8 @@ const sleepMs = limits.nodeUnknownMs / 2;
 
 export class Liveness {
   readonly #sessions = new Set<string>();
+  /** A copy, made on the first read after a change. */
+  #sessionsNow: ReadonlySet<string> | undefined;
   /** Nodes whose agents said goodbye, and have no session since. */
   readonly #parted = new Set<string>();
   readonly #silences = new Map<string, Silence>();
@@ -44,13 +46,15 @@ export class Liveness {
     this.#tickedMs = now.monotonicMs;
   }
 
-  /** Names of the nodes with a live session. */
+  /** Names of the nodes with a live session, as of now: the set never changes. */
   get sessions(): ReadonlySet<string> {
-    return this.#sessions;
+    this.#sessionsNow ??= new Set(this.#sessions);
+    return this.#sessionsNow;
   }
 
   sessionOpened(node: string, nowMs: number): void {
     this.#sessions.add(node);
+    this.#sessionsNow = undefined;
     this.#parted.delete(node);
     this.#heard(node, nowMs);
   }
@@ -58,6 +62,7 @@ export class Liveness {
   /** `isGoodbye`: the agent ended it. */
   sessionClosed(node: string, isGoodbye = false): void {
     this.#sessions.delete(node);
+    this.#sessionsNow = undefined;
     if (isGoodbye) this.#parted.add(node);
   }
 

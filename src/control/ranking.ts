@@ -1,19 +1,13 @@
 // Which of the nodes that fit a replica is the best one, by the strategy of its service. The rules are D2, D7 and D10 of scheduler.ts.
 
 import { present, unreachable } from '../lib/assert.ts';
-import { firstWhere } from '../lib/first-where.ts';
 import type { Service } from '../protocol/objects.ts';
 import type { Score } from './plugin-scores.ts';
-import type { Standing, Use } from './standings.ts';
+import { byUse, placeInOrder, type Rank, type Standing, type Use } from './standings.ts';
 
 /** A node, as far as its rank for one service depends on it. */
 export interface Ranked {
-  readonly candidate: {
-    readonly standing: Standing;
-    /** In the order of names. */
-    readonly position: number;
-    readonly use: Use;
-  };
+  readonly candidate: { readonly standing: Standing; readonly use: Use };
   /** Replicas of the service on this node. */
   readonly own: number;
   /** Nodes with the same value of `spreadBy` share it. */
@@ -61,9 +55,6 @@ export const byScore =
 /** By replicas of the service: for the same value of `spreadBy`, then on the node. */
 export const bySpread = (a: Ranked, b: Ranked): number => a.value.own - b.value.own || a.own - b.own;
 
-const byUse = (a: Use, b: Use): number =>
-  a.milliCpu - b.milliCpu || a.memory - b.memory || a.replicas - b.replicas;
-
 /** The first by `order`. Sorting all of them for one costs several times as much. */
 function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | undefined {
   let best = places[0];
@@ -71,60 +62,67 @@ function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | unde
   return best;
 }
 
-interface Entry<T> {
-  readonly place: T;
-  readonly position: number;
-  /** As it was when the entry was put in order. */
-  readonly use: Use;
+interface Ranking<T> {
+  /** All nodes, as they were when the pass began. */
+  readonly byUse: readonly Rank[];
+  /** Of all nodes. */
+  readonly values: readonly Ranked['value'][];
+  readonly placeAt: (position: number) => T;
+  /** Once false for a node, it stays so. */
+  readonly fits: (place: T) => boolean;
 }
-
-const entryOf = <T extends Ranked>(place: T): Entry<T> => ({
-  place,
-  position: place.candidate.position,
-  use: place.candidate.use,
-});
-
-const byEntry = <T>(a: Entry<T>, b: Entry<T>): number => byUse(a.use, b.use) || a.position - b.position;
 
 /**
  * Gives the answers of `choose` for the strategy `spread`, mostly after a look at a few nodes, since it keeps them in the order of their
- * use. Within a pass use only grows: an entry that is out of date stands too early, and moves back when it is met.
+ * use. Within a pass use only grows: a rank that is out of date stands too early, and moves back when it is met.
  */
 export class LeastUsed<T extends Ranked> {
-  readonly #entries: Entry<T>[];
-  readonly #values: ReadonlySet<Ranked['value']>;
+  readonly #ranking: Ranking<T>;
+  /** Without the nodes that were found not to fit. */
+  readonly #ranks: Rank[];
+  /** At least those of `#ranks`. */
+  #values: readonly Ranked['value'][];
 
-  constructor(places: readonly T[]) {
-    this.#entries = places.map(entryOf).sort(byEntry);
-    this.#values = new Set(places.map(({ value }) => value));
+  constructor(ranking: Ranking<T>) {
+    this.#ranking = ranking;
+    this.#ranks = ranking.byUse.slice();
+    this.#values = ranking.values;
   }
 
-  choose(isUsable: (place: T) => boolean): T | undefined {
+  choose(isOpen: (place: T) => boolean): T | undefined {
+    const { fits, placeAt } = this.#ranking;
+    const ranks = this.#ranks;
+    const before = ranks.length;
     let fewest = Infinity;
     for (const { own } of this.#values) fewest = Math.min(fewest, own);
     let best: T | undefined;
-    for (let at = 0; at < this.#entries.length; at += 1) {
+    for (let at = 0; at < ranks.length; at += 1) {
       const place = this.#upToDate(at);
-      if ((best !== undefined && bySpread(place, best) >= 0) || !isUsable(place)) continue;
+      if ((best !== undefined && bySpread(place, best) >= 0) || !isOpen(place)) continue;
+      if (!fits(place)) {
+        ranks.splice(at, 1);
+        at -= 1;
+        continue;
+      }
       best = place;
-      if (best.own === 0 && best.value.own === fewest) break;
+      if (best.own === 0 && best.value.own === fewest) return best;
     }
+    // A value without a node that fits would make every choice look at all nodes.
+    if (ranks.length < before)
+      this.#values = [...new Set(ranks.map(({ position }) => placeAt(position).value))];
     return best;
   }
 
   /** The node that belongs at `at`, if all before it are up to date. */
   #upToDate(at: number): T {
-    const entries = this.#entries;
+    const ranks = this.#ranks;
     for (;;) {
-      const { place, use } = present(entries[at], 'entries only move');
+      const { position, use } = present(ranks[at], 'ranks only move');
+      const place = this.#ranking.placeAt(position);
       if (use === place.candidate.use) return place;
-      const entry = entryOf(place);
-      entries.splice(at, 1);
-      entries.splice(
-        firstWhere(entries, (other) => byEntry(entry, other) < 0),
-        0,
-        entry,
-      );
+      const rank = { position, use: place.candidate.use };
+      ranks.splice(at, 1);
+      ranks.splice(placeInOrder(ranks, rank), 0, rank);
     }
   }
 }

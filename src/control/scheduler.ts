@@ -1,6 +1,6 @@
 // The scheduler chooses a node for a replica, or explains why no node fits.
-// Owns: one pass over the nodes of the view. Does not own: the filters (protocol/fit.ts), which apply checks again, and the
-// order of the nodes that fit (ranking.ts).
+// Owns: one pass over the nodes of the view. Does not own: the filters (protocol/fit.ts), which apply checks again, what the pass knows of
+// each node (candidates.ts, search.ts), and the order of the nodes that fit (ranking.ts).
 //
 // D1. What was placed in a pass, or is on its way to be applied, is subtracted before the next replica is placed.
 // D2. The same view and the same questions give the same answers: ties are broken by name.
@@ -9,8 +9,8 @@
 // D4. Replicas of a service that are to be replaced hold their room, but do not count when the service is spread: a rollout
 //     ends as evenly as it began.
 // D5. A node on which the service could not start for a reason of the node is avoided (protocol/avoidance.ts).
-// D6. Within a pass rooms only shrink. So all nodes are judged once for all services that ask the same of them, and afterwards the
-//     chosen one alone. For each service, only the nodes are judged on which it stands or failed.
+// D6. Within a pass rooms only shrink. So a node is judged once for all services that ask the same of it, and again only when it has
+//     taken a replica. For each service, only the nodes are judged on which it stands or failed.
 // D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and there to a node by the
 //     strategy. Nodes without the label count as one value.
 // D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
@@ -23,22 +23,22 @@ import { nodeOfIndex } from '../protocol/every-node.ts';
 import {
   commonFilters,
   fitKey,
-  type FitFilter,
   isWantOfRoom,
-  milli,
   misfit,
   ownFilters,
   type Room,
   roomWith,
   roomWithout,
 } from '../protocol/fit.ts';
-import type { Assignment, Node, Service } from '../protocol/objects.ts';
+import type { Assignment, Service } from '../protocol/objects.ts';
 import { isLive, priorityOf } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
+import { type Candidate, Candidates } from './candidates.ts';
 import type { PluginScores } from './plugin-scores.ts';
-import { byScore, bySpread, choose, highestScored, LeastUsed } from './ranking.ts';
+import { byScore, bySpread, choose, highestScored } from './ranking.ts';
+import { isOpen, type Place, type Reason, Search } from './search.ts';
 import { isLeaving } from './slots.ts';
-import { type Demand, type Standing, Standings, type Use } from './standings.ts';
+import { Standings } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -61,56 +61,6 @@ export interface Reservation {
   readonly revision: number;
   readonly index: number;
   readonly node: string;
-}
-
-/** A node as this pass goes on (D1). */
-interface Candidate {
-  readonly standing: Standing;
-  /** In the order of names. */
-  readonly position: number;
-  room: Room;
-  use: Use;
-}
-
-interface Candidates {
-  /** In the order of names (D2). */
-  readonly list: readonly Candidate[];
-  readonly positions: ReadonlyMap<string, number>;
-}
-
-type Reason = Pick<FitFilter, 'explain'>;
-
-/** A node as one service finds it. */
-interface Place {
-  readonly candidate: Candidate;
-  /** The room in which the service was judged. */
-  room: Room;
-  /** Replicas of the service on this node. */
-  own: number;
-  /** Nodes with the same value of `spreadBy` share it. */
-  readonly value: { own: number };
-  /** It has room for any such service. */
-  fits: boolean;
-  /** Why this service may not use a node that others may. */
-  barrier: Reason | undefined;
-}
-
-/** The nodes as one service finds them, and others that ask the same of nodes. */
-interface Search {
-  /** The one whose replicas are counted in `places`. */
-  service: Service | undefined;
-  /** Where they stand: a place for each. */
-  counted: Place[];
-  /** Those with a barrier. */
-  barred: Place[];
-  /** All nodes, in the order of names (D2). */
-  readonly places: readonly Place[];
-  /** Those that fitted at first, once a service is spread over them. */
-  leastUsed: LeastUsed<Place> | undefined;
-  /** Nodes that would fit, were their agents connected (D9). */
-  readonly awaited: readonly Place[];
-  /** Of the other nodes. */
-  readonly reasons: Map<Reason, number>;
 }
 
 const hasSession: Reason = {
@@ -140,7 +90,7 @@ export interface FullNode {
 
 export interface SchedulingOptions {
   readonly view: SchedulingView;
-  /** Names of the nodes with a live session. */
+  /** Names of the nodes with a live session. The set never changes. */
   readonly liveNodes: ReadonlySet<string>;
   readonly reservations: readonly Reservation[];
   /** By the name of the service that claims; may change during the pass. */
@@ -155,20 +105,16 @@ export interface SchedulingOptions {
 
 export class SchedulingPass {
   readonly #options: SchedulingOptions;
-  readonly #standings: Standings;
   #candidates: Candidates | undefined;
-  /** Nodes of the replicas placed in this pass, by service. */
-  readonly #placed = new Map<string, Candidate[]>();
   /** By what the service asks of nodes (D6). */
   readonly #searches = new Map<string, Search>();
-  /** The last one that was used. */
-  #search: Search | undefined;
+  /** The last one that was used, and whose replicas it counts. */
+  #last: { readonly service: Service; readonly search: Search } | undefined;
   readonly #troubled = new Map<Service, ReadonlySet<string>>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
 
   constructor(options: SchedulingOptions) {
     this.#options = options;
-    this.#standings = options.standings ?? new Standings();
   }
 
   /** Milliseconds since 1970. */
@@ -185,9 +131,8 @@ export class SchedulingPass {
       return { ...this.#unplaced(search, service, index), isDeferred: true };
     }
     if (chosen === undefined) return this.#unplaced(search, service, index);
-    this.#add(chosen.candidate, service);
-    count(chosen, 1);
-    search.counted.push(chosen);
+    this.#all().add(chosen.candidate, service);
+    search.count(chosen);
     this.#maybeBar(search, service, chosen);
     return { kind: 'placed', node: nameOf(chosen) };
   }
@@ -201,12 +146,12 @@ export class SchedulingPass {
     // No node has room as it is: only those can have room on which something is freed.
     const fitting: Place[] = [];
     for (const [node, gone] of byNode(freed)) {
-      const place = this.#placeOn(search, node);
+      const place = search.placeOn(node);
       if (place === undefined) continue;
       const room = gone.reduce(roomWithout, place.candidate.room);
       if (this.#misfit(service, place.candidate, room) === undefined) fitting.push(place);
     }
-    fitting.sort((a, b) => a.candidate.position - b.candidate.position);
+    fitting.sort((a, b) => a.candidate.standing.position - b.candidate.standing.position);
     const best = this.#best(search, fitting, service, wanted);
     return best === undefined
       ? this.#unplaced(search, service, index)
@@ -215,8 +160,7 @@ export class SchedulingPass {
 
   /** Nodes on which replica `index` of `service` would fit if others gave enough room back. */
   fullNodes(service: Service, index: number): readonly FullNode[] {
-    const { places } = this.#searchFor(service);
-    return permitted(places, service, index).flatMap(({ candidate }) => {
+    return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
       if (reason === undefined || !isWantOfRoom(reason)) return [];
       const { name, assignments } = candidate.standing;
@@ -233,7 +177,7 @@ export class SchedulingPass {
   get leaving(): ReadonlyMap<string, readonly Assignment[]> {
     const { view } = this.#options;
     const standing = (): readonly Assignment[] =>
-      this.#all().list.flatMap((candidate) => candidate.standing.assignments);
+      this.#all().now.byName.flatMap(({ assignments }) => assignments);
     this.#leaving ??= byNode(
       standing().filter((row) => {
         const { service } = row.spec;
@@ -241,16 +185,6 @@ export class SchedulingPass {
       }),
     );
     return this.#leaving;
-  }
-
-  #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
-    if (service.spec.placement.strategy === 'roundRobin') {
-      for (const place of search.places) if (place.fits) this.#stillFits(search, service, place); // whose turn it is depends on all
-    }
-    for (;;) {
-      const chosen = this.#bestOfAll(search, service, wanted);
-      if (chosen === undefined || this.#stillFits(search, service, chosen)) return chosen;
-    }
   }
 
   /** D9. */
@@ -265,16 +199,12 @@ export class SchedulingPass {
     return this.#withoutReplaced(search, service, wanted, () => awaited.some((place) => order(place) < 0));
   }
 
-  #bestOfAll(search: Search, service: Service, wanted: Wanted): Place | undefined {
+  #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
     const { placement, everyNode } = service.spec;
-    if (
-      placement.strategy !== 'spread' ||
-      everyNode === true ||
-      this.#options.scores?.of(service) !== undefined
-    )
-      return this.#best(search, search.places.filter(isUsable), service, wanted);
-    const leastUsed = (search.leastUsed ??= new LeastUsed(search.places.filter(({ fits }) => fits)));
-    return this.#withoutReplaced(search, service, wanted, () => leastUsed.choose(isUsable));
+    const isScored = this.#options.scores?.of(service) !== undefined;
+    return placement.strategy !== 'spread' || everyNode === true || isScored
+      ? this.#best(search, search.usable(), service, wanted)
+      : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
   }
 
   /** Of the places `fitting`. */
@@ -291,100 +221,58 @@ export class SchedulingPass {
     if (replaced.length === 0) return judge();
     const left = replaced.flatMap((row) => {
       const isOwn = row.spec.service === service.metadata.name && isLive(row);
-      return (isOwn && this.#placeOn(search, row.spec.node)) || [];
+      return (isOwn && search.placeOn(row.spec.node)) || [];
     });
-    for (const place of left) count(place, -1);
-    const verdict = judge();
-    for (const place of left) count(place, 1);
-    return verdict;
+    return search.without(left, judge);
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {
     const node = nodeOfIndex(service, index);
-    const place = node === undefined ? undefined : this.#placeOn(search, node);
-    if (place === undefined) return unplaced(reasonsIn(search), service);
+    const place = node === undefined ? undefined : search.placeOn(node);
+    if (place === undefined) return unplaced(search.reasons(), service);
     const reason = this.#misfit(service, place.candidate, place.candidate.room);
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
     return { ...rest, explanation: `${explanation} (${node})` };
   }
 
-  #placeOn(search: Search, node: string): Place | undefined {
-    return search.places[this.#all().positions.get(node) ?? -1];
-  }
-
-  /** D6; a node that does not fit any more leaves the search. */
-  #stillFits(search: Search, service: Service, place: Place): boolean {
-    const { room } = place.candidate;
-    if (place.room === room) return true;
-    const reason = this.#commonMisfit(service, place.candidate, room);
-    if (reason === undefined) {
-      place.room = room;
-      return true;
-    }
-    place.fits = false;
-    addTo(search.reasons, reason);
-    return false;
-  }
-
+  /** D6. */
   #searchFor(service: Service): Search {
-    if (this.#search?.service === service) return this.#search;
+    if (this.#last?.service === service) return this.#last.search;
     const { name } = service.metadata;
     const key = `${priorityOf(service)} ${fitKey(service)}`;
-    const search = this.#searches.get(key) ?? this.#newSearch(service, this.#standings.demandOf(key));
+    const search = this.#searches.get(key) ?? this.#newSearch(service);
     this.#searches.set(key, search);
-    this.#search = search;
-    if (search.service === service) return search;
-    for (const place of search.counted) count(place, -1);
-    const own = this.#options.view.assignmentsOfService(name);
-    const placed = (this.#placed.get(name) ?? []).flatMap(({ position }) => search.places[position] ?? []);
-    search.counted = [
-      ...own.filter(isLive).flatMap(({ spec }) => this.#placeOn(search, spec.node) ?? []),
-      ...placed,
-    ];
-    for (const place of search.counted) count(place, 1);
-    for (const place of search.barred) place.barrier = undefined;
-    search.barred = [];
-    for (const { spec } of own) this.#maybeBar(search, service, this.#placeOn(search, spec.node));
-    for (const place of placed) this.#maybeBar(search, service, place);
-    for (const node of this.#troubledNodes(service))
-      this.#maybeBar(search, service, this.#placeOn(search, node));
-    search.service = service;
+    this.#last = { service, search };
+    search.clear();
+    for (const row of this.#options.view.assignmentsOfService(name)) {
+      const place = search.placeOn(row.spec.node);
+      if (place !== undefined && isLive(row)) search.count(place);
+      this.#maybeBar(search, service, place);
+    }
+    for (const candidate of this.#all().placedFor(name)) {
+      const place = search.placeOf(candidate);
+      search.count(place);
+      this.#maybeBar(search, service, place);
+    }
+    for (const node of this.#troubledNodes(service)) this.#maybeBar(search, service, search.placeOn(node));
     return search;
   }
 
   #maybeBar(search: Search, service: Service, place: Place | undefined): void {
-    if (place === undefined || place.barrier !== undefined) return;
-    place.barrier = this.#barrier(service, place.candidate, place.candidate.room);
-    if (place.barrier !== undefined) search.barred.push(place);
+    if (place === undefined || !isOpen(place)) return;
+    const barrier = this.#barrier(service, place.candidate, place.candidate.room);
+    if (barrier !== undefined) search.bar(place, barrier);
   }
 
-  #newSearch(service: Service, demand: Demand): Search {
-    const { liveNodes, claims } = this.#options;
-    const { spreadBy } = service.spec.placement;
-    const places: Place[] = [];
-    const awaited: Place[] = [];
-    const reasons = new Map<Reason, number>();
-    const everywhere = { own: 0 };
-    const values = new Map<string | undefined, Place['value']>();
-    const valueOf = ({ metadata }: Node, label: string): Place['value'] => {
-      const known = values.get(metadata.labels[label]) ?? { own: 0 };
-      values.set(metadata.labels[label], known);
-      return known;
-    };
-    for (const candidate of this.#all().list) {
-      const { room, standing } = candidate;
-      const value = spreadBy === undefined ? everywhere : valueOf(standing.node, spreadBy);
-      const isUntouched = room === standing.room && (claims?.size ?? 0) === 0;
-      const fitsAgain = isUntouched && standing.fitted === demand && liveNodes.has(standing.name);
-      const reason = fitsAgain ? undefined : this.#commonMisfit(service, candidate, room);
-      const place = { candidate, room, own: 0, value, fits: reason === undefined, barrier: undefined };
-      places.push(place);
-      if (reason !== undefined) addTo(reasons, reason);
-      else if (isUntouched) standing.fitted = demand;
-      if (reason === hasSession && this.#misfitOfNode(service, candidate, room) === undefined)
-        awaited.push(place);
-    }
-    return { service: undefined, counted: [], barred: [], places, leastUsed: undefined, awaited, reasons };
+  #newSearch(service: Service): Search {
+    const candidates = this.#all();
+    const silent = candidates.now.outside(this.#options.liveNodes).map((position) => candidates.at(position));
+    return new Search({
+      candidates,
+      spreadBy: service.spec.placement.spreadBy,
+      misfit: (candidate) => this.#commonMisfit(service, candidate, candidate.room),
+      awaited: silent.filter((one) => this.#misfitOfNode(service, one, one.room) === undefined), // D9
+    });
   }
 
   #misfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
@@ -432,36 +320,17 @@ export class SchedulingPass {
   /** Made on the first question: most passes have nothing to place. */
   #all(): Candidates {
     if (this.#candidates !== undefined) return this.#candidates;
-    const { view, reservations } = this.#options;
-    const { standings, positions } = this.#standings.of(view);
-    const list = standings.map((standing, position): Candidate => {
-      const { room, use } = standing;
-      return { standing, position, room, use };
-    });
-    this.#candidates = { list, positions };
+    const { view, reservations, standings = new Standings() } = this.#options;
+    const candidates = new Candidates(standings.of(view));
     for (const reservation of reservations) {
-      const candidate = list[positions.get(reservation.node) ?? -1];
+      const candidate = candidates.on(reservation.node);
       const service = view.services.get(reservation.service);
       if (candidate === undefined || service === undefined) continue;
       const { assignments } = candidate.standing; // a planned replica is applied on its node, if at all
-      if (!assignments.some((row) => fulfils(row, reservation))) this.#add(candidate, service);
+      if (!assignments.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1
     }
-    return this.#candidates;
-  }
-
-  /** D1. */
-  #add(candidate: Candidate, service: Service): void {
-    const { cpu, memory } = service.spec.resources;
-    candidate.room = roomWith(candidate.room, service);
-    const { use } = candidate;
-    candidate.use = {
-      milliCpu: use.milliCpu + milli(cpu),
-      memory: use.memory + memory,
-      replicas: use.replicas + 1,
-    };
-    const placed = this.#placed.get(service.metadata.name);
-    if (placed === undefined) this.#placed.set(service.metadata.name, [candidate]);
-    else placed.push(candidate);
+    this.#candidates = candidates;
+    return candidates;
   }
 }
 
@@ -475,25 +344,6 @@ function byNode(assignments: readonly Assignment[]): ReadonlyMap<string, readonl
     else group.push(one);
   }
   return groups;
-}
-
-const addTo = (reasons: Map<Reason, number>, reason: Reason): void =>
-  void reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
-
-const isOpen = ({ barrier }: Place): boolean => barrier === undefined;
-const isUsable = (place: Place): boolean => place.fits && isOpen(place);
-
-/** Why each node but those that `search` found open cannot be used. */
-function reasonsIn({ places, reasons }: Search): ReadonlyMap<Reason, number> {
-  const all = new Map(reasons);
-  for (const { fits, barrier } of places) if (fits && barrier !== undefined) addTo(all, barrier);
-  return all;
-}
-
-/** Counts `more` replicas of the service on a node. */
-function count(place: Place, more: number): void {
-  place.own += more;
-  place.value.own += more;
 }
 
 function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unplaced {

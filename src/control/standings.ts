@@ -1,9 +1,10 @@
 // The standing of each node: its replicas and the room they leave, kept from one scheduling pass to the next.
 //
-// A pass looks at every node, however little it places. So a standing holds all that such a look needs, and only those of nodes whose
-// rows have changed are added up again; of a node that has only gained replicas, only these.
+// Only the standings of nodes whose rows have changed are added up again; of a node that has only gained replicas, only these. So the
+// work of a pass follows what it places, and not the number of nodes.
 
 import { present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import { milli, type Room, roomBeside, roomOf } from '../protocol/fit.ts';
 import type { Assignment, Node } from '../protocol/objects.ts';
 import { isLive } from '../protocol/replica.ts';
@@ -16,36 +17,49 @@ export interface Use {
   readonly replicas: number;
 }
 
+export const byUse = (a: Use, b: Use): number =>
+  a.milliCpu - b.milliCpu || a.memory - b.memory || a.replicas - b.replicas;
+
+/** What orders a node among the others: its use, then its name. */
+export interface Rank {
+  /** In the order of names. */
+  readonly position: number;
+  readonly use: Use;
+}
+
+const byRank = (a: Rank, b: Rank): number => byUse(a.use, b.use) || a.position - b.position;
+
+/** Where `rank` stands or belongs in `ranks`, which are in order. */
+export const placeInOrder = (ranks: readonly Rank[], rank: Rank): number =>
+  firstWhere(ranks, (other) => byRank(rank, other) <= 0);
+
 /** A node and its replicas, as the rows of the state have them. */
-export interface Standing {
+export interface Standing extends Rank {
   readonly name: string;
   readonly node: Node;
   readonly assignments: readonly Assignment[];
   readonly room: Room;
-  readonly use: Use;
-  /** What the last search asked that it fitted: later passes do not judge it again. */
-  fitted: Demand | undefined;
 }
 
-/** What a service asks of nodes. An object, since comparing its long key for each node would cost as much as to judge the node. */
-export interface Demand {
-  readonly key: string;
-}
-
-interface Known {
-  /** In the order of names. */
-  readonly standings: readonly Standing[];
+/** All nodes at one moment. */
+export interface StandingsNow {
+  readonly byName: readonly Standing[];
+  /** The least used first. */
+  readonly byUse: readonly Standing[];
   /** The position of each name. */
   readonly positions: ReadonlyMap<string, number>;
+  /** The values that nodes have for a label; undefined stands for those without it. */
+  readonly valuesOf: (label: string) => ReadonlySet<string | undefined>;
+  /** Positions of the nodes that are not among `names`, a set that never changes. */
+  readonly outside: (names: ReadonlySet<string>) => readonly number[];
 }
 
 type NodesView = Pick<View, 'nodes' | 'assignmentsOfNode'>;
 
 export class Standings {
-  #known: Known | undefined;
+  #known: StandingsNow | undefined;
   /** Positions of the nodes whose rows have changed. */
   readonly #stale = new Set<number>();
-  #demand: Demand | undefined;
 
   /** To be told of every change of the view. */
   onChanges(changes: readonly RowChange[]): void {
@@ -58,37 +72,56 @@ export class Standings {
     }
   }
 
-  of(view: NodesView): Known {
+  of(view: NodesView): StandingsNow {
     this.#known = this.#known === undefined ? allOf(view) : this.#renewed(this.#known, view);
     this.#stale.clear();
     return this.#known;
   }
 
-  /** The same object as the last time, if the key is the same. */
-  demandOf(key: string): Demand {
-    if (this.#demand?.key !== key) this.#demand = { key };
-    return this.#demand;
-  }
-
-  #renewed(known: Known, view: NodesView): Known {
-    const standings = known.standings.slice();
+  #renewed(known: StandingsNow, view: NodesView): StandingsNow {
+    if (this.#stale.size === 0) return known;
+    const byName = known.byName.slice();
+    const byUse = known.byUse.slice();
+    let isRelabelled = false;
     for (const position of this.#stale) {
-      const before = present(standings[position], 'a position has a standing');
+      const before = present(byName[position], 'a position has a standing');
       const node = present(view.nodes.get(before.name), 'the deletion of a node is told');
-      standings[position] = standingOf(node, view.assignmentsOfNode(before.name), before);
+      const standing = standingOf(node, position, view, before);
+      byName[position] = standing;
+      byUse.splice(placeInOrder(byUse, before), 1);
+      byUse.splice(placeInOrder(byUse, standing), 0, standing);
+      isRelabelled ||= node.metadata.labels !== before.node.metadata.labels;
     }
-    return { standings, positions: known.positions };
+    const valuesOf = isRelabelled ? labelValues(byName) : known.valuesOf;
+    return { ...known, byName, byUse, valuesOf };
   }
 }
 
-function allOf(view: NodesView): Known {
-  const standings = Array.from(view.nodes.values(), (node) =>
-    standingOf(node, view.assignmentsOfNode(node.metadata.name)),
+function allOf(view: NodesView): StandingsNow {
+  const byName = Array.from(view.nodes.values(), (node, position) => standingOf(node, position, view));
+  const positions = new Map(byName.map(({ name, position }) => [name, position]));
+  const outside = rememberLast((names: ReadonlySet<string>) =>
+    [...positions].filter(([name]) => !names.has(name)).map(([, position]) => position),
   );
-  return { standings, positions: new Map(standings.map(({ name }, position) => [name, position])) };
+  return { byName, byUse: byName.toSorted(byRank), positions, valuesOf: labelValues(byName), outside };
 }
 
-function standingOf(node: Node, assignments: readonly Assignment[], before?: Standing): Standing {
+function labelValues(standings: readonly Standing[]): StandingsNow['valuesOf'] {
+  const all = standings.map(({ node }) => node.metadata.labels);
+  return rememberLast((label) => new Set(all.map((labels) => labels[label])));
+}
+
+function rememberLast<Key, Answer>(answerTo: (key: Key) => Answer): (key: Key) => Answer {
+  let last: { readonly key: Key; readonly answer: Answer } | undefined;
+  return (key) => {
+    if (last === undefined || last.key !== key) last = { key, answer: answerTo(key) };
+    return last.answer;
+  };
+}
+
+function standingOf(node: Node, position: number, view: NodesView, before?: Standing): Standing {
+  const { name } = node.metadata;
+  const assignments = view.assignmentsOfNode(name);
   const { capacity } = node.status;
   const added =
     before?.node.status.capacity === capacity ? addedTo(before.assignments, assignments) : undefined;
@@ -101,7 +134,7 @@ function standingOf(node: Node, assignments: readonly Assignment[], before?: Sta
     memory: capacity.memory - room.memory,
     replicas,
   };
-  return { name: node.metadata.name, node, assignments, room, use, fitted: undefined };
+  return { name, position, node, assignments, room, use };
 }
 
 /** The rows of `now` that are new; undefined if one of `before` has changed or is gone. Both are in the same order. */

@@ -378,7 +378,7 @@ export const limits = {
   /** Kept of the failure on such a node, in characters. */
   avoidedFailureChars: 256,
   /** How long the controllers plan before everything else has its turn, in milliseconds, and up to one service more. */
-  controlTurnMs: 5,
+  controlTurnMs: 3,
   /** A new leader waits so long before it judges that a rollout is late, in milliseconds: agents have to find it first. */
   rolloutGraceMs: 15_000,
   /** Files of one service: its archive, uncompressed. */

@@ -132,12 +132,12 @@ test('from any story, exactly the replicas asked for run, each once, and then no
 
 /** The order of the services in a room means nothing. */
 function contentOf(known: Standings, world: World): unknown {
-  const { standings, positions } = known.of(world.lab.state);
-  const sorted = standings.map(({ room, ...rest }) => [
+  const { byName, byUse, positions, valuesOf } = known.of(world.lab.state);
+  const sorted = [...byName, ...byUse].map(({ room, ...rest }) => [
     rest,
     { ...room, services: room.services.toSorted() },
   ]);
-  return { sorted, positions };
+  return { sorted, positions, zones: valuesOf('zone') };
 }
 
 test('standings that are kept from pass to pass equal those that are added up anew', async () => {
@@ -145,6 +145,10 @@ test('standings that are kept from pass to pass equal those that are added up an
     { weight: 20, arbitrary: event },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('remove'), node }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('resize'), node }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({ kind: fc.constant('label'), node, zone: fc.constantFrom('a', 'b') }),
+    },
   );
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
@@ -158,6 +162,7 @@ test('standings that are kept from pass to pass equal those that are added up an
           await happen(world, { kind: 'lose', node: one.node });
           world.run({ kind: 'node.delete', name: one.node });
         } else if (one.kind === 'resize') world.connect(one.node, { cpu: 8 });
+        else if (one.kind === 'label') world.connect(one.node, { labels: { zone: one.zone } });
         else await happen(world, one);
         expect(contentOf(kept, world)).toEqual(contentOf(new Standings(), world));
       }
