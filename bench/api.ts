@@ -13,7 +13,7 @@ import type { Target } from './target.ts';
 const connectionCounts = [1, 16, 64, 256];
 /** Nobody is measured on cold code. */
 const warming = { connections: 64, warmupMs: 0, runMs: 8_000 };
-/** The warm-up covers handshakes, and the last flush of the target before. The run includes a flush of its own. */
+/** The warm-up covers the last flush of the target before. The run includes a flush of its own. */
 const measuring = { warmupMs: 2_000, runMs: 3_300 };
 
 interface Row {

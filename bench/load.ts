@@ -16,7 +16,7 @@ export interface LoadOptions {
   /** Over TLS, as an administrator. */
   readonly security?: Security | undefined;
   readonly connections: number;
-  /** Answers in this time are not counted. */
+  /** Answers in this time are not counted. It begins once all connections are open: 256 TLS handshakes can take seconds. */
   readonly warmupMs: number;
   readonly runMs: number;
   /** Sent in turn, again from the start after the last. */
@@ -59,8 +59,9 @@ class Load {
   readonly #latencies: number[] = [];
   readonly #refused: Record<string, number> = {};
   #next = 0;
-  #countFrom = 0;
-  #until = 0;
+  #open = 0;
+  #countFrom = Infinity;
+  #until = Infinity;
 
   constructor(options: LoadOptions) {
     this.#options = options;
@@ -68,9 +69,6 @@ class Load {
   }
 
   async run(): Promise<LoadResult> {
-    const start = performance.now();
-    this.#countFrom = start + this.#options.warmupMs;
-    this.#until = this.#countFrom + this.#options.runMs;
     await Promise.all(Array.from({ length: this.#options.connections }, () => this.#connection()));
     const sorted = this.#latencies.sort((a, b) => a - b);
     const at = (fraction: number): number => sorted[Math.floor(fraction * (sorted.length - 1))] ?? NaN;
@@ -98,7 +96,10 @@ class Load {
         socket.write(this.#requests[this.#next % this.#requests.length] ?? '');
         this.#next += 1;
       };
-      socket.once(security === undefined ? 'connect' : 'secureConnect', send);
+      socket.once(security === undefined ? 'connect' : 'secureConnect', () => {
+        this.#onOpen();
+        send();
+      });
       socket.once('error', reject);
       socket.on('data', (chunk: Buffer) => {
         received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
@@ -110,6 +111,14 @@ class Load {
         send();
       });
     });
+  }
+
+  #onOpen(): void {
+    const { connections, warmupMs, runMs } = this.#options;
+    this.#open += 1;
+    if (this.#open < connections) return;
+    this.#countFrom = performance.now() + warmupMs;
+    this.#until = this.#countFrom + runMs;
   }
 
   #count(answer: Buffer, sentAt: number): void {
