@@ -3,6 +3,7 @@
 import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import { hash128 } from '../lib/hash.ts';
 import { servingLimits } from '../lib/limits.ts';
 import type { OrionObject } from '../protocol/objects.ts';
@@ -131,12 +132,5 @@ function* listPieces<T>(
 
 /** Position of the first whose name is above `name`. */
 function firstBehind(rows: readonly OrionObject[], name: string): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((rows[middle] as OrionObject).metadata.name <= name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(rows, ({ metadata }) => metadata.name > name);
 }

@@ -12,6 +12,7 @@
 // K3. Bundles go whole, the oldest first. One that comes and goes between two flushes is never written.
 
 import { assert, present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import { recordLimits } from '../lib/limits.ts';
 import { bundleText, recordsIn } from './row-codec.ts';
 import { type BundleRow, keyOf, type Row, type RowKey } from './row.ts';
@@ -34,8 +35,9 @@ interface Bundle {
   count: number;
   /** Of its records' texts, with what parts them. */
   bytes: number;
-  /** One after the other they are its records, parted by commas. */
-  texts: string[];
+  /** As it was made last, and the records that came since. */
+  row: BundleRow | undefined;
+  readonly added: string[];
   /** Of its row, as the hash has it; 0 for none, undefined of one that was loaded and not looked at since. */
   digest: bigint | undefined;
   /** A flush has taken it, or it was loaded: when it goes, its row has to go. */
@@ -66,9 +68,8 @@ export class Bundles {
   load(row: BundleRow): void {
     assert(row.kind === this.#kind, 'bundles are of one kind');
     const { first, count } = row;
-    const records = recordsIn(row);
-    const bytes = Buffer.byteLength(records) + 1;
-    this.#bundles.push({ first, count, bytes, texts: [records], digest: undefined, isStored: true });
+    const bytes = Buffer.byteLength(recordsIn(row)) + 1;
+    this.#bundles.push({ first, count, bytes, row, added: [], digest: undefined, isStored: true });
     this.#count += count;
     this.#bytes += bytes;
   }
@@ -121,27 +122,20 @@ export class Bundles {
 
   /** Position of the first that begins at `index` or behind it: `length` when none does. */
   positionFrom(index: number): number {
-    let low = 0;
-    let high = this.#bundles.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (present(this.#bundles[middle], 'it is between the others').first < index) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(this.#bundles, ({ first }) => first >= index);
   }
 
   /** One more record, of the entry at `index`. */
   push(index: number, text: string): void {
     let bundle = this.#bundles.at(-1);
     if (bundle === undefined || this.#isFull(bundle)) {
-      bundle = { first: index, count: 0, bytes: 0, texts: [], digest: 0n, isStored: false };
+      bundle = { first: index, count: 0, bytes: 0, row: undefined, added: [], digest: 0n, isStored: false };
       this.#bundles.push(bundle);
     }
     assert(index > bundle.first || bundle.count === 0, 'records come in the order of their entries');
     bundle.digest ??= this.#digestOf(bundle); // before it changes
     const bytes = Buffer.byteLength(text) + 1;
-    bundle.texts.push(text);
+    bundle.added.push(text);
     bundle.count += 1;
     bundle.bytes += bytes;
     this.#count += 1;
@@ -196,7 +190,7 @@ export class Bundles {
   }
 
   #digestOf(bundle: Bundle): bigint {
-    return rowDigest(this.#keyOf(bundle), this.#textOf(bundle));
+    return rowDigest(this.#keyOf(bundle), this.#rowOf(bundle).text);
   }
 
   #keyOf({ first }: Bundle): RowKey {
@@ -204,13 +198,12 @@ export class Bundles {
   }
 
   #rowOf(bundle: Bundle): BundleRow {
-    const { first, count } = bundle;
-    return { kind: this.#kind, first, count, text: this.#textOf(bundle) };
-  }
-
-  #textOf(bundle: Bundle): string {
-    if (bundle.texts.length > 1) bundle.texts = [bundle.texts.join(',')];
-    const { first, count, texts } = bundle;
-    return bundleText({ kind: this.#kind, first, count }, texts[0] ?? '');
+    const { first, count, row, added } = bundle;
+    if (row !== undefined && added.length === 0) return row;
+    if (row !== undefined) added.unshift(recordsIn(row));
+    const head = { kind: this.#kind, first, count };
+    bundle.row = { kind: this.#kind, first, count, text: bundleText(head, added.join(',')) };
+    added.length = 0; // a list that is only dropped keeps its texts alive until the next full garbage collection
+    return bundle.row;
   }
 }

@@ -5,6 +5,7 @@
 // U2. Tombstones are rows too, but belong to no queue: they count towards no size, and the view does not show them.
 
 import { present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import {
   type MessageKey,
   type MessageRow,
@@ -162,12 +163,5 @@ function removeSorted(rows: MessageRow[], row: MessageRow): void {
 
 /** The position that `row` has, or would have, in the sorted `rows`. */
 function positionOf(rows: readonly MessageRow[], row: MessageRow): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (deliveryOrder(present(rows[middle], 'the middle is in range'), row) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(rows, (other) => deliveryOrder(other, row) >= 0);
 }

@@ -28,7 +28,7 @@ const isBundle = (row: Row): row is BundleRow => row.kind === 'Changes' || row.k
 
 /** `records`: their texts, parted by commas. */
 export function bundleText({ kind, first, count }: Omit<BundleRow, 'text'>, records: string): string {
-  return `["${kind}",${first},${count},[${records}]]`;
+  return [`["${kind}",${first},${count},[`, records, ']]'].join(''); // in one piece: each flush would copy a concatenation
 }
 
 /** The texts of its records, parted by commas. */

@@ -11,6 +11,7 @@
 // N4. An entry that changes more than `changeBytesMax` bytes is not told: the window begins anew behind it.
 
 import { assert, present } from '../lib/assert.ts';
+import { firstWhere } from '../lib/first-where.ts';
 import { recordLimits } from '../lib/limits.ts';
 import { type TableName, tableOf } from '../protocol/kinds.ts';
 import { firstLevel } from '../protocol/level.ts';
@@ -170,14 +171,7 @@ export class ChangeWindow {
 
   /** Position of the first with an index above `index`. */
   #positionAfter(index: number): number {
-    let low = this.#first;
-    let high = this.#kept.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#at(middle).index <= index) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(this.#kept, (change) => change !== undefined && change.index > index);
   }
 
   /** N1. */
