@@ -319,7 +319,7 @@ export class Control {
     return new SchedulingPass({
       view: withJobs(this.#options.view),
       liveNodes: run.liveness.sessions,
-      reservations: [...run.inFlight.values()].flat(),
+      reservations: new Array<Reservation>().concat(...run.inFlight.values()),
       wallMs: this.#options.wallMs(),
       claims: run.claims,
       standings: run.standings,

@@ -16,7 +16,7 @@ import type { RevisionRow } from '../protocol/records.ts';
 import { isLive, isReady, messageOfReplica } from '../protocol/replica.ts';
 import { type RolloutRules, rolloutRules } from '../protocol/rollout-policy.ts';
 import type { View } from '../state/view.ts';
-import { isSettled, type Slot } from './slots.ts';
+import { currentOf, isSettled, type Slot } from './slots.ts';
 
 export interface RolloutProgress {
   readonly rules: RolloutRules;
@@ -66,7 +66,7 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
     const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
     return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);
   };
-  const current = slots.flatMap((slot) => slot.current ?? []);
+  const current = currentOf(slots);
 
   const isHealthy = (one: Assignment): boolean => {
     if (view.level < 2 || !isReady(one) || (isOver && one.spec.replaces === undefined)) return isSettled(one);
@@ -123,7 +123,7 @@ function canaryOf(
   }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<Judging, 'wallMs'> & { readonly timeOf: TimeOf },
 ): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
   const { replicas = 0, seconds } = rules.canary ?? {};
-  const tried = slots.flatMap((slot) => slot.current ?? []);
+  const tried = currentOf(slots);
   const isLastStep = !slots.some((slot) => slot.current === undefined && slot.old.some(isLive));
   if (isLastStep || tried.length < replicas) return undefined;
   if (seconds === undefined || !tried.every(isHealthy)) return { hold: 'canary' };

@@ -17,7 +17,7 @@ import { dependencyMissing } from './dependencies.ts';
 import type { ConditionsCommand } from './plan.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import type { Slot } from './slots.ts';
+import { currentOf, type Slot } from './slots.ts';
 
 /** The first replica that fits no node, and why. */
 export interface Obstacle {
@@ -101,7 +101,7 @@ function progressing(
   { misplaced, nodes, retried, usable, rollout }: Findings,
 ): Statement {
   const type = progressingType;
-  const current = slots.flatMap((slot) => slot.current ?? []);
+  const current = currentOf(slots);
   const failed = current.find((one) => hasFailed(one) && !retried.includes(one));
   if (failed !== undefined) {
     return {

@@ -33,7 +33,7 @@ import { type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
 import type { Claim, SchedulingPass } from './scheduler.ts';
 import { type Findings, reportOn, reportStop, reportWait } from './service-conditions.ts';
-import { type Slot, slotsOf } from './slots.ts';
+import { currentOf, type Slot, slotsOf } from './slots.ts';
 
 export interface ServicePlan {
   readonly commands: readonly ControlCommand[];
@@ -68,8 +68,9 @@ export function reconcileService(
   if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
   const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of sleeper.ts
   const slots = slotsOf(service, assignments);
-  const retried = retriesElsewhere(service, slots, pass);
-  const current = slots.flatMap((slot) => slot.current ?? []);
+  const current = currentOf(slots);
+  const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);
+  const changing = slots.filter(({ old }) => old.length > 0);
   const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
   const { lookAgainMs } = rollout;
   const failed = current.filter((one) => hasFailed(one) && !retried.includes(one));
@@ -79,7 +80,7 @@ export function reconcileService(
   const misplaced = current.filter(
     (one) => !retried.includes(one) && (crowded.includes(one) || isMisplaced(service, one, view)),
   );
-  const succeeded = slots.flatMap(({ current, old }) => (current === undefined ? [] : old.filter(isLive)));
+  const succeeded = changing.flatMap(({ current, old }) => (current === undefined ? [] : old.filter(isLive)));
   const rolling = stepsFor({ service, slots, rollout, hasFailed: failed.length > 0, succeeded, view, pass });
   const move = rolling.isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
   const planned = {
@@ -99,7 +100,7 @@ export function reconcileService(
     rollout,
     revertedFor: failureBefore(service, rollout, view),
   });
-  const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(slots)]; // V6
+  const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(changing)]; // V6
   const stops = [...excess, ...retried, ...moved].map((one) => stopping(one, service));
   const parts =
     retried.length > 0
@@ -169,12 +170,9 @@ function excessOf(service: Service, assignments: readonly Assignment[]): Assignm
 /** V5: failed replicas for which there is another node. */
 function retriesElsewhere(
   service: Service,
-  slots: readonly Slot[],
+  failed: readonly Assignment[],
   pass: SchedulingPass,
 ): readonly Assignment[] {
-  const failed = slots.flatMap(({ current }) =>
-    current !== undefined && isFaultOfNode(current) ? [current] : [],
-  );
   const avoided = new Set(pass.avoided(service).keys());
   return failed.filter((one) => {
     const { index, node } = one.spec;

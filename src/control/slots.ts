@@ -41,6 +41,10 @@ export function slotsOf(service: Service, assignments: readonly Assignment[]): S
   });
 }
 
+/** The replicas that hold `slots`. Plans avoid `flatMap` over all slots, which takes several times as long as this. */
+export const currentOf = (slots: readonly Slot[]): readonly Assignment[] =>
+  slots.map(({ current }) => current).filter((one) => one !== undefined);
+
 /** Whether a rollout may go on after this live replica: it is ready, or has ended for good without a failure. */
 export function isSettled(assignment: Assignment): boolean {
   return isReady(assignment) || (assignment.status.state === 'exited' && isEnded(assignment));

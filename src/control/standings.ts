@@ -88,7 +88,7 @@ export class Standings {
       const node = present(view.nodes.get(before.name), 'the deletion of a node is told');
       const standing = standingOf(node, position, view, before);
       byName[position] = standing;
-      byUse.splice(placeInOrder(byUse, before), 1);
+      byUse.splice(byUse.indexOf(before), 1);
       byUse.splice(placeInOrder(byUse, standing), 0, standing);
       isRelabelled ||= node.metadata.labels !== before.node.metadata.labels;
     }

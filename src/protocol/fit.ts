@@ -274,7 +274,7 @@ export function roomOf({ status }: Node, assignments: readonly Assignment[]): Ro
 export function roomBeside(room: Room, assignments: readonly Assignment[]): Room {
   let { milliCpu, memory, setBytes, gpus } = room;
   const taken: number[] = [];
-  const services = room.services.slice();
+  const services: string[] = [];
   for (const assignment of assignments) {
     const { workload, service, gpus: given } = assignment.spec;
     setBytes -= toldBytesOf(workload);
@@ -288,7 +288,7 @@ export function roomBeside(room: Room, assignments: readonly Assignment[]): Room
     services.push(service);
   }
   const ports = taken.length === 0 ? room.ports : new Set([...room.ports, ...taken]);
-  return { milliCpu, memory, ports, gpus, setBytes, services };
+  return { milliCpu, memory, ports, gpus, setBytes, services: room.services.concat(services) };
 }
 
 /** `room` after one replica of `service` was placed in it. */
