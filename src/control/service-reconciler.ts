@@ -102,22 +102,25 @@ export function reconcileService(
   });
   const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(changing)]; // V6
   const stops = [...excess, ...retried, ...moved].map((one) => stopping(one, service));
-  const parts =
-    retried.length > 0
-      ? [conditions, stops, steps.commands] // the row of a failed replica goes when it is stopped: what it showed of its node is kept before
-      : hasOutdatedConditions(service)
-        ? [stops, conditions, steps.commands] // V9
-        : [stops, steps.commands, conditions];
+  const commands = inOrder(service, { stops, steps: steps.commands, conditions }, retried.length > 0);
   return {
-    commands: new Array<ControlCommand>().concat(...parts, hooks.commands),
+    commands: [...commands, ...hooks.commands],
     unplaced: steps.obstacles.length > 0 || steps.isWaiting,
     lookAgainMs,
     claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
   };
 }
 
-const hasOutdatedConditions = ({ metadata, status }: Service): boolean =>
-  status.observedGeneration > 0 && status.observedGeneration < metadata.generation;
+function inOrder(
+  { metadata, status }: Service,
+  { stops, steps, conditions }: Readonly<Record<'stops' | 'steps' | 'conditions', readonly ControlCommand[]>>,
+  isRetrying: boolean,
+): readonly ControlCommand[] {
+  // The row of a failed replica goes when it is stopped: what it showed of its node is written down before.
+  if (isRetrying) return [...conditions, ...stops, ...steps];
+  const isChanged = status.observedGeneration > 0 && status.observedGeneration < metadata.generation;
+  return isChanged ? [...stops, ...conditions, ...steps] : [...stops, ...steps, ...conditions]; // V9
+}
 
 type Planned = Omit<Steps, 'isSteady'>;
 
