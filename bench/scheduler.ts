@@ -9,6 +9,8 @@ import { limits } from '../src/lib/limits.ts';
 import type { Row, Scenario } from './scheduler-run.ts';
 
 const replicasANode = 20;
+/** As in examples/systemd/orion-peer.service. */
+const peerNodeFlags = ['--v8-pool-size=1'];
 
 /** `runs` times each: a row has the median run, and the longest turn of all. */
 export function benchScheduler(runs: number, nodes: readonly number[]): void {
@@ -49,6 +51,6 @@ function scenariosOf(nodes: number): readonly Scenario[] {
 }
 
 function measure(scenario: Scenario): Row {
-  const args = [join(import.meta.dirname, 'scheduler-run.js'), JSON.stringify(scenario)];
+  const args = [...peerNodeFlags, join(import.meta.dirname, 'scheduler-run.js'), JSON.stringify(scenario)];
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as Row;
 }
