@@ -7,12 +7,9 @@ import { createBodies } from '../../src/api/bodies.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { Service } from '../../src/protocol/objects.ts';
 import { refused } from './fake-control-plane.ts';
-import { noPlan } from './no-plan.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, useApi } from './harness.ts';
+import { stubParts } from './stub-parts.ts';
 
 useApi();
 
@@ -89,17 +86,9 @@ test('what the state refuses is told without lines where nobody has time to find
   peer.answer = () => ({ kind: 'refused', code: 'INVALID', message: 'mend it', issues });
   const busy = new OrionError('BUSY', 'too many large bodies');
   const api = buildApi({
+    ...stubParts(),
     controlPlane: peer,
     bodies: { ...createBodies(), lines: () => Promise.reject(busy) },
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
-    logs: { open: () => () => undefined },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => undefined,
   });
   for (const url of ['/api/apply', '/api/apply?dryRun=true']) {
     const payload = JSON.stringify(manifest);

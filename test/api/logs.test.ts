@@ -2,7 +2,6 @@ import type { FastifyInstance } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import type { MetricSink } from '../../src/api/context.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
@@ -10,11 +9,8 @@ import { limits } from '../../src/lib/limits.ts';
 import type { LogRequest, LogSink, LogSource } from '../../src/protocol/logs.ts';
 import { impatientFetch } from '../lib/impatient-fetch.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { noPlan } from './no-plan.ts';
-import { noArchives } from './no-archives.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
 import { assignmentRow, serviceRow } from './fake-rows.ts';
+import { stubParts } from './stub-parts.ts';
 
 const metrics: MetricSink = { contentType: 'text/plain', text: async () => '', onRequest: () => {} };
 
@@ -46,17 +42,10 @@ let leaderUrl: string;
 
 async function serve(controlPlane: FakeControlPlane, source: LogSource): Promise<string> {
   const { app } = buildApi({
+    ...stubParts(),
     controlPlane,
-    bodies: createBodies(),
     metrics,
     logs: source,
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => {},
   });
   apps.push(app);
   await app.listen({ port: 0, host: '127.0.0.1' });

@@ -3,15 +3,11 @@
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import { type Api, type ApiOptions, buildApi } from '../../src/api/api.ts';
-import { createBodies } from '../../src/api/bodies.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import type { LogSource } from '../../src/protocol/logs.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { serviceRow } from './fake-rows.ts';
-import { noArchives } from './no-archives.ts';
-import { noPlan } from './no-plan.ts';
-import { noUsage } from './no-usage.ts';
-import { noLocking, openRegistrar } from './open-registrar.ts';
+import { stubParts } from './stub-parts.ts';
 
 export interface Served {
   readonly api: Api;
@@ -35,17 +31,9 @@ export async function serve(
     },
   };
   const api = buildApi({
+    ...stubParts(),
     controlPlane: peer,
-    bodies: createBodies(),
-    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => undefined },
     logs: source,
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => undefined,
     bounds: { ...servingLimits, ...bounds },
     ...more,
   });
