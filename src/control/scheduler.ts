@@ -326,8 +326,10 @@ export class SchedulingPass {
       const candidate = candidates.on(reservation.node);
       const service = view.services.get(reservation.service);
       if (candidate === undefined || service === undefined) continue;
-      const { assignments } = candidate.standing; // a planned replica is applied on its node, if at all
-      if (!assignments.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1
+      const ofNode = candidate.standing.assignments;
+      const ofService = view.assignmentsOfService(reservation.service);
+      const rows = ofService.length < ofNode.length ? ofService : ofNode; // both have it once it is applied
+      if (!rows.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1
     }
     this.#candidates = candidates;
     return candidates;
@@ -358,9 +360,10 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
 
 function fulfils({ spec }: Assignment, reservation: Reservation): boolean {
   return (
+    spec.index === reservation.index &&
     spec.serviceUid === reservation.serviceUid &&
     spec.revision === reservation.revision &&
-    spec.index === reservation.index
+    spec.node === reservation.node
   );
 }
 

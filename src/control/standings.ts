@@ -5,6 +5,7 @@
 
 import { present } from '../lib/assert.ts';
 import { firstWhere } from '../lib/first-where.ts';
+import { rememberLast } from '../lib/remember-last.ts';
 import { milli, type Room, roomBeside, roomOf } from '../protocol/fit.ts';
 import type { Assignment, Node } from '../protocol/objects.ts';
 import { isLive } from '../protocol/replica.ts';
@@ -109,14 +110,6 @@ function allOf(view: NodesView): StandingsNow {
 function labelValues(standings: readonly Standing[]): StandingsNow['valuesOf'] {
   const all = standings.map(({ node }) => node.metadata.labels);
   return rememberLast((label) => new Set(all.map((labels) => labels[label])));
-}
-
-function rememberLast<Key, Answer>(answerTo: (key: Key) => Answer): (key: Key) => Answer {
-  let last: { readonly key: Key; readonly answer: Answer } | undefined;
-  return (key) => {
-    if (last === undefined || last.key !== key) last = { key, answer: answerTo(key) };
-    return last.answer;
-  };
 }
 
 function standingOf(node: Node, position: number, view: NodesView, before?: Standing): Standing {

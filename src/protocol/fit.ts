@@ -162,7 +162,9 @@ export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
   hasAllLabels(spec.placement, node.metadata.labels) &&
   unmetTerms(spec.placement, node.metadata.labels).length === 0;
 
-const hasReplica = ({ metadata }: Asking, room: Room): boolean => room.services.includes(metadata.name);
+/** The newest replicas stand last, and most questions are about these. */
+const hasReplica = ({ metadata }: Asking, room: Room): boolean =>
+  room.services.lastIndexOf(metadata.name) >= 0;
 
 export function takenPorts(spec: ServiceSpec, room: Room): number[] {
   return fixedPorts(spec).filter((port) => room.ports.has(port));

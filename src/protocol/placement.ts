@@ -1,6 +1,7 @@
 // What `placement` of a service asks of nodes. Fields at their default are not stored.
 
-import { type LabelTerm, parseLabelSelector } from './label-selector.ts';
+import { rememberLast } from '../lib/remember-last.ts';
+import { parseLabelSelector } from './label-selector.ts';
 import type { Placement } from './placement-schema.ts';
 
 /** As it is stored: without what applies anyway. */
@@ -27,18 +28,15 @@ export const missingLabels = (placement: Placement, labels: Labels): readonly st
     .filter(([key, value]) => labels[key] !== value)
     .map(([key, value]) => `${key}=${value}`);
 
-/** Parsed once for each stored object, because every node is judged. */
-const parsed = new WeakMap<Placement, readonly LabelTerm[]>();
+/** Many nodes in a row are judged by the same selector. */
+const termsOf = rememberLast((where: string) => parseLabelSelector(where, 'label selector'));
 
 /** Terms of `placement.where` that do not hold for a node with `labels`. */
 export function unmetTerms(placement: Placement, labels: Labels): readonly string[] {
   if (placement.where === undefined) return [];
-  let terms = parsed.get(placement);
-  if (terms === undefined) {
-    terms = parseLabelSelector(placement.where, 'label selector');
-    parsed.set(placement, terms);
-  }
-  return terms.filter((term) => !term.matches(labels)).map(({ text }) => text);
+  return termsOf(placement.where)
+    .filter((term) => !term.matches(labels))
+    .map(({ text }) => text);
 }
 
 /** Its fields beside `labels`, for people: `spread by zone, apart, where disk=ssd`. */

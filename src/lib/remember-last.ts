@@ -1,0 +1,8 @@
+/** `answerTo`, which is not called again for the key that it was called with last. */
+export function rememberLast<Key, Answer>(answerTo: (key: Key) => Answer): (key: Key) => Answer {
+  let last: { readonly key: Key; readonly answer: Answer } | undefined;
+  return (key) => {
+    if (last === undefined || last.key !== key) last = { key, answer: answerTo(key) };
+    return last.answer;
+  };
+}
