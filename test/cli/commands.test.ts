@@ -139,11 +139,13 @@ test('delete deletes and says so', async () => {
 });
 
 test('delete says of assignments and events that they go by themselves', async () => {
-  const { stderr, exitCode } = await orion(['delete', 'asg', 'hello-0-5']);
-  expect({ stderr, exitCode }).toEqual({
-    stderr: 'error: assignments come and go by themselves: orion restart SERVICE replaces them\n',
-    exitCode: 2,
-  });
+  for (const kind of ['asg', 'replica', 'replicas']) {
+    const { stderr, exitCode } = await orion(['delete', kind, 'hello-0-5']);
+    expect({ stderr, exitCode }).toEqual({
+      stderr: 'error: assignments come and go by themselves: orion restart SERVICE replaces them\n',
+      exitCode: 2,
+    });
+  }
   expect(await orion(['delete', 'event', 'x'])).toMatchObject({ exitCode: 2, stdout: '' });
 });
 

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { planRebalance } from '../../src/control/rebalance.ts';
 import type { ServiceSpec } from '../../src/protocol/objects.ts';
 import type { PlannedMove } from '../../src/protocol/rebalance.ts';
+import { rolloutOf } from '../../src/protocol/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -92,6 +93,16 @@ test('a move is refused where the replica does not fit, or may not run twice', a
     message: expect.stringContaining('fixed port in use'),
   });
   expect(move('web', 'nowhere')).toMatchObject({ code: 'CONFLICT' });
+});
+
+test('a move that follows a scale at once does not show the rollout as complete', async () => {
+  const world = await lopsided({ web: { replicas: 2 } });
+  world.run({ kind: 'service.scale', name: 'web', replicas: 3 });
+  expect(world.run({ kind: 'service.move', name: 'web', index: 0, node: 'b' }).kind).toBe('object');
+  const rollout = () => rolloutOf(world.lab.service('web'), world.lab.state.assignmentsOfService('web'));
+  expect(rollout().state).toBe('waiting');
+  await world.settle();
+  expect(rollout()).toMatchObject({ state: 'complete', ready: 3 });
 });
 
 test('whatever runs, moves end, and leave no two nodes that differ by more than one replica', async () => {

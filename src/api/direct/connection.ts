@@ -1,8 +1,8 @@
 // One connection on the direct path, until it brings something that the path does not serve.
 // Owns: the socket until then, and its time-outs. Does not own: routes and guards (direct-path.ts).
 //
-// C1. One request is served at a time. What arrives meanwhile, or while replies fill the socket's buffer, is left unread. Not for
-//     any byte in that buffer: TLS reports a write as done only in the next turn, often after the client's next request.
+// C1. One request is served at a time. What arrives meanwhile, or while the socket's buffer is full of replies, is left unread.
+//     The buffer need not be empty: TLS reports a write as done only in the next turn, often after the client's next request.
 // C2. A connection is handed over between two requests, with every byte that was not served, and does not come back.
 // C3. The first request, and the rest of a body, are awaited for `directWaitMs` and in one piece. Node's server deals with clients
 //     that are slower (serving.ts, V1).

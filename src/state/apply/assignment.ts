@@ -32,7 +32,13 @@ export function createAssignment(overlay: Overlay, command: Create): CommandResu
   const service = overlay.get('service', command.service);
   const obstacle = obstacleToSlot(overlay, command, service) ?? obstacleOnNode(overlay, command, service);
   if (service === undefined || obstacle !== undefined) return stale(obstacle ?? 'the service is gone');
-  const { metadata, status, spec } = service;
+  const assignment = placeReplica(overlay, service, command);
+  const { metadata, status } = service;
+  overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
+  return { kind: 'object', created: true, object: assignment };
+}
+
+function placeReplica(overlay: Overlay, { metadata, spec }: Service, command: Create): Assignment {
   const assignment: Assignment = {
     kind: 'Assignment',
     metadata: overlay.metadata({
@@ -57,8 +63,7 @@ export function createAssignment(overlay: Overlay, command: Create): CommandResu
   };
   overlay.put('assignment', assignment);
   succeed(overlay, assignment);
-  overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
-  return { kind: 'object', created: true, object: assignment };
+  return assignment;
 }
 
 /** The first that are free. */
@@ -68,7 +73,7 @@ function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assi
   return { gpus: roomOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
 }
 
-/** A user's wish, held to the same rules as a plan of the controllers. */
+/** A user's wish, held to the same rules as a plan of the controllers. Unlike that, it does not mark the spec as observed. */
 export function moveReplica(
   overlay: Overlay,
   { name, index, node, ...preconditions }: CommandOf<'service.move'>,
@@ -96,8 +101,8 @@ export function moveReplica(
   const reason = obstacle ?? obstacleOnNode(overlay, creation, service);
   if (reason !== undefined)
     return refused('CONFLICT', `Replica ${index} of "${name}" is not moved: ${reason}.`);
-  createAssignment(overlay, creation);
-  return { kind: 'object', created: false, object: overlay.get('service', name) ?? service };
+  placeReplica(overlay, service, creation);
+  return { kind: 'object', created: false, object: service };
 }
 
 function obstacleToMove(service: Service, moving: Assignment | undefined): string | undefined {
