@@ -93,12 +93,12 @@ if mkfifo -m 622 ${pipe}; then
   exec 4<> ${pipe} 5< ${pipe}
   (
     trap '' HUP INT QUIT TERM USR1 USR2
-    __note relay
     cd /
     exec 3>&- 4>&-
     if tee --output-error=exit /dev/null < /dev/null; then __strict=--output-error=exit; else __strict=; fi
     until tee $__strict -a "$__log" <&5; do timeout 1 cat <&5 && break; done
   ) &
+  if read -r __line < /proc/$!/stat; then echo "relay $__line"; else echo "relay $!"; fi >> "$__run"
   exec 5<&-
 else
   exec 4>> "$__log"

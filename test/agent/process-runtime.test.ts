@@ -41,3 +41,18 @@ test('logs of a process that ended are waited for while its relay still has to w
   await flushed;
   expect(rig.logs).toBe('started\nstopped\n');
 });
+
+test('the relay is in the run file before the process, so that the output of the shortest program is waited for', async () => {
+  const orderOfStart = async (): Promise<string> => {
+    const rig = new RuntimeRig((options) => new ProcessRuntime(options), shell('echo last words'));
+    const runtime = rig.runtime();
+    const { exited } = await rig.start(runtime);
+    await exited;
+    await runtime.flushLogs(rig.assigned, 180_000);
+    expect(rig.logs).toBe('last words\n');
+    const run = readFileSync(rig.options.runFileOf(rig.assigned.assignmentId), 'utf8');
+    return String(run.match(/^(keeper|relay|process|exited)/gm));
+  };
+  const orders = await Promise.all(Array.from({ length: 40 }, orderOfStart));
+  expect(new Set(orders)).toEqual(new Set(['keeper,relay,process,exited']));
+});
