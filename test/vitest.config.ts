@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vitest/config';
+import { withoutAuthorities } from './authorities.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -84,7 +85,10 @@ export default defineConfig({
       },
     ],
     // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
-    env: { CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}` },
+    env: {
+      ...withoutAuthorities,
+      CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}`,
+    },
     setupFiles: ['test/seed-properties.ts'],
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,

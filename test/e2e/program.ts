@@ -6,6 +6,7 @@ import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert, present } from '../../src/lib/assert.ts';
+import { withoutAuthorities } from '../authorities.ts';
 
 const logTailChars = 4_000;
 
@@ -78,7 +79,12 @@ export class Program {
     const [command = process.execPath, ...args] = [...this.#prefix, ...program];
     const child = spawn(command, args, {
       // Its agents find containers only where `prefix` says so, never those of this machine.
-      env: { ...process.env, ...this.env, CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}` },
+      env: {
+        ...process.env,
+        ...withoutAuthorities,
+        ...this.env,
+        CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}`,
+      },
       stdio: ['ignore', log, log],
       detached: true,
     });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type * as client from '../../src/client/index.ts';
+import { withAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
 
 /** The newest release, from which this build takes over. A new release moves it, and adds what it stores (make.ts). */
@@ -49,9 +50,10 @@ export async function buildOf(commit: string): Promise<Build> {
     // Node and TypeScript look for packages in the folders above, too: those of this repository serve if they are the same.
     const present = new Set(packagesOf(projectRoot));
     const hasSamePackages = packagesOf(unfinished).every((name) => present.has(name));
-    if (!hasSamePackages) await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: unfinished });
+    const env = { ...process.env, ...withAuthorities };
+    if (!hasSamePackages) await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: unfinished, env });
     const compiler = join(hasSamePackages ? projectRoot : unfinished, 'node_modules/typescript/bin/tsc');
-    await run(process.execPath, [compiler, '-p', 'tsconfig.json'], { cwd: unfinished });
+    await run(process.execPath, [compiler, '-p', 'tsconfig.json', '--noCheck'], { cwd: unfinished });
     if (!existsSync(folder)) renameSync(unfinished, folder); // else another process was faster
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
