@@ -24,52 +24,34 @@ export interface RequestOptions {
   readonly security?: Security | undefined;
 }
 
-/** One request over a connection of its own. Throws when no answer came: refused, reset, or timed out. */
+/**
+ * One request over a connection of its own. Throws when no answer came: refused, reset, or timed out. Tests poll with it, and `fetch`
+ * takes several times the processor time.
+ */
 export async function request<T>(url: string, options: RequestOptions = {}): Promise<Answer<T>> {
-  const isYaml = typeof options.body === 'string';
-  const { security } = options;
-  const response = await (security === undefined ? fetch : fetchAs(security))(url, {
-    method: options.method ?? 'GET',
-    headers: {
-      connection: 'close',
-      ...(options.body === undefined
-        ? {}
-        : { 'content-type': isYaml ? 'application/yaml' : 'application/json' }),
-      ...options.headers,
-    },
-    signal: AbortSignal.timeout(options.timeoutMs ?? defaultTimeoutMs),
-    ...(options.body === undefined ? {} : { body: isYaml ? options.body : JSON.stringify(options.body) }),
-  });
-  const text = await response.text();
-  const isJson = (response.headers.get('content-type') ?? '').includes('json');
-  return {
-    status: response.status,
-    headers: response.headers,
-    body: (isJson ? JSON.parse(text) : text) as T,
-  };
-}
-
-/** As `fetch`, as far as it is used here. */
-const fetchAs =
-  (security: Security) =>
-  async (url: string, init: RequestInit): Promise<Response> => {
-    const { origin, pathname, search } = new URL(url);
-    const request = {
-      method: init.method ?? 'GET',
+  const { method = 'GET', body, security, timeoutMs = defaultTimeoutMs } = options;
+  const { origin, pathname, search } = new URL(url);
+  const isYaml = typeof body === 'string';
+  const answer = await nodeHttp.stream(
+    { target: origin, security },
+    {
+      method,
       path: pathname + search,
-      headers: { ...(init.headers as Record<string, string>), 'orion-caller': 'admin tests' },
-      signal: init.signal ?? new AbortController().signal,
-      ...(typeof init.body === 'string' && { body: init.body }),
-    };
-    const { status, headers, body } = await nodeHttp.stream({ target: origin, security }, request);
-    const given = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
-    const text = await textOf(body);
-    return new Response(text === '' ? null : text, { status, headers: given });
-  };
+      headers: {
+        ...(body !== undefined && { 'content-type': isYaml ? 'application/yaml' : 'application/json' }),
+        ...options.headers,
+        ...(security !== undefined && { 'orion-caller': 'admin tests' }),
+      },
+      signal: AbortSignal.timeout(timeoutMs),
+      ...(body !== undefined && { body: isYaml ? body : JSON.stringify(body) }),
+    },
+  );
+  const text = await textOf(answer.body);
+  const headers = new Headers(Object.entries(answer.headers).map(([name, value]) => [name, String(value)]));
+  const isJson = (headers.get('content-type') ?? '').includes('json');
+  return { status: answer.status, headers, body: (isJson ? JSON.parse(text) : text) as T };
+}
 
 /** True when nobody listened: the request that failed with `error` was never sent. */
-export function wasNotSent(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  if ('code' in error && error.code === 'ECONNREFUSED') return true;
-  return wasNotSent(error.cause);
-}
+export const wasNotSent = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';

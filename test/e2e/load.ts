@@ -1,9 +1,13 @@
 // A client that writes one setting after another, and remembers what was acknowledged, and when.
 // W1. Each name is written once: what was acknowledged must be there, whatever became of the rest.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { request } from './http.ts';
 import type { Peer } from './peer.ts';
+
+/** Between two writes, in milliseconds: other tests need the processor, too. */
+const pauseMs = 5;
 
 export class WriteLoad {
   readonly #peers: readonly Pick<Peer, 'api'>[];
@@ -53,6 +57,7 @@ export class WriteLoad {
       } catch {
         // A peer that is gone: the next one is asked.
       }
+      await sleep(pauseMs);
     }
   }
 

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/protocol/objects.ts';
@@ -73,6 +74,7 @@ test('a cluster is locked under load: nothing fails, and every port refuses plai
   expect((await orionCluster('status')).stdout).toContain('\nopen: ');
 
   const requests = steadyLoad(async (number) => {
+    await sleep(10);
     const replica = replicas[number % replicas.length];
     const answer = await fetch(`http://127.0.0.1:${replica && portOf(replica)}/`);
     if ((await answer.text()) !== String(replica?.status.pid)) throw new Error('another process answered');

@@ -6,6 +6,10 @@ import type { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Assignment } from '../../src/protocol/objects.ts';
 import { isReady } from '../../src/protocol/replica.ts';
+import { request } from './http.ts';
+
+/** Bounds only a hang, in milliseconds. */
+const hangMs = 180_000;
 
 export class ReadyLoad {
   /** What the replicas answered, each text once. */
@@ -56,12 +60,10 @@ export class ReadyLoad {
       }
       const { metadata, spec, status } = chosen;
       try {
-        const response = await fetch(`http://${this.#addressOf(spec.node)}:${status.ports['http']}/`, {
-          headers: { connection: 'close' },
-        });
-        const text = await response.text();
-        if (!response.ok) throw new Error(`status ${response.status}: ${text}`);
-        this.answers.add(text);
+        const url = `http://${this.#addressOf(spec.node)}:${status.ports['http']}/`;
+        const answer = await request<string>(url, { timeoutMs: hangMs });
+        if (answer.status !== 200) throw new Error(`status ${answer.status}: ${answer.body}`);
+        this.answers.add(answer.body);
         this.answered += 1;
       } catch (error) {
         this.failures.push(`${metadata.name}: ${messageOf(error)}`);

@@ -4,6 +4,7 @@
 // G2. A write whose outcome is unknown may take effect at any later time, so its key is never written again.
 // G3. What was refused for certain (503, or nobody listened) must not be there, nor anything but what was written.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/protocol/objects.ts';
@@ -12,8 +13,8 @@ import { request, wasNotSent } from './http.ts';
 /** Keys that one client writes in turn: the state stays small however long it runs. */
 const keysOfClient = 20;
 const valueBytes = 256;
-/** After a write that nobody took, in milliseconds. */
-const pauseMs = 5;
+/** Between two writes of a client, in milliseconds. Without pauses, a load would take the processor from all other tests. */
+const pauseMs = { from: 5, to: 60 };
 
 type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
@@ -70,9 +71,8 @@ export class RegisterLoad {
         register.unknown = value; // G2
         mine[slot] = this.#newRegister(`c${client}-k${slot}-n${number}`);
         this.unknown += 1;
-      } else {
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
       }
+      await sleep(this.#prng.int(pauseMs));
     }
   }
 
