@@ -38,18 +38,23 @@ const isolated = [
 ];
 
 /**
- * Long tests import the build, which their clusters run anyway. Node then loads those modules itself: vitest would transform them for
- * each file, and turn every use of an import into a call of a getter, which slows the simulators.
+ * Leads imports to the build. Node then loads those modules itself: vitest would transform them, and turn every use of an import into a
+ * call of a getter, which slows the simulators.
  */
 const importBuild: Plugin = {
   name: 'import-build',
   enforce: 'pre',
   resolveId(source, importer) {
     if (importer === undefined || !source.startsWith('.') || !source.endsWith('.ts')) return undefined;
-    const built = join(root, 'dist', relative(root, join(dirname(importer), source))).replace(/ts$/, 'js');
-    return existsSync(built) ? built : undefined;
+    const file = join(root, 'dist', relative(root, join(dirname(importer), source))).replace(/ts$/, 'js');
+    return existsSync(file) ? file : undefined;
   },
 };
+
+const built = { deps: { external: [/\/dist\/(?:src|raft|agent|tui|bench|test)\//] } };
+
+/** `npm test` has just built. A single short test that is run by hand imports the sources, and needs no build. */
+const isBuilt = process.env['npm_lifecycle_event'] === 'test';
 
 // Every test belongs to exactly one project. Without `--project`, vitest finds a file in any of them.
 export default defineConfig({
@@ -58,11 +63,13 @@ export default defineConfig({
     projects: [
       {
         extends: true,
+        plugins: isBuilt ? [importBuild] : [],
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
           exclude: [...ignored, ...long, ...isolated],
           isolate: false,
+          server: built,
         },
       },
       {
@@ -80,7 +87,7 @@ export default defineConfig({
           name: 'long',
           include: long,
           exclude: ignored,
-          server: { deps: { external: [/\/dist\/(?:src|raft|agent|tui|bench|test)\//] } },
+          server: built,
         },
       },
     ],

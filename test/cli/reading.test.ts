@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
 import { paintFor } from '../../src/cli/colour.ts';
 import { renderTable } from '../../src/cli/table.ts';
+import { buildOf } from '../../src/lib/build.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { service, setting } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
@@ -27,15 +28,17 @@ const peers = (...versions: (string | null)[]): Canned => ({
   body: { peers: versions.map((version, i) => ({ id: `pi-${i}`, api: '', version })) },
 });
 
+const own = buildOf('0.1.0');
+
 test.each([
-  [['0.1.0', '0.1.0', null], ''],
+  [[own, own, null], ''],
   [
     ['0.2.0', '0.1.0', null],
     'warning: peers run different versions (0.2.0, 0.1.0): bring all to the newest\n',
   ],
   [
     ['0.2.0', null],
-    'warning: this program is 0.1.0 and the peers are 0.2.0: bring both to the same version\n',
+    `warning: this program is ${own} and the peers are 0.2.0: bring both to the same version\n`,
   ],
 ])('version warns of what does not go together: %j', async (versions, warning) => {
   const { stdout, stderr, exitCode } = await against({ 'GET /api/cluster': peers(...versions) }, 'version');
@@ -46,7 +49,7 @@ test.each([
 
 test('version names the peers that hold the level back, those that are off among them', async () => {
   const levels = [2, 1, null];
-  const peers = levels.map((level, i) => ({ id: `pi-${i}`, api: '', version: '0.1.0', level }));
+  const peers = levels.map((level, i) => ({ id: `pi-${i}`, api: '', version: own, level }));
   const told = async (active: number): Promise<string> => {
     const body = { peers, level: { active, supported: 2 } };
     return (await against({ 'GET /api/cluster': { body } }, 'version')).stderr;
