@@ -75,7 +75,7 @@ try {
   let program = '';
   let archive = '';
 
-  await check('npm pack, install, compile a program', async () => {
+  const packing = check('npm pack, install, compile a program', async () => {
     // The build that runs this test. The installation from git builds anew, and must have the same files.
     await packed.run('npm', 'pack', '--loglevel=error', '--pack-destination', folder, root);
     archive = join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? 'no archive');
@@ -86,6 +86,7 @@ try {
   await check('npm install from git', async () => {
     const cloned = new Project(join(folder, 'cloned'), hereFolder);
     await cloned.install(`git+file://${writeRepository()}`);
+    await packing;
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
     const odd = [...files, ...expected].filter((file) => !files.includes(file) || !expected.includes(file));
     if (odd.length > 0) {
@@ -94,6 +95,7 @@ try {
     }
     await cloned.run('npx', 'orion', '--help');
   });
+  await packing;
 
   for (const version of nodeVersions) {
     const nodeFolder = await installNode(version);
