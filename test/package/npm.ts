@@ -65,14 +65,6 @@ export class Project {
 
   /** Refuses packages whose `engines` exclude this project's Node. */
   async install(...packages: string[]): Promise<void> {
-    await this.run(
-      'npm',
-      'install',
-      '--engine-strict',
-      '--prefer-offline',
-      '--no-audit',
-      '--no-fund',
-      ...packages,
-    );
+    await this.run('npm', 'install', '--engine-strict', '--no-audit', '--no-fund', ...packages);
   }
 }
