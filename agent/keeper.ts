@@ -5,6 +5,7 @@
 //
 // K1. The keeper appends what happened to the run file, in this order: its own identity, the relay's, the process's
 //     before its program is loaded, and the end. A process that is not in the run file has not run any of its program.
+//     The relay does not record itself: it starts in the background, and a short program could end first.
 // K2. Output goes through a pipe to a relay (`tee`) that appends it to the log. Its own standard output is not the log, so only
 //     a replica's processes have a file of the agent's directory there. A program may open /dev/stderr by path:
 //     the kernel then opens the same file again, and `>` would empty a regular file.
