@@ -51,7 +51,7 @@ const importBuild: Plugin = {
   },
 };
 
-const built = { deps: { external: [/\/dist\/(?:src|raft|agent|tui|bench|test)\//] } };
+const nodeLoadsBuild = { deps: { external: [/\/dist\/(?:src|raft|agent|tui|bench|test)\//] } };
 
 /** `npm test` has just built. A single short test that is run by hand imports the sources, and needs no build. */
 const isBuilt = process.env['npm_lifecycle_event'] === 'test';
@@ -69,7 +69,7 @@ export default defineConfig({
           include: ['test/**/*.test.ts'],
           exclude: [...ignored, ...long, ...isolated],
           isolate: false,
-          server: built,
+          server: nodeLoadsBuild,
         },
       },
       {
@@ -87,13 +87,13 @@ export default defineConfig({
           name: 'long',
           include: long,
           exclude: ignored,
-          server: built,
+          server: nodeLoadsBuild,
         },
       },
     ],
-    // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
     env: {
       ...withoutAuthorities,
+      // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
       CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}`,
     },
     setupFiles: ['test/seed-properties.ts'],

@@ -74,7 +74,7 @@ test('a cluster is locked under load: nothing fails, and every port refuses plai
   expect((await orionCluster('status')).stdout).toContain('\nopen: ');
 
   const requests = steadyLoad(async (number) => {
-    await sleep(10);
+    await sleep(10); // a pace, so that the peers get the processor
     const replica = replicas[number % replicas.length];
     const answer = await fetch(`http://127.0.0.1:${replica && portOf(replica)}/`);
     if ((await answer.text()) !== String(replica?.status.pid)) throw new Error('another process answered');
