@@ -59,7 +59,9 @@ export async function see(within: Page | Locator, text: string | RegExp): Promis
     await found.waitFor();
   } catch (error) {
     const shown = await found.page().locator('body').innerText();
-    throw new Error(`${found.page().url()} does not show ${text}, but:\n${shown}`, { cause: error });
+    const view = await found.page().locator('main').allInnerTexts(); // in the first line, which the summary of CI keeps
+    const start = view.join(' ').replaceAll(/\s+/g, ' ').slice(0, 500);
+    throw new Error(`${found.page().url()} does not show ${text}, but: ${start}\n${shown}`, { cause: error });
   }
 }
 

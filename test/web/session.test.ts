@@ -221,6 +221,11 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     await see(page, '<img src=x onerror=alert(1)> \\e[31mred');
     expect(await page.locator('.log-line').count()).toBeLessThan(100);
 
+    // Both keys have their effect at once: no animation can get lost.
+    for (const [key, isFollowing] of Object.entries({ Home: 'false', End: 'true' })) {
+      await page.getByRole('log').press(key);
+      expect(await button(page, 'Follow').getAttribute('aria-pressed')).toBe(isFollowing);
+    }
     await page.getByRole('log').press('Home');
     await see(page, 'GET /orders/1 200');
     say('{"level":"error","msg":"late"}');

@@ -41,6 +41,14 @@ export function Lines({ buffer, isFollowing, onFollow, emptyText }: LinesProps):
     return hasLeft;
   };
 
+  /** The browser would animate these jumps. On a busy machine Chromium drops the animation, and a growing log outruns it. */
+  const onKeyDown = (event: KeyboardEvent, element: HTMLElement): void => {
+    if (event.altKey || event.shiftKey || (event.key !== 'Home' && event.key !== 'End')) return;
+    event.preventDefault();
+    element.scrollTop = event.key === 'Home' ? 0 : element.scrollHeight;
+    onScroll(element);
+  };
+
   useLayoutEffect(() => {
     const element = box.current;
     if (element === null) return;
@@ -63,6 +71,7 @@ export function Lines({ buffer, isFollowing, onFollow, emptyText }: LinesProps):
       aria-label="Log lines"
       tabIndex={0}
       onScroll={(event) => onScroll(event.currentTarget)}
+      onKeyDown={(event) => onKeyDown(event, event.currentTarget)}
     >
       {shown.length === 0 && <p class="dim">{emptyText}</p>}
       <div
