@@ -28,7 +28,7 @@ import { isAvailable } from './dependencies.ts';
 import { stepOfDrain } from './drains.ts';
 import { JobReconciler } from './job-reconciler.ts';
 import { Liveness } from './liveness.ts';
-import type { ControlCommand } from './plan.ts';
+import { batched, type ControlCommand } from './plan.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { type Claim, type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 import { reconcileService } from './service-reconciler.ts';
@@ -363,7 +363,8 @@ export class Control {
       commands.filter((command) => command.kind === 'assignment.create' || command.kind === 'run.place'),
     );
     run.commandsInFlight += commands.length;
-    const settled = await Promise.all(commands.map((command) => this.#propose(run, command)));
+    const proposed = batched(commands, this.#options.view.level);
+    const settled = await Promise.all(proposed.map((command) => this.#propose(run, command)));
     if (this.#run !== run) return; // K1
     run.inFlight.delete(name);
     run.commandsInFlight -= commands.length;

@@ -1,6 +1,7 @@
 // The commands of controllers, without their fence: Control adds it when it sends them.
 
-import type { CommandBody } from '../protocol/command.ts';
+import { limits } from '../lib/limits.ts';
+import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../protocol/command.ts';
 import type { JobControlCommand } from '../protocol/job-commands.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 
@@ -8,6 +9,7 @@ type Unfenced<T> = T extends unknown ? Omit<T, 'fence'> : never;
 type Of<Kind extends CommandBody['kind']> = Unfenced<Extract<CommandBody, { kind: Kind }>>;
 
 export type CreateCommand = Of<'assignment.create'>;
+type CreateSomeCommand = Of<'assignment.createSome'>;
 export type StopCommand = Of<'assignment.stop'>;
 export type PreemptCommand = Of<'assignment.preempt'>;
 export type ConditionsCommand = Of<'service.conditions'>;
@@ -23,6 +25,7 @@ export type TickCommand = Of<'job.tick'>;
 export type ControlCommand =
   | JobControlCommand
   | CreateCommand
+  | CreateSomeCommand
   | StopCommand
   | PreemptCommand
   | ConditionsCommand
@@ -36,11 +39,29 @@ export function creation(service: Service, index: number, node: string): CreateC
   return { kind: 'assignment.create', ...rolloutKey(service), index, node };
 }
 
+/** The plan of one service as it is proposed at `level`: creations that follow each other share an entry of the log. */
+export function batched(commands: readonly ControlCommand[], level: number): readonly ControlCommand[] {
+  if (level < commandLevels['assignment.createSome']) return commands;
+  const result: ControlCommand[] = [];
+  let replicas: NewReplica[] | undefined;
+  for (const command of commands) {
+    if (command.kind !== 'assignment.create') {
+      result.push(command);
+      replicas = undefined;
+      continue;
+    }
+    const { service, serviceUid, generation, revision, index, node, replaces } = command;
+    if (replicas === undefined || replicas.length === limits.controlBatchMax) {
+      replicas = [];
+      result.push({ kind: 'assignment.createSome', service, serviceUid, generation, revision, replicas });
+    }
+    replicas.push(replaces === undefined ? { index, node } : { index, node, replaces });
+  }
+  return result;
+}
+
 /** What a command about the rollout of `service` was planned on. */
-export function rolloutKey({
-  metadata,
-  status,
-}: Service): Pick<CreateCommand, 'service' | 'serviceUid' | 'generation' | 'revision'> {
+export function rolloutKey({ metadata, status }: Service): PlannedOn {
   const { name, uid, generation } = metadata;
   return { service: name, serviceUid: uid, generation, revision: status.revision };
 }

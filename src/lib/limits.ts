@@ -363,8 +363,10 @@ export const limits = {
   leaseMs: 5_500,
   /** After the same moment, what is left of them is killed, in milliseconds. */
   leaseKillMs: 7_500,
-  /** Commands that one pass of the controllers may have waiting for their commit. */
-  controlCommandsMax: 256,
+  /** Planned commands that may wait for their commit, one for each new replica. A peer may apply all of them in one turn. */
+  controlCommandsMax: 128,
+  /** New replicas that share one entry of the log. */
+  controlBatchMax: 16,
   /** Between two looks of the controllers at every service, whether or not it changed, in milliseconds. */
   controlResyncMs: 5_000,
   /** The first wait before a service whose command was refused is planned again, in milliseconds. */

@@ -53,8 +53,15 @@ interface Fenced {
   readonly fence: { readonly term: number };
 }
 
+/** A replica and the node that was chosen for it. */
+export interface NewReplica {
+  readonly index: number;
+  readonly node: string;
+  readonly replaces?: string | undefined;
+}
+
 /** The rollout that a controller planned for. */
-interface Rollout {
+export interface PlannedOn {
   readonly service: string;
   readonly serviceUid: string;
   readonly generation: number;
@@ -275,16 +282,12 @@ export type CommandBody =
    * longer fits the node. From level 2 on it can name the holder of the slot in `replaces`: it takes the slot over, and the
    * holder runs until the new replica is ready.
    */
+  | (Fenced & { readonly kind: 'assignment.create' } & PlannedOn & NewReplica)
+  /** The same for up to `limits.controlBatchMax` replicas with different indexes. Places those that it can, and is refused if there is none. */
   | (Fenced & {
-      readonly kind: 'assignment.create';
-      readonly service: string;
-      readonly serviceUid: string;
-      readonly generation: number;
-      readonly revision: number;
-      readonly index: number;
-      readonly node: string;
-      readonly replaces?: string | undefined;
-    })
+      readonly kind: 'assignment.createSome';
+      readonly replicas: readonly NewReplica[];
+    } & PlannedOn)
   /**
    * Asks for its end: `desired` becomes stopped. Refused when its resourceVersion or its service's generation has moved:
    * the replica may be wanted again by now.
@@ -328,13 +331,13 @@ export type CommandBody =
       readonly message: string;
     })
   /** Its canary was ready for long enough: the other replicas follow. Refused when its generation or revision has moved. */
-  | (Fenced & Rollout & { readonly kind: 'rollout.promote' })
+  | (Fenced & PlannedOn & { readonly kind: 'rollout.promote' })
   /**
    * Its rollout failed, as `message` says: it goes back to the revision `target` in a new one, which takes over the replicas that
    * still run the same. Refused when its generation or revision has moved.
    */
   | (Fenced &
-      Rollout & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
+      PlannedOn & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
   | (Fenced & JobControlCommand)
   /** Starts runs for the first messages of a job's queues. Refused when it has no message, or no room. */
   | (Fenced & { readonly kind: 'job.consume'; readonly job: string })
@@ -517,6 +520,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'node.drained': 2,
   'node.proxy': 2,
   'assignment.create': 1,
+  'assignment.createSome': 2,
   'assignment.stop': 1,
   'assignment.preempt': 2,
   'service.conditions': 1,

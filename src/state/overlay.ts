@@ -53,6 +53,9 @@ export interface Sealed {
 /** By table and name; undefined for a row that is deleted. Most entries write to one table: there are maps only of those. */
 type Writes = { [Name in TableName]?: Map<string, RowOf[Name] | undefined> };
 
+/** Each entry has so many numbers for the fences of its replicas. Rows depend on it: a change needs a new level. */
+const fencesAnEntry = 100;
+
 export class Overlay {
   readonly index: number;
   /** The entry's time as RFC 3339. */
@@ -78,6 +81,7 @@ export class Overlay {
   #security: SecurityRecords | undefined;
   #queues: QueueOverlay | undefined;
   #created = 0;
+  #placed = 0;
 
   constructor(
     base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security' | 'queues'>,
@@ -172,6 +176,13 @@ export class Overlay {
       uid: `${this.#clusterId.slice(0, 16)}-${this.index.toString(36)}-${this.#created}`,
       updatedAt: this.time,
     };
+  }
+
+  /** Of a replica that this entry places: higher than all before it. */
+  nextFence(): number {
+    assert(this.#placed < fencesAnEntry, 'an entry places few replicas');
+    this.#placed += 1;
+    return this.index * fencesAnEntry + this.#placed - 1;
   }
 
   put<Name extends TableName>(table: Name, row: RowOf[Name]): void {

@@ -1,6 +1,7 @@
 // How control works: when it plans, what it has in flight, how it starts, stops, and takes refusals.
 
 import { expect, test } from 'vitest';
+import { batched, creation, rolloutKey } from '../../src/control/plan.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { applying } from '../state/lab.ts';
@@ -93,6 +94,32 @@ test('commands in flight are bounded, and the rest follows', async () => {
   await world.settle();
   expect(world.replicas('web')).toHaveLength(limits.controlCommandsMax + 50);
   expect(world.errors).toEqual([]);
+});
+
+test('from level 2 on, new replicas share entries of a bounded size', async () => {
+  const world = new World();
+  world.lab.raiseLevel(2);
+  world.control.start(1);
+  world.connect('node1');
+  world.run(applying('shop', { web: { replicas: limits.controlBatchMax + 3 } }));
+  await drained();
+  const sizes = world.proposals.map(({ body }) =>
+    body.kind === 'assignment.createSome' ? body.replicas.length : body.kind,
+  );
+  expect(sizes).toEqual([limits.controlBatchMax, 3, 'service.conditions']);
+  await world.settle();
+  expect(world.replicas('web')).toHaveLength(limits.controlBatchMax + 3);
+});
+
+test('a creation never overtakes another command of its plan', async () => {
+  const service = (await worldWithService(2)).lab.service('web');
+  const between = { kind: 'rollout.promote', ...rolloutKey(service) } as const;
+  const plan = [creation(service, 0, 'a'), between, { ...creation(service, 1, 'b'), replaces: 'old' }];
+  expect(batched(plan, 2)).toMatchObject([
+    { replicas: [{ index: 0, node: 'a' }] },
+    between,
+    { replicas: [{ index: 1, node: 'b', replaces: 'old' }] },
+  ]);
 });
 
 test('a refused plan is made anew, after a wait that grows', async () => {

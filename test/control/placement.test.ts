@@ -233,3 +233,14 @@ test('a rollout stops no replica for its port while the agent of a free node may
   await world.settle();
   expect(world.replicas('web')).toEqual(['0@b']);
 });
+
+test('a node takes as many replicas with large settings as fit, although the plan expects more', async () => {
+  const world = worldOf({ a1: 'a' });
+  const files = ['one', 'two', 'three', 'four'].map((name) => ({ setting: name, path: name }));
+  for (const { setting } of files)
+    world.run({ kind: 'setting.put', name: setting, data: 'x'.repeat(255_000) });
+  world.run(applying('shop', { web: { replicas: 20, files } }));
+  await world.settle();
+  expect(world.running('web')).toHaveLength(15);
+  expect(world.condition('web', 'Placed')).toMatch(/as much as an agent can be told of/);
+});

@@ -11,9 +11,10 @@
 // A7. A replica gives its room up to a service of higher priority alone.
 // A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision.
 
+import { assert } from '../../lib/assert.ts';
 import { isAskedFor } from '../../protocol/every-node.ts';
 import { misfit, roomOf } from '../../protocol/fit.ts';
-import type { AssignmentReport, CommandResult } from '../../protocol/command.ts';
+import type { AssignmentReport, CommandResult, NewReplica } from '../../protocol/command.ts';
 import { isAttempt } from '../../protocol/jobs.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
 import type { Placement } from '../../protocol/placement-schema.ts';
@@ -22,42 +23,70 @@ import { holdsSlot, isLive, isReady, isReserving, priorityOf } from '../../proto
 import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { reportAttempt } from './job-attempt.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { succeed, withdrawn } from './succession.ts';
 import { workloadNow } from './uses.ts';
 
-type Create = CommandOf<'assignment.create'>;
-
-export function createAssignment(overlay: Overlay, command: Create): CommandResult {
-  const service = overlay.get('service', command.service);
-  const obstacle = obstacleToSlot(overlay, command, service) ?? obstacleOnNode(overlay, command, service);
-  if (service === undefined || obstacle !== undefined) return stale(obstacle ?? 'the service is gone');
-  const assignment = placeReplica(overlay, service, command);
-  const { metadata, status } = service;
-  overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
-  return { kind: 'object', created: true, object: assignment };
+export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const obstacle =
+    obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command.node);
+  if (obstacle !== undefined) return stale(obstacle);
+  markObserved(overlay, service);
+  return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
 }
 
-function placeReplica(overlay: Overlay, { metadata, spec }: Service, command: Create): Assignment {
+/** One that does not fit holds no other back: the scheduler underrates the size of settings, and would plan the same again. */
+export function createAssignments(
+  overlay: Overlay,
+  command: CommandOf<'assignment.createSome'>,
+): CommandResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const { replicas } = command;
+  assert(new Set(replicas.map(({ index }) => index)).size === replicas.length, 'each index comes once'); // A1
+  let isAnyPlaced = false;
+  // All slots first: once a replica is written, each look at them copies the rows of the service.
+  for (const replica of replicas.filter((one) => obstacleToSlot(overlay, service, one) === undefined)) {
+    if (obstacleOnNode(overlay, service, replica.node) !== undefined) continue;
+    placeReplica(overlay, service, replica);
+    isAnyPlaced = true;
+  }
+  if (!isAnyPlaced) return stale('no replica has a free slot and room on its node');
+  markObserved(overlay, service);
+  return { kind: 'done' };
+}
+
+function markObserved(overlay: Overlay, service: Service): void {
+  const { metadata, status } = service;
+  overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
+}
+
+function placeReplica(
+  overlay: Overlay,
+  { metadata, spec, status }: Service,
+  { index, node, replaces }: NewReplica,
+): Assignment {
   const assignment: Assignment = {
     kind: 'Assignment',
     metadata: overlay.metadata({
-      name: `${metadata.name.slice(0, 40)}-${command.index}-${overlay.index.toString(36)}`,
+      name: `${metadata.name.slice(0, 40)}-${index}-${overlay.index.toString(36)}`,
       labels: {},
     }),
     spec: {
       service: metadata.name,
       serviceUid: metadata.uid,
-      revision: command.revision,
-      index: command.index,
-      node: command.node,
+      revision: status.revision,
+      index,
+      node,
       desired: 'running',
       workload: workloadNow(overlay, spec),
       ...careOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
-      ...(command.replaces !== undefined && { replaces: command.replaces }),
-      ...gpusFor(overlay, command.node, spec.placement),
-      ...(overlay.level >= 2 && { fence: overlay.index }),
+      ...(replaces !== undefined && { replaces }),
+      ...gpusFor(overlay, node, spec.placement),
+      ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   };
@@ -77,31 +106,19 @@ function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assi
 export function moveReplica(
   overlay: Overlay,
   { name, index, node, ...preconditions }: CommandOf<'service.move'>,
-  term: number,
 ): CommandResult {
   const service = overlay.get('service', name);
   if (service === undefined) return notFound('Service', name);
   const unmet = unmetPrecondition(preconditions, service);
   if (unmet !== undefined) return unmet;
-  const { uid: serviceUid, generation } = service.metadata;
-  const { revision } = service.status;
-  const slot = { service: name, serviceUid, revision, index };
-  const moving = slotHolder(overlay, slot);
+  const moving = slotHolder(overlay, slotOf(service, index));
   if (moving?.spec.node === node) return { kind: 'object', created: false, object: service };
-  const replaces = moving?.metadata.name;
-  const creation = {
-    kind: 'assignment.create',
-    fence: { term },
-    ...slot,
-    generation,
-    node,
-    replaces,
-  } as const;
-  const obstacle = obstacleToMove(service, moving) ?? obstacleToSlot(overlay, creation, service);
-  const reason = obstacle ?? obstacleOnNode(overlay, creation, service);
+  const replica = { index, node, replaces: moving?.metadata.name };
+  const obstacle = obstacleToMove(service, moving) ?? obstacleToSlot(overlay, service, replica);
+  const reason = obstacle ?? obstacleOnNode(overlay, service, node);
   if (reason !== undefined)
     return refused('CONFLICT', `Replica ${index} of "${name}" is not moved: ${reason}.`);
-  placeReplica(overlay, service, creation);
+  placeReplica(overlay, service, replica);
   return { kind: 'object', created: false, object: service };
 }
 
@@ -112,38 +129,43 @@ function obstacleToMove(service: Service, moving: Assignment | undefined): strin
   return runsAlone ? 'no other may run beside it' : undefined;
 }
 
-function obstacleToSlot(overlay: Overlay, command: Create, service: Service | undefined): string | undefined {
-  if (
-    service?.metadata.uid !== command.serviceUid ||
-    service.metadata.generation !== command.generation ||
-    service.status.revision !== command.revision
-  ) {
-    return `service "${command.service}" has changed`;
-  }
-  if (!isAskedFor(service, command)) return `service "${command.service}" has no such replica`;
-  const holder = slotHolder(overlay, command)?.metadata.name; // A1
-  if (holder !== command.replaces) {
+function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica): string | undefined {
+  const { name } = service.metadata;
+  const { index, replaces } = replica;
+  if (!isAskedFor(service, replica)) return `service "${name}" has no such replica`;
+  const holder = slotHolder(overlay, slotOf(service, index))?.metadata.name; // A1
+  if (holder !== replaces) {
     return holder === undefined
-      ? `"${command.replaces}" is not replica ${command.index} any more`
-      : `replica ${command.index} is "${holder}" already`;
+      ? `"${replaces}" is not replica ${index} any more`
+      : `replica ${index} is "${holder}" already`;
   }
-  const [first] = mustEndFirst(service, command.index, overlay.assignmentsOfService(command.service)); // A8
+  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name)); // A8
   return first && `"${first.metadata.name}" has to end first`;
 }
 
-function obstacleOnNode(overlay: Overlay, command: Create, service: Service | undefined): string | undefined {
-  const node = overlay.get('node', command.node);
-  if (service === undefined || node === undefined) return `node "${command.node}" is gone`;
-  const room = roomOf(node, overlay.assignmentsOfNode(command.node));
-  const reason = misfit(service, node, room);
-  return reason && `it does not fit node "${command.node}" (${reason.explain(1, service)})`;
+function obstacleOnNode(overlay: Overlay, service: Service, name: string): string | undefined {
+  const node = overlay.get('node', name);
+  if (node === undefined) return `node "${name}" is gone`;
+  const reason = misfit(service, node, roomOf(node, overlay.assignmentsOfNode(name)));
+  return reason && `it does not fit node "${name}" (${reason.explain(1, service)})`;
 }
 
+interface SlotKey {
+  readonly service: string;
+  readonly serviceUid: string;
+  readonly index: number;
+  readonly revision?: number;
+}
+
+const slotOf = ({ metadata, status }: Service, index: number): SlotKey => ({
+  service: metadata.name,
+  serviceUid: metadata.uid,
+  index,
+  revision: status.revision,
+});
+
 /** The live assignment of a slot; without a `revision`, of that index in any. */
-export function slotHolder(
-  overlay: Overlay,
-  slot: { service: string; serviceUid: string; index: number; revision?: number },
-): Assignment | undefined {
+export function slotHolder(overlay: Overlay, slot: SlotKey): Assignment | undefined {
   return overlay
     .assignmentsOfService(slot.service)
     .find(

@@ -65,7 +65,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       node: command.node,
       desired: 'running',
       workload: workloadOf(overlay, job, run, revision),
-      fence: overlay.index,
+      fence: overlay.nextFence(),
       ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
       ...(gpus !== undefined && { gpus: room.gpus.slice(0, gpus) }),
     },

@@ -1,7 +1,9 @@
 // What every family of commands shares: how one is refused, and the preconditions of HTTP.
 
 import type { ErrorCode, Issue } from '../../lib/errors.ts';
-import type { CommandBody, CommandResult, Preconditions } from '../../protocol/command.ts';
+import type { CommandBody, CommandResult, PlannedOn, Preconditions } from '../../protocol/command.ts';
+import type { Service } from '../../protocol/objects.ts';
+import type { Overlay } from '../overlay.ts';
 import type { ObjectRow } from '../row.ts';
 
 export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
@@ -14,6 +16,16 @@ export function refused(code: ErrorCode, message: string, issues: readonly Issue
 /** The state has moved past what the command was planned on: plan again. */
 export function stale(message: string): CommandResult {
   return refused('STALE', `${message}: plan again`);
+}
+
+/** The service that a controller planned for; undefined if it has changed since. */
+export function plannedService(overlay: Overlay, planned: PlannedOn): Service | undefined {
+  const service = overlay.get('service', planned.service);
+  const isSame =
+    service?.metadata.uid === planned.serviceUid &&
+    service.metadata.generation === planned.generation &&
+    service.status.revision === planned.revision;
+  return isSame ? service : undefined;
 }
 
 export function notFound(kind: ObjectRow['kind'], name: string): CommandResult {

@@ -18,7 +18,7 @@ import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { withPublished } from './ports.ts';
 import { beginRevision, currentOf } from './revision.ts';
 import { keepStopped } from './stopping.ts';
@@ -107,11 +107,8 @@ function plannedFor(
   overlay: Overlay,
   command: CommandOf<'rollout.promote'> | CommandOf<'rollout.revert'>,
 ): Service | undefined {
-  const service = overlay.get('service', command.service);
-  if (service === undefined || service.metadata.uid !== command.serviceUid) return undefined;
-  const { metadata, status } = service;
-  const isSame = metadata.generation === command.generation && status.revision === command.revision;
-  return isSame && currentOf(overlay, service)?.result !== 'complete' ? service : undefined;
+  const service = plannedService(overlay, command);
+  return service !== undefined && currentOf(overlay, service)?.result !== 'complete' ? service : undefined;
 }
 
 function targetOf(overlay: Overlay, service: Service): RevisionRow | string {

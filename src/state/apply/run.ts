@@ -5,6 +5,7 @@ import type { Command, CommandResult } from '../../protocol/command.ts';
 import type { Overlay } from '../overlay.ts';
 import {
   createAssignment,
+  createAssignments,
   moveReplica,
   preemptAssignment,
   reportAssignments,
@@ -164,10 +165,12 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return setDrained(overlay, command);
     case 'assignment.create':
       return createAssignment(overlay, command);
+    case 'assignment.createSome':
+      return createAssignments(overlay, command);
     case 'assignment.stop':
       return stopAssignment(overlay, command);
     case 'service.move':
-      return moveReplica(overlay, command, term);
+      return moveReplica(overlay, command);
     case 'assignment.preempt':
       return preemptAssignment(overlay, command);
     case 'assignment.report':

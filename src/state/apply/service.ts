@@ -6,7 +6,7 @@ import type { RevisionRow } from '../../protocol/records.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { askToStop } from './assignment.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withPublished } from './ports.ts';
 import {
@@ -127,14 +127,8 @@ export function setServiceConditions(
   overlay: Overlay,
   command: CommandOf<'service.conditions'>,
 ): CommandResult {
-  const service = overlay.get('service', command.service);
-  if (
-    service?.metadata.uid !== command.serviceUid ||
-    service.metadata.generation !== command.generation ||
-    service.status.revision !== command.revision
-  ) {
-    return stale(`service "${command.service}" has changed`);
-  }
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
   const conditions = withConditions(service.status.conditions, command.conditions, overlay.time);
   const observed: Service = {
     ...service,
