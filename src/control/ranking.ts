@@ -3,7 +3,7 @@
 import { present, unreachable } from '../lib/assert.ts';
 import type { Service } from '../protocol/objects.ts';
 import type { Score } from './plugin-scores.ts';
-import { byUse, placeInOrder, type Rank, type Standing, type Use } from './standings.ts';
+import { byUse, putInOrder, type Rank, type Standing, type Use } from './standings.ts';
 
 /** A node, as far as its rank for one service depends on it. */
 export interface Ranked {
@@ -122,7 +122,7 @@ export class LeastUsed<T extends Ranked> {
       if (use === place.candidate.use) return place;
       const rank = { position, use: place.candidate.use };
       ranks.splice(at, 1);
-      ranks.splice(placeInOrder(ranks, rank), 0, rank);
+      putInOrder(ranks, rank);
     }
   }
 }

@@ -11,6 +11,7 @@
 // P5. The clocks of leaders differ. A time that lies in the future by the clock of this one counts as the moment at which it began to lead.
 
 import { limits } from '../lib/limits.ts';
+import { rememberLast } from '../lib/remember-last.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import type { RevisionRow } from '../protocol/records.ts';
 import { isLive, isReady, messageOfReplica } from '../protocol/replica.ts';
@@ -48,11 +49,14 @@ interface Judging {
 /** In milliseconds since 1970 (P5); 0 for a replica that was ready before readiness was recorded. */
 type TimeOf = (text: string | undefined) => number;
 
+/** Replicas that one entry has placed share their time. */
+const parseTime = rememberLast(Date.parse);
+
 export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging): RolloutProgress {
   const { metadata, spec, status } = service;
   const rules = rolloutRules(spec, view.level);
   const timeOf: TimeOf = (text) => {
-    const timeMs = text === undefined ? 0 : Date.parse(text);
+    const timeMs = text === undefined ? 0 : parseTime(text);
     if (timeMs <= wallMs) return timeMs;
     return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; its own clock was set back, if that lies in the future, too
   };

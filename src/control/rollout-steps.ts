@@ -79,7 +79,7 @@ export function stepsFor(planning: Planning): Steps {
   }
   const left = slots.filter((slot) => slot.current === undefined && slot.old.some(isLive));
   const isHeld = planning.hasFailed || rollout.hold !== undefined; // S4
-  if (!isHeld && commands.length < limits.controlCommandsMax) {
+  if (left.length > 0 && !isHeld && commands.length < limits.controlCommandsMax) {
     take(isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning));
   }
   const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);

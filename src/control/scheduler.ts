@@ -163,8 +163,8 @@ export class SchedulingPass {
     return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
       if (reason === undefined || !isWantOfRoom(reason)) return [];
-      const { name, assignments } = candidate.standing;
-      return { node: name, room: candidate.room, assignments };
+      const { name } = candidate.standing;
+      return { node: name, room: candidate.room, assignments: this.#options.view.assignmentsOfNode(name) };
     });
   }
 
@@ -177,7 +177,7 @@ export class SchedulingPass {
   get leaving(): ReadonlyMap<string, readonly Assignment[]> {
     const { view } = this.#options;
     const standing = (): readonly Assignment[] =>
-      this.#all().now.byName.flatMap(({ assignments }) => assignments);
+      this.#all().now.byName.flatMap(({ name }) => view.assignmentsOfNode(name));
     this.#leaving ??= byNode(
       standing().filter((row) => {
         const { service } = row.spec;
@@ -326,7 +326,7 @@ export class SchedulingPass {
       const candidate = candidates.on(reservation.node);
       const service = view.services.get(reservation.service);
       if (candidate === undefined || service === undefined) continue;
-      const ofNode = candidate.standing.assignments;
+      const ofNode = view.assignmentsOfNode(reservation.node);
       const ofService = view.assignmentsOfService(reservation.service);
       const rows = ofService.length < ofNode.length ? ofService : ofNode; // both have it once it is applied
       if (!rows.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1

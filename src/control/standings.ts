@@ -30,15 +30,22 @@ export interface Rank {
 
 const byRank = (a: Rank, b: Rank): number => byUse(a.use, b.use) || a.position - b.position;
 
-/** Where `rank` stands or belongs in `ranks`, which are in order. */
-export const placeInOrder = (ranks: readonly Rank[], rank: Rank): number =>
-  firstWhere(ranks, (other) => byRank(rank, other) <= 0);
+/** Puts `rank` among `ranks`, which are in order. Where nodes fill evenly, one that has just taken a replica is the last. */
+export function putInOrder<T extends Rank>(ranks: T[], rank: T): void {
+  const last = ranks.at(-1);
+  if (last === undefined || byRank(last, rank) < 0) ranks.push(rank);
+  else
+    ranks.splice(
+      firstWhere(ranks, (other) => byRank(rank, other) <= 0),
+      0,
+      rank,
+    );
+}
 
-/** A node and its replicas, as the rows of the state have them. */
+/** A node and what its replicas leave of it, as the rows of the state have them. */
 export interface Standing extends Rank {
   readonly name: string;
   readonly node: Node;
-  readonly assignments: readonly Assignment[];
   readonly room: Room;
 }
 
@@ -59,8 +66,8 @@ type NodesView = Pick<View, 'nodes' | 'assignmentsOfNode'>;
 
 export class Standings {
   #known: StandingsNow | undefined;
-  /** Positions of the nodes whose rows have changed. */
-  readonly #stale = new Set<number>();
+  /** By position, the nodes whose rows have changed: their new replicas, or undefined if all have to be added up again. */
+  #stale = new Map<number, Assignment[] | undefined>();
 
   /** To be told of every change of the view. */
   onChanges(changes: readonly RowChange[]): void {
@@ -69,13 +76,17 @@ export class Standings {
       if (row?.kind !== 'Node' && row?.kind !== 'Assignment') continue;
       if (row.kind === 'Node' && (before === undefined || after === undefined)) this.#known = undefined;
       const position = this.#known?.positions.get(row.kind === 'Node' ? row.metadata.name : row.spec.node);
-      if (position !== undefined) this.#stale.add(position);
+      if (position === undefined) continue;
+      if (!this.#stale.has(position)) this.#stale.set(position, []);
+      if (row.kind === 'Node') continue;
+      if (before === undefined) this.#stale.get(position)?.push(row);
+      else this.#stale.set(position, undefined);
     }
   }
 
   of(view: NodesView): StandingsNow {
     this.#known = this.#known === undefined ? allOf(view) : this.#renewed(this.#known, view);
-    this.#stale.clear();
+    this.#stale = new Map();
     return this.#known;
   }
 
@@ -84,13 +95,17 @@ export class Standings {
     const byName = known.byName.slice();
     const byUse = known.byUse.slice();
     let isRelabelled = false;
-    for (const position of this.#stale) {
+    for (const [position, added] of this.#stale) {
       const before = present(byName[position], 'a position has a standing');
       const node = present(view.nodes.get(before.name), 'the deletion of a node is told');
-      const standing = standingOf(node, position, view, before);
+      const { room, use } = before;
+      const standing =
+        added === undefined || node.status.capacity !== before.node.status.capacity
+          ? standingOf(node, position, view)
+          : standingWith(node, position, roomBeside(room, added), use.replicas + added.filter(isLive).length);
       byName[position] = standing;
       byUse.splice(byUse.indexOf(before), 1);
-      byUse.splice(placeInOrder(byUse, standing), 0, standing);
+      putInOrder(byUse, standing);
       isRelabelled ||= node.metadata.labels !== before.node.metadata.labels;
     }
     const valuesOf = isRelabelled ? labelValues(byName) : known.valuesOf;
@@ -112,31 +127,13 @@ function labelValues(standings: readonly Standing[]): StandingsNow['valuesOf'] {
   return rememberLast((label) => new Set(all.map((labels) => labels[label])));
 }
 
-function standingOf(node: Node, position: number, view: NodesView, before?: Standing): Standing {
-  const { name } = node.metadata;
-  const assignments = view.assignmentsOfNode(name);
-  const { capacity } = node.status;
-  const added =
-    before?.node.status.capacity === capacity ? addedTo(before.assignments, assignments) : undefined;
-  const [room, replicas] =
-    before === undefined || added === undefined
-      ? [roomOf(node, assignments), assignments.filter(isLive).length]
-      : [roomBeside(before.room, added), before.use.replicas + added.filter(isLive).length];
-  const use = {
-    milliCpu: milli(capacity.cpu) - room.milliCpu,
-    memory: capacity.memory - room.memory,
-    replicas,
-  };
-  return { name, position, node, assignments, room, use };
+function standingOf(node: Node, position: number, view: NodesView): Standing {
+  const assignments = view.assignmentsOfNode(node.metadata.name);
+  return standingWith(node, position, roomOf(node, assignments), assignments.filter(isLive).length);
 }
 
-/** The rows of `now` that are new; undefined if one of `before` has changed or is gone. Both are in the same order. */
-function addedTo(before: readonly Assignment[], now: readonly Assignment[]): Assignment[] | undefined {
-  const added: Assignment[] = [];
-  let kept = 0;
-  for (const row of now) {
-    if (row === before[kept]) kept += 1;
-    else added.push(row);
-  }
-  return kept === before.length ? added : undefined;
+function standingWith(node: Node, position: number, room: Room, replicas: number): Standing {
+  const { cpu, memory } = node.status.capacity;
+  const use = { milliCpu: milli(cpu) - room.milliCpu, memory: memory - room.memory, replicas };
+  return { name: node.metadata.name, position, node, room, use };
 }

@@ -15,7 +15,7 @@ type ServiceNode = NonNullable<Service['status']['nodes']>[number];
 /** Indexes of the replicas that `service` asks for now, in order. */
 export function indexesOf({ spec, status }: Asking): readonly number[] {
   if (spec.stopped === true) return [];
-  if (spec.everyNode !== true) return Array.from({ length: spec.replicas }, (_, index) => index);
+  if (spec.everyNode !== true) return new Array<number>(spec.replicas).fill(0).map((_, index) => index);
   return (status.nodes ?? [])
     .filter(({ isDown }) => isDown !== true)
     .map(({ index }) => index)
