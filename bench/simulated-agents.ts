@@ -11,8 +11,8 @@ const retryMs = 200;
 class SimulatedAgent {
   readonly #node: string;
   readonly #peers: readonly string[];
-  /** The assignments that it runs. */
-  readonly #running = new Set<string>();
+  /** The assignments that it runs, and its last report of each. As a real agent, it repeats that one in a new session. */
+  readonly #running = new Map<string, AgentUp>();
   /** Rises over sessions, as that of a real agent does. */
   #sequence = 0;
   #next: number;
@@ -47,19 +47,11 @@ class SimulatedAgent {
 
   /** Reports a restart of its replicas in turn. */
   restartOne(): void {
-    const assignmentId = [...this.#running][this.#restarts % this.#running.size];
+    const assignmentId = [...this.#running.keys()][this.#restarts % this.#running.size];
     if (assignmentId === undefined) return;
     this.#restarts += 1;
-    this.#sequence += 1;
-    const restarts = Math.ceil(this.#restarts / this.#running.size);
-    this.#send?.({
-      type: 'status',
-      assignmentId,
-      sequence: this.#sequence,
-      state: 'running',
-      ports: {},
-      restarts,
-    });
+    const report = this.#runs(assignmentId, Math.ceil(this.#restarts / this.#running.size));
+    this.#send?.(report);
   }
 
   #hello(): AgentUp {
@@ -73,7 +65,7 @@ class SimulatedAgent {
       labels: {},
       capacity: { cpu: 8, memory: 2 ** 34 },
       runtimes: ['node'],
-      running: [...this.#running].map((assignmentId) => ({ assignmentId, pid: 1, startedAt: '' })),
+      running: [...this.#running.keys()].map((assignmentId) => ({ assignmentId, pid: 1, startedAt: '' })),
     };
   }
 
@@ -95,17 +87,20 @@ class SimulatedAgent {
   }
 
   #obey({ assignmentId, desired }: Assigned, send: (message: AgentUp) => void): void {
-    if (desired === 'running') this.#running.add(assignmentId);
-    else this.#running.delete(assignmentId);
+    if (desired === 'running') return send(this.#running.get(assignmentId) ?? this.#runs(assignmentId, 0));
+    this.#running.delete(assignmentId);
+    send({ ...this.#nextReport(assignmentId, 0), state: 'exited', reason: 'STOPPED' });
+  }
+
+  #runs(assignmentId: string, restarts: number): AgentUp {
+    const report = this.#nextReport(assignmentId, restarts);
+    this.#running.set(assignmentId, report);
+    return report;
+  }
+
+  #nextReport(assignmentId: string, restarts: number): Extract<AgentUp, { type: 'status' }> {
     this.#sequence += 1;
-    send({
-      type: 'status',
-      assignmentId,
-      sequence: this.#sequence,
-      ...(desired === 'running' ? { state: 'running' } : { state: 'exited', reason: 'STOPPED' }),
-      ports: {},
-      restarts: 0,
-    });
+    return { type: 'status', assignmentId, sequence: this.#sequence, state: 'running', ports: {}, restarts };
   }
 }
 
