@@ -6,12 +6,15 @@
 //
 // All agents connect with a new leader at once. The system drops what does not fit its queue of new connections, and a client tries again
 // only a second later, then after two more: so the queue holds as many as this peer accepts. It begins to serve a few of them at a time.
+// Node accepts one connection in each turn of its event loop. The peer empties the queue before it serves any: otherwise each agent has a
+// commit of its own, and a user's request waits behind all of them.
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { formatAddress, type Address } from './lib/address.ts';
 import { systemClock } from './lib/clock.ts';
 import { messageOf, OrionError } from './lib/errors.ts';
+import { Gatherer } from './lib/gatherer.ts';
 import { limits, servingLimits } from './lib/limits.ts';
 import { Pacer } from './lib/pacer.ts';
 
@@ -61,14 +64,16 @@ function lookFirst(server: Server, entrance: Entrance): void {
   const take = (socket: Socket): void => {
     for (const listener of listeners) Reflect.apply(listener, server, [socket]);
   };
+  const gatherer = new Gatherer(systemClock, limits.acceptGatherMs);
   const pacer = new Pacer(systemClock, limits.acceptTurnMs);
   server.on('connection', (socket) => {
-    const onError = (): void => void socket.destroy();
-    socket.on('error', onError); // Nobody else listens while it waits.
-    pacer.take(() => {
-      socket.off('error', onError);
+    const drop = (): void => void socket.destroy();
+    socket.on('error', drop).on('end', drop); // Nobody else listens while it waits. One with unread data does not end.
+    const serve = (): void => {
+      socket.off('error', drop).off('end', drop);
       if (!socket.destroyed) entrance.accept(socket, take);
-    });
+    };
+    gatherer.take(() => pacer.take(serve));
   });
 }
 

@@ -329,6 +329,8 @@ export const limits = {
   agentTurnMs: 5,
   /** How long a peer begins to serve new connections before everything else has its turn, in milliseconds. */
   acceptTurnMs: 5,
+  /** How long it holds new connections back while each turn brings another one, in milliseconds. */
+  acceptGatherMs: 250,
   /** Given to an agent to answer a ping when another one comes with its identity, in milliseconds. */
   agentPongMs: 1_000,
   /** From the opening of an agent's connection to its hello, in milliseconds. */

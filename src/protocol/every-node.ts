@@ -15,7 +15,11 @@ type ServiceNode = NonNullable<Service['status']['nodes']>[number];
 /** Indexes of the replicas that `service` asks for now, in order. */
 export function indexesOf({ spec, status }: Asking): readonly number[] {
   if (spec.stopped === true) return [];
-  if (spec.everyNode !== true) return new Array<number>(spec.replicas).fill(0).map((_, index) => index);
+  if (spec.everyNode !== true) {
+    const indexes: number[] = []; // `Array.from` takes several times as long
+    for (let index = 0; index < spec.replicas; index += 1) indexes.push(index);
+    return indexes;
+  }
   return (status.nodes ?? [])
     .filter(({ isDown }) => isDown !== true)
     .map(({ index }) => index)

@@ -20,7 +20,7 @@ import { QueueOverlay } from './queue-overlay.ts';
 import { byCodeUnits, type ObjectRow } from './row.ts';
 import { same } from './same.ts';
 import { SecurityRecords } from './security-records.ts';
-import { withNodeStatus, withServiceStatus } from './status.ts';
+import { isSameForServices, withNodeStatus, withServiceStatus } from './status.ts';
 import type { Tables } from './table.ts';
 import { timestamp } from './timestamp.ts';
 import type { RowChange } from './view.ts';
@@ -284,6 +284,8 @@ export class Overlay {
     if (row.kind === 'Node') {
       const { name } = row.metadata;
       nodes.add(name);
+      // Every agent registers with each new leader, and mostly nothing has changed for the services.
+      if (this.level >= 2 && isSameForServices(this.#tables.node.get(name), this.get('node', name))) return;
       for (const assignment of this.assignmentsOfNode(name)) services.add(assignment.spec.service);
       for (const { metadata, spec } of this.services())
         if (spec.everyNode === true) services.add(metadata.name);

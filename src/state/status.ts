@@ -8,6 +8,7 @@ import { isCompleted, isLive, isReady } from '../protocol/replica.ts';
 import { stoppedReason } from '../protocol/progress.ts';
 import { isAsleep, sleepingReason, sleepText } from '../protocol/sleep.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
+import { same } from './same.ts';
 
 interface StatusOptions {
   /** All that bear the name of the service. */
@@ -125,6 +126,12 @@ function available({
         : `${have} of ${desired} replica(s) run on ready nodes`,
   };
 }
+
+/** Whether all is the same that the status of a service reads of a node. */
+export const isSameForServices = (before: Node | undefined, after: Node | undefined): boolean =>
+  before?.status.state === after?.status.state &&
+  before?.status.leaving === after?.status.leaving &&
+  same(before?.metadata.labels, after?.metadata.labels);
 
 export function withNodeStatus(node: Node, assignments: readonly Assignment[]): Node {
   return { ...node, status: { ...node.status, allocated: allocated(assignments) } };

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
@@ -95,4 +96,31 @@ test.skipIf(!hasLongQueue)('a thousand connections may come at once, before one 
   await Promise.all(clients.map((client) => once(client, 'connect')));
   for (const client of clients) client.destroy();
   await app.close();
+});
+
+/** A listener, and the server's end of the next connection. */
+async function nextConnection(): Promise<{ port: number; accepted: Promise<Socket> }> {
+  const port = await freePort();
+  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
+  return { port, accepted: once(app.server, 'connection').then(([socket]) => socket as Socket) };
+}
+
+/** It connects, sends `text` and ends its half, all before the peer accepts the connection. */
+function sendAndEnd(port: number, text: string): void {
+  const script = `const socket = net.connect(${port}, '127.0.0.1').end(${JSON.stringify(text)}, () => process.exit())`;
+  execFileSync(process.execPath, ['-e', script]);
+}
+
+test('a connection that ends without a word while it waits is closed', async () => {
+  const { port, accepted } = await nextConnection();
+  sendAndEnd(port, '');
+  const socket = await accepted;
+  await expect.poll(() => socket.destroyed).toBe(true);
+});
+
+test('a request that arrives while its connection waits is served', async () => {
+  const { port } = await nextConnection();
+  const served = once(app.server, 'request');
+  sendAndEnd(port, 'GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n');
+  expect(await served).toMatchObject([{ url: '/livez' }, {}]);
 });

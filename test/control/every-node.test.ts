@@ -98,3 +98,17 @@ test('it is not scaled', async () => {
     message: expect.stringContaining('everyNode'),
   });
 });
+
+test('the entry that changes a node also updates the status of a service without a replica there', () => {
+  const { lab } = worldOf('a', 'b', 'c');
+  const placement = { labels: { disk: 'ssd' }, strategy: 'spread' } as const;
+  lab.run(applying('shop', { web: { ...everywhere, placement } }));
+  const desired = (): number => lab.service('web').status.desired;
+  expect(desired()).toBe(2);
+  lab.run({ kind: 'node.label', name: 'b', labels: { disk: 'ssd' } });
+  expect(desired()).toBe(3);
+  lab.run({ kind: 'node.evict', fence: lab.fence, node: 'a', cause: 'shutdown' });
+  expect(desired()).toBe(2);
+  lab.nodeState('c', 'down');
+  expect(desired()).toBe(1);
+});
