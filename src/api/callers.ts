@@ -82,6 +82,8 @@ export function callerHeaders(request: RequestHead): Record<string, string> {
 /** Refusals in a row that are answered at once. */
 const freeRefusals = 5;
 const waitMsMax = 4_000;
+/** Clients look for a peer with `/api/cluster`. After a second they take it for dead, and never learn that the token is the cause. */
+const probeWaitMsMax = 200;
 /** After this time without a refusal, an address begins anew. */
 const forgivenMs = 60_000;
 
@@ -186,8 +188,9 @@ export class Callers {
   }
 
   /** L4. */
-  async #refuse({ socket }: RequestHead, error: OrionError): Promise<never> {
-    const waitMs = this.#waitMs(socket.remoteAddress ?? '');
+  async #refuse({ socket, url }: RequestHead, error: OrionError): Promise<never> {
+    const mostMs = url === '/api/cluster' ? probeWaitMsMax : waitMsMax;
+    const waitMs = Math.min(mostMs, this.#waitMs(socket.remoteAddress ?? ''));
     if (waitMs === 0) throw error;
     if (this.#waiting >= limits.refusedWaitingMax) {
       throw new OrionError('RATE_LIMITED', 'Too many callers without a valid token: wait a moment.');
@@ -212,7 +215,7 @@ export class Callers {
     const count = known === undefined || nowMs - known.lastMs > forgivenMs ? 1 : known.count + 1;
     if (this.#refusals.size >= servingLimits.clientsMax) this.#refusals.clear();
     this.#refusals.set(address, { count, lastMs: nowMs });
-    return count <= freeRefusals ? 0 : Math.min(waitMsMax, 100 * 2 ** (count - freeRefusals));
+    return count <= freeRefusals ? 0 : 100 * 2 ** (count - freeRefusals);
   }
 }
 

@@ -44,7 +44,10 @@ test('strangers, foreign certificates and agents that act for others are refused
   const api = cluster.peerUrls()[0] ?? '';
   expect(await request(`${api}/api/services`)).toMatchObject({ status: 403, body: { code: 'LOCKED' } });
   const anybody = { peers: [api], ca: signer.certificate };
-  await expect(new OrionClient(anybody).list('services')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+  const stranger = new OrionClient(anybody);
+  // Refusals come later and later, and still name their cause.
+  for (let tries = 0; tries < 10; tries += 1)
+    await expect(stranger.list('services')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
   const elsewhere = await testCluster(signer.domain);
   const misled = new OrionClient({ peers: [api], ca: elsewhere.authority.certificate });
   await expect(misled.list('services')).rejects.toThrow(/not signed by the authority/);
