@@ -301,9 +301,14 @@ test('while the other peers sleep nobody knows what becomes of a write', async (
     contract.expect(api, add, '504 OUTCOME_UNKNOWN', sound[add]);
   await whileOthersSleep(cluster, asksToAdd, joiner);
   await untilAnswered(await anyApi(), add, 202, 409); // it came, or comes now
-  await whileOthersSleep(cluster, async ({ api }) => {
+  await whileOthersSleep(cluster, async (leader) => {
+    const { api } = leader;
     const promoted = contract.expect(api, promote, '504 OUTCOME_UNKNOWN', sound[promote]);
-    await untilAnswered(api, remove, 409);
+    await cluster.until('the promotion is in the log', async () => {
+      const { peers } = await cluster.clusterView(leader);
+      return peers.some(({ id, voter }) => id === joiner.id && voter);
+    });
+    await contract.expect(api, remove, '409 CHANGE_IN_PROGRESS', sound[remove]);
     await promoted;
   });
   await whileOthersSleep(cluster, ({ api }) =>
