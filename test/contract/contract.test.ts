@@ -78,11 +78,11 @@ test('clients that are slow, say too much in their headers, or have too many con
   const at = { cluster, contract, api };
   const greedy = await connections(api, servingLimits.connectionsPerClientMax, '127.0.0.2');
   await untilRefused(at, '127.0.0.2', '429 RATE_LIMITED');
+  await Promise.all(slow); // their end would make room
   const rest = servingLimits.connectionsMax - servingLimits.connectionsPerClientMax;
   const others = await connections(api, rest, '127.0.0.3');
   await untilRefused(at, '127.0.0.4', '503 BUSY');
   for (const socket of [...greedy, ...others]) socket.destroy();
-  await Promise.all(slow);
 });
 
 test('what is not there: paths, methods, objects', async () => {
