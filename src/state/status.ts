@@ -127,7 +127,7 @@ function available({
   };
 }
 
-/** Whether all is the same that the status of a service reads of a node. */
+/** Compares the fields of a node that `withServiceStatus` reads. */
 export const isSameForServices = (before: Node | undefined, after: Node | undefined): boolean =>
   before?.status.state === after?.status.state &&
   before?.status.leaving === after?.status.leaving &&

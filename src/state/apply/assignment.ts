@@ -37,7 +37,7 @@ export function createAssignment(overlay: Overlay, command: CommandOf<'assignmen
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
 }
 
-/** One that does not fit holds no other back: the scheduler underrates the size of settings, and would plan the same again. */
+/** Skips replicas that do not fit: the scheduler underrates the size of settings, and would plan a refused batch again. */
 export function createAssignments(
   overlay: Overlay,
   command: CommandOf<'assignment.createSome'>,
