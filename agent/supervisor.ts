@@ -4,6 +4,7 @@
 // V2. Whatever one replica does, the others and the agent go on.
 // V3. A fresh agent starts nothing before a leader has spoken or `launchHoldMs` has passed; it adopts at once.
 // V4. An assignment that is no longer in the set is stopped, reported, and then forgotten with its record; its log is kept for a while.
+//     Until it has ended, no replica of its service starts here (launch-gate.ts).
 // V5. When the agent ends, its processes are left as they are.
 // V6. A replica with `onIsolation: stop` runs only within the lease of the node (lease.ts).
 // V7. Health checks run from the start of a process until it ends or is asked to.
@@ -23,6 +24,7 @@ import { HealthChecks } from './checks/health-checks.ts';
 import type { HealthFiles } from './checks/health-files.ts';
 import type { Place } from './hooks/hooks.ts';
 import type { AgentLog } from './log.ts';
+import { LaunchGate } from './launch-gate.ts';
 import { Launcher, type LauncherOptions } from './launcher.ts';
 import type { Lease } from './lease.ts';
 import { untilReached } from './network/reaching.ts';
@@ -98,8 +100,15 @@ export class Supervisor {
   readonly #launcher: Launcher;
   readonly #units = new Map<string, Unit>();
   readonly #checks: HealthChecks;
-  /** V3: launches that wait; undefined once they need not. */
-  #held: Set<Unit> | undefined = new Set();
+  /** V3, V4. */
+  readonly #gate = new LaunchGate({
+    units: this.#units,
+    launch: (unit) => void this.#launch(unit),
+    onWait: ({ replica }, leftover) => {
+      const note = `this replica waits until ${leftover.replica.assigned.assignmentId} has stopped`;
+      this.#options.logs.note(replica.assigned.assignmentId, note);
+    },
+  });
   readonly #timers: NodeJS.Timeout[] = [];
   #phase: 'running' | 'draining' | 'closed' = 'running';
 
@@ -137,15 +146,16 @@ export class Supervisor {
     every(timing.adoptedPollMs, () => this.#lookAtAdopted());
     every(timing.stoppingPollMs, () => this.#lookAtStopping());
     every(timing.adoptedPollMs, () => this.#lookAtLease());
-    this.#timers.push(setTimeout(() => this.#releaseHeld(), timing.launchHoldMs));
+    this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
 
   /** Makes this node run exactly `set`: what is desired of each assignment in it, and nothing else. */
   apply(set: readonly Assigned[]): void {
     if (this.#phase !== 'running') return;
-    const left = new Set(this.#units.keys());
+    const ids = new Set(set.map(({ assignmentId }) => assignmentId));
+    // First, so that the gate knows the leftovers before a new replica comes to it.
+    for (const [assignmentId, unit] of this.#units) if (!ids.has(assignmentId)) this.#forget(unit);
     for (const assigned of set) {
-      left.delete(assigned.assignmentId);
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned), {});
       unit.forgotten = false;
       this.#changeHealth(unit, assigned);
@@ -154,8 +164,7 @@ export class Supervisor {
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
     }
-    for (const assignmentId of left) this.#forget(assignmentId);
-    this.#releaseHeld();
+    this.#gate.open();
   }
 
   /** The last report about each replica. */
@@ -225,7 +234,7 @@ export class Supervisor {
    */
   async stopAll({ isReplaced }: { readonly isReplaced: boolean }): Promise<void> {
     this.#phase = 'draining';
-    this.#releaseHeld();
+    this.#gate.open();
     for (const unit of this.#units.values()) {
       unit.desired = 'stopped';
       this.#want(unit, isReplaced && this.#isServing(unit));
@@ -298,9 +307,7 @@ export class Supervisor {
     return unit;
   }
 
-  #forget(assignmentId: string): void {
-    const unit = this.#units.get(assignmentId);
-    if (unit === undefined) return;
+  #forget(unit: Unit): void {
     unit.forgotten = true;
     unit.desired = 'stopped';
     this.#want(unit);
@@ -330,6 +337,7 @@ export class Supervisor {
     }
     if (replica.phase.kind !== before.phase.kind || input.kind === 'restored') this.#report(unit);
     if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
+    this.#gate.review();
   }
 
   /** Runs the time-out of an attempt while its process lives, and completes its end. */
@@ -362,9 +370,7 @@ export class Supervisor {
   #perform(unit: Unit, effect: ReplicaEffect): void {
     switch (effect.kind) {
       case 'launch':
-        if (this.#held === undefined) void this.#launch(unit);
-        else this.#held.add(unit);
-        return;
+        return this.#gate.add(unit);
       case 'signal': {
         const { process, signal, afterMs } = effect;
         if (unit.isCleared) return;
@@ -505,13 +511,6 @@ export class Supervisor {
     const { assignmentId, workload } = replica.assigned;
     const isReady = this.#checks.reportOf(assignmentId)?.ready !== false;
     return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
-  }
-
-  /** V3 */
-  #releaseHeld(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
-    for (const unit of held) void this.#launch(unit);
   }
 
   #lookAtAdopted(): void {

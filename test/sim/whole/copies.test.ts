@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Assigned } from '../../../src/protocol/agent.ts';
 import type { Node } from '../../../src/protocol/objects.ts';
+import { assignmentRow } from '../../api/fake-rows.ts';
 import { Lab } from '../../state/lab.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { SimBox } from './box.ts';
@@ -19,8 +20,17 @@ const [one, two] = boxes as [SimBox, SimBox];
 
 function replica(service: string, index: number, more: Partial<Assigned> = {}): Assigned {
   const workload = { args: ['good'] } as unknown as Assigned['workload'];
-  const assignmentId = `${service}-${index}-${more.fence ?? 1}`;
-  return { assignmentId, service, index, revision: 1, desired: 'running', workload, fence: 1, ...more };
+  const assignmentId = `${service}-${index}`;
+  return { assignmentId, service, index, revision: 1, desired: 'running', workload, ...more };
+}
+
+/** Entry `index` places the replica, and its box starts it. */
+function start(box: SimBox, assigned: Assigned, index = 1): void {
+  const assignmentId = `${assigned.assignmentId}-${index}`;
+  const row = assignmentRow(assignmentId, { node: box.name });
+  const after = { ...row, spec: { ...row.spec, revision: assigned.revision } };
+  copies.changed(index, [{ before: undefined, after }]);
+  box.start({ ...assigned, assignmentId });
 }
 
 /** Entry 5 gives `node-1` up. */
@@ -38,28 +48,39 @@ function anew(): void {
 
 test('of a recreated service one revision runs, and each replica once', () => {
   anew();
-  one.start(replica('db', 0));
-  two.start(replica('db', 1));
-  expect(() => two.start(replica('db', 0, { fence: 2 }))).toThrow(/db-0-2 .* while db-0-1 runs on node-1/);
+  start(one, replica('db', 0));
+  start(two, replica('db', 1));
+  expect(() => start(two, replica('db', 0), 2)).toThrow(/db-0-2 .* while db-0-1 runs on node-1/);
   anew();
-  one.start(replica('db', 0));
-  expect(() => two.start(replica('db', 1, { revision: 2 }))).toThrow(/recreate/);
+  start(one, replica('db', 0));
+  expect(() => start(two, replica('db', 1, { revision: 2 }))).toThrow(/recreate/);
 });
 
 test('replicas that are apart have a node each', () => {
   anew();
-  one.start(replica('shard', 0));
-  two.start(replica('shard', 1));
-  expect(() => one.start(replica('shard', 2))).toThrow(/apart/);
+  start(one, replica('shard', 0));
+  start(two, replica('shard', 1));
+  expect(() => start(one, replica('shard', 2))).toThrow(/apart/);
 });
 
 test('what a node runs that was given up does not count, unless its lease is over', () => {
   anew();
-  one.start(replica('db', 0));
+  start(one, replica('db', 0));
   giveUp();
-  two.start(replica('db', 0, { fence: 6 }));
+  start(two, replica('db', 0), 6);
   anew();
-  one.start(replica('db', 0, { onIsolation: 'stop' }));
+  start(one, replica('db', 0, { onIsolation: 'stop' }));
   giveUp();
-  expect(() => two.start(replica('db', 0, { onIsolation: 'stop', fence: 6 }))).toThrow(/recreate/);
+  expect(() => start(two, replica('db', 0, { onIsolation: 'stop' }), 6)).toThrow(/recreate/);
+});
+
+test('it counts on its own node, and so does what was placed after the node returned', () => {
+  anew();
+  start(one, replica('shard', 0));
+  giveUp();
+  expect(() => start(one, replica('shard', 1), 6)).toThrow(/apart/);
+  anew();
+  giveUp();
+  start(one, replica('db', 0), 6);
+  expect(() => start(two, replica('db', 0), 7)).toThrow(/recreate/);
 });

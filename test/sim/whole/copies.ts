@@ -2,10 +2,11 @@
 //
 // C1. Of a recreated service one revision runs, and each replica once.
 // C2. Of a service whose replicas are apart, a node runs one.
-// C3. What was left behind on a node that the cluster had given up may run on until the node is heard again; not so with
-//     `onIsolation: stop`, whose lease is over before.
+// C3. Other nodes do not wait for what was left behind on a node that the cluster had given up; unless it has `onIsolation: stop`,
+//     whose lease is over before. That node itself always waits.
 // C4. An attempt of a run starts once, and runs of the jobs `forbid` and `replace` never overlap.
 
+import { present } from '../../../src/lib/assert.ts';
 import type { Assigned } from '../../../src/protocol/agent.ts';
 import type { RowChange } from '../../../src/state/view.ts';
 import { Violation } from '../observation.ts';
@@ -15,7 +16,8 @@ export class Copies {
   readonly #boxes: readonly SimBox[];
   /** By node: the entry that gave it up last. */
   readonly #givenUp = new Map<string, number>();
-
+  /** By assignment: the entry that placed it. */
+  readonly #placed = new Map<string, number>();
   /** By assignment, as the state has it: a revert takes over what runs the same. */
   readonly #revisions = new Map<string, number>();
 
@@ -29,7 +31,10 @@ export class Copies {
   /** Entry `index` was applied somewhere. */
   changed(index: number, changes: readonly RowChange[]): void {
     for (const { before, after } of changes) {
-      if (after?.kind === 'Assignment') this.#revisions.set(after.metadata.name, after.spec.revision);
+      if (after?.kind === 'Assignment') {
+        this.#revisions.set(after.metadata.name, after.spec.revision);
+        if (before === undefined) this.#placed.set(after.metadata.name, index);
+      }
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
       if (before?.kind === 'Node' && before.status.state === 'down') continue;
       const { name } = after.metadata;
@@ -42,7 +47,8 @@ export class Copies {
     const { service } = program.assigned;
     const others = this.#boxes.flatMap((other) =>
       [...other.programs.values()]
-        .filter((one) => one !== program && one.assigned.service === service && !this.#isLeft(other, one))
+        .filter((one) => one !== program && one.assigned.service === service)
+        .filter((one) => other === box || !this.#isLeft(other, one))
         .map((one) => ({ box: other, assigned: one.assigned })),
     );
     const { index, assignmentId } = program.assigned;
@@ -75,6 +81,7 @@ export class Copies {
 
   /** C3. */
   #isLeft({ name }: SimBox, { assigned }: Program): boolean {
-    return assigned.onIsolation !== 'stop' && (assigned.fence ?? 0) <= (this.#givenUp.get(name) ?? -1);
+    const placed = present(this.#placed.get(assigned.assignmentId), 'what runs was placed by an entry');
+    return assigned.onIsolation !== 'stop' && placed < (this.#givenUp.get(name) ?? 0);
   }
 }

@@ -2,6 +2,7 @@
 // reports, over the programs of a simulated box. It follows agent/supervisor.ts, whose rules (V) it cites.
 
 import { isAttempt } from '../../../agent/attempt.ts';
+import { LaunchGate } from '../../../agent/launch-gate.ts';
 import type { Replica } from '../../../src/protocol/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent.ts';
 import { backoffMs } from '../../../src/lib/backoff.ts';
@@ -46,8 +47,8 @@ export interface SupervisorOptions {
 export class SimSupervisor {
   readonly #options: SupervisorOptions;
   readonly #units = new Map<string, Unit>();
-  /** V3. */
-  #held: Set<Unit> | undefined = new Set();
+  /** V3, V4. */
+  readonly #gate = new LaunchGate({ units: this.#units, launch: (unit) => this.#launch(unit) });
   #isClosed = false;
 
   /** `records`: what the agent before knew of its replicas. `desired`: the last set that it accepted. */
@@ -74,7 +75,7 @@ export class SimSupervisor {
     for (const assigned of wanted.values())
       if (!isAttempt(assigned)) this.#restore(newReplica(assigned), assigned);
     this.#lookAtLease();
-    time.after(defaultTiming.launchHoldMs, () => this.#releaseHeld());
+    time.after(defaultTiming.launchHoldMs, () => this.#gate.open());
   }
 
   /** What the next agent finds. */
@@ -93,27 +94,25 @@ export class SimSupervisor {
 
   apply(set: readonly Assigned[]): void {
     if (this.#isClosed) return;
-    const left = new Set(this.#units.keys());
+    const ids = new Set(set.map(({ assignmentId }) => assignmentId));
+    for (const [assignmentId, unit] of this.#units) {
+      if (ids.has(assignmentId)) continue;
+      unit.forgotten = true;
+      unit.desired = 'stopped';
+      this.#want(unit); // V4
+    }
     for (const assigned of set) {
-      left.delete(assigned.assignmentId);
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned));
       unit.forgotten = false;
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
     }
-    for (const assignmentId of left) {
-      const unit = this.#units.get(assignmentId);
-      if (unit === undefined) continue;
-      unit.forgotten = true;
-      unit.desired = 'stopped';
-      this.#want(unit); // V4
-    }
-    this.#releaseHeld();
+    this.#gate.open();
   }
 
   /** The machine shuts down. */
   stopAll(): void {
-    this.#releaseHeld();
+    this.#gate.open();
     for (const unit of this.#units.values()) {
       unit.desired = 'stopped';
       this.#want(unit, this.#isServing(unit));
@@ -159,15 +158,14 @@ export class SimSupervisor {
     for (const effect of effects) this.#perform(unit, effect);
     if (hasTurned || input.kind === 'restored') this.#report(unit);
     if (unit.forgotten && replica.phase.kind === 'ended') this.#units.delete(replica.assigned.assignmentId);
+    this.#gate.review();
   }
 
   #perform(unit: Unit, effect: ReplicaEffect): void {
     const { box, prng } = this.#options;
     switch (effect.kind) {
       case 'launch':
-        if (this.#held === undefined) this.#launch(unit);
-        else this.#held.add(unit);
-        return;
+        return this.#gate.add(unit);
       case 'signal': {
         const { process, signal, afterMs = 0 } = effect;
         const send = (): void => box.signal(unit.replica.assigned, process, signal);
@@ -240,12 +238,6 @@ export class SimSupervisor {
       }
       this.#lookAtLease();
     });
-  }
-
-  #releaseHeld(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
-    for (const unit of held) this.#launch(unit);
   }
 
   #report(unit: Unit): void {

@@ -34,6 +34,12 @@ export const controlMutations: readonly Mutation[] = [
     ],
   },
   {
+    name: 'a node that returns starts a replica beside a leftover of its service',
+    source: 'L2 of agent/launch-gate.ts; found in this project',
+    file: 'agent/launch-gate.ts',
+    edits: [{ find: 'filter(({ forgotten }) => forgotten);', replace: 'filter(() => false);' }],
+  },
+  {
     name: 'a node is given up before its lease is over',
     source: 'I1 of agent/lease.ts',
     file: 'src/control/liveness.ts',
