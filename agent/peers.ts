@@ -136,7 +136,7 @@ export class PeerBook {
   redirected(leader: string | null, peers: readonly string[]): number {
     this.#answered = true;
     this.#isLost = false;
-    this.#learn(peers);
+    this.learn(peers);
     const isTiresome = this.#refused || this.#redirects >= limits.agentRedirectsMax;
     if (leader === null || !this.#isAllowed(leader) || isTiresome) {
       return this.#wait();
@@ -166,7 +166,7 @@ export class PeerBook {
   welcomed(peers: readonly string[]): void {
     this.#isLost = false;
     this.#found = [];
-    this.#learn(peers);
+    this.learn(peers);
     this.#isWelcome = true;
   }
 
@@ -201,7 +201,8 @@ export class PeerBook {
     this.#refused = false;
   }
 
-  #learn(peers: readonly string[]): void {
+  /** A peer has named these; they replace those that were named before. */
+  learn(peers: readonly string[]): void {
     const urls = this.#known(peers);
     if (urls.join(' ') === this.#urls.join(' ')) return;
     this.#urls = urls;

@@ -36,7 +36,7 @@ import { tellRefusal } from './refusal.ts';
 const tellAgainMs = 60_000;
 
 type Welcome = Extract<AgentDown, { type: 'welcome' }>;
-type InSession = Exclude<AgentDown, { type: 'welcome' | 'redirect' | 'refused' }>;
+type InSession = Exclude<AgentDown, { type: 'welcome' | 'redirect' | 'peers' | 'refused' }>;
 
 export interface SessionOptions {
   readonly peers: PeerBook;
@@ -206,6 +206,10 @@ export class Session {
         return this.#onWelcome(message);
       case 'redirect':
         this.#leave('this peer does not lead', this.#options.peers.redirected(message.leader, message.peers));
+        return undefined;
+      case 'peers':
+        if (this.#state.kind !== 'live') return 'a message before the welcome';
+        this.#options.peers.learn(message.peers);
         return undefined;
       case 'refused':
         this.#leave(`refused: ${message.reason}`, this.#options.peers.refused());

@@ -371,10 +371,12 @@ export class Gateway implements LogSource, SessionHost {
   #sweep(nowMs: number): void {
     const slept = nowMs - this.#sweptMs > limits.nodeUnknownMs;
     this.#sweptMs = nowMs;
+    const peers = this.controlPlane.peerApis();
     for (const session of this.#sessions) {
       if (slept) session.excuse(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
       else if (session.isIncomplete) session.redirect(); // G5
+      else session.tellPeers(peers);
     }
     this.#equipping?.look();
   }

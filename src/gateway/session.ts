@@ -9,6 +9,7 @@
 //     starts from the complete set.
 // S5. When the machine of an agent shuts down, its replicas are replaced at once. The session goes on until they have ended. At
 //     feature level 1 the node is given up later, as one that went silent.
+// S6. An agent is told of new addresses of peers: all that it knew at its welcome may be gone when it looks for the next leader.
 
 import type { WebSocket } from 'ws';
 import { unreachable } from '../lib/assert.ts';
@@ -76,6 +77,7 @@ interface Live {
   readonly reports: ReportQueue;
   /** Of the last set or changes sent: what the next changes build on. */
   sentVersion: number;
+  sentPeers: readonly string[];
   /** Present while changes are held back (S1); the call ends the wait. */
   cancelCatchUp: (() => void) | undefined;
 }
@@ -213,6 +215,15 @@ export class Session {
       state.sentVersion = view.appliedIndex;
       this.#sendSet(state);
     });
+  }
+
+  /** S6. `peers`: the URLs of their APIs now. */
+  tellPeers(peers: readonly string[]): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || !this.capabilities.has('tolerant')) return;
+    if (peers.every((url) => state.sentPeers.includes(url))) return;
+    state.sentPeers = peers;
+    this.send({ type: 'peers', peers: [...peers] });
   }
 
   send(message: AgentDown): void {
@@ -426,11 +437,13 @@ export class Session {
     const { controlPlane } = this.#host;
     if (controlPlane.controlTerm() !== this.term) return this.redirect(); // S1
     const { view } = controlPlane;
+    const peers = [...controlPlane.peerApis()];
     const state: Live = {
       kind: 'live',
       agent,
       reports,
       sentVersion: view.appliedIndex,
+      sentPeers: peers,
       cancelCatchUp: undefined,
     };
     this.#state = state;
@@ -439,7 +452,7 @@ export class Session {
       protocol: agentProtocolVersion,
       clusterId: view.clusterId,
       heartbeatMs: limits.agentHeartbeatMs,
-      peers: [...controlPlane.peerApis()],
+      peers,
     });
     this.#sendSet(state); // S2
     this.#host.onLive(this, agent.nodeId);

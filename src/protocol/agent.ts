@@ -164,6 +164,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   }),
   /** This peer does not lead: go there (URL), or ask another when it is null. The connection is closed after it. */
   z.strictObject({ type: z.literal('redirect'), leader: z.string().nullable(), peers: z.array(z.string()) }),
+  /** Only to `tolerant` agents: as in the welcome, when a peer was added or has moved. */
+  z.strictObject({ type: z.literal('peers'), peers: z.array(z.string()) }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
   z.strictObject({ type: z.literal('refused'), reason: z.string() }),
   z.strictObject({

@@ -121,6 +121,19 @@ test('peers named in a welcome are remembered over a restart, when the configure
   expect(hello.agentId).toBe(configured.hellos[0]?.agentId);
 });
 
+test('a peer that was added during the session is found when the leader is gone', async () => {
+  const [leader, added] = [await gateway(), await gateway()];
+  await agentFor(leader);
+  await until('it is welcome', () => leader.messages.some(({ type }) => type === 'heartbeat'));
+  leader.broadcast({ type: 'peers', peers: [leader.url, added.url] });
+  leader.desire(assigned('a', script(forever)));
+  await leader.status('a', { state: 'running' });
+  expect(leader.hellos).toHaveLength(1);
+  await leader.close();
+  const hello = await until('it finds the added one', () => added.hellos[0]);
+  expect(hello.agentId).toBe(leader.hellos[0]?.agentId);
+});
+
 test.each([
   ['is no JSON', 'nonsense'],
   ['lacks a field', '{"type":"logs.close"}'],

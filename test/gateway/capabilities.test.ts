@@ -22,6 +22,22 @@ test('an agent of the first release, which names no capabilities, is served', as
   await expect(agent.next('welcome')).resolves.toMatchObject({ type: 'welcome' });
 });
 
+test('a new address of a peer is told once, to agents that ignore what they do not know', async () => {
+  const tolerant = await joined('n1', {}, { 'orion-capabilities': 'tolerant' });
+  const first = await joined('n2');
+  clock.advance(limits.agentHeartbeatMs);
+  const peers = [...peer.peerApis(), 'http://127.0.0.1:6062'];
+  peer.peerApis = () => peers;
+  clock.advance(2 * limits.agentHeartbeatMs);
+  peer.write(
+    { after: assignmentRow('a-0', { node: 'n1' }) },
+    { after: assignmentRow('a-1', { node: 'n2' }) },
+  );
+  expect(await tolerant.next('peers')).toEqual({ type: 'peers', peers });
+  await tolerant.next('assignments');
+  await first.next('assignments');
+});
+
 test('unknown fields are left out wherever they stand, and a wrong one is no message', () => {
   const beat = { type: 'heartbeat', timestamp: 1, metrics: { cpu: 1, memory: 2 } };
   const later = { ...beat, load: 4, metrics: { ...beat.metrics, gpu: 3 } };

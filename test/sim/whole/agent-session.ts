@@ -26,6 +26,8 @@ export interface AgentSessionOptions {
   readonly prng: Prng;
   /** URLs. */
   readonly peers: readonly string[];
+  /** Those that the agent before knew. */
+  readonly remembered: readonly string[];
   readonly dial: Dial;
   readonly hello: () => AgentUp;
   readonly onWelcome: () => void;
@@ -57,7 +59,13 @@ export class AgentSession {
       prng: options.prng,
       log: () => {},
     });
+    this.#book.learn(options.remembered);
     this.#connect();
+  }
+
+  /** URLs of the peers that it knows. */
+  get peers(): readonly string[] {
+    return this.#book.urls;
   }
 
   get isLive(): boolean {
@@ -133,6 +141,8 @@ export class AgentSession {
         return this.#beatLater(message.heartbeatMs);
       case 'redirect':
         return this.#leave(this.#book.redirected(message.leader, message.peers));
+      case 'peers':
+        return this.#book.learn(message.peers);
       case 'refused':
         return this.#leave(this.#book.refused());
       case 'assignments':

@@ -3,6 +3,7 @@
 //
 // A1. What runs on the box outlives the agent; so does all that the agent has written down.
 // A2. An agent that cannot reach the leader is connected with it by a peer that can (src/gateway/relay.ts).
+// A3. An agent that was away while all peers that it knew were replaced needs other `--peers`.
 
 import type { Replica } from '../../../src/protocol/agent-directory.ts';
 import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent.ts';
@@ -44,6 +45,9 @@ export class SimAgent {
   /** In memory, as if its disk had it: this agent never loses what it accepted. */
   readonly #desired = new DesiredSet(nowhere, undefined);
   #records: readonly Replica[] = [];
+  /** `--peers`. */
+  #configured: readonly string[];
+  #remembered: readonly string[] = [];
   #run: Running | undefined;
   #starts = 0;
   /** Names of peers that it does not reach. */
@@ -55,6 +59,7 @@ export class SimAgent {
   constructor(options: SimAgentOptions) {
     this.#options = options;
     this.box = options.box;
+    this.#configured = options.peers.filter(({ isFounder }) => isFounder).map(({ api }) => api);
     this.start();
   }
 
@@ -67,9 +72,20 @@ export class SimAgent {
     return this.#run?.session.isLive === true && !this.#isLeaving;
   }
 
+  knows({ api }: WholePeer): boolean {
+    return (this.#run?.session.peers ?? this.#remembered).includes(api);
+  }
+
+  /** A3. */
+  restartWith(peers: readonly WholePeer[]): void {
+    this.kill();
+    this.#configured = peers.map(({ api }) => api);
+    this.start();
+  }
+
   start(): void {
     if (this.#run !== undefined) return;
-    const { time, prng, peers, note } = this.#options;
+    const { time, prng, note } = this.#options;
     this.#starts += 1;
     note('agent', this.box.name, this.#starts);
     const supervisor = new SimSupervisor(
@@ -87,7 +103,8 @@ export class SimAgent {
     const session = new AgentSession({
       time,
       prng,
-      peers: peers.filter(({ isFounder }) => isFounder).map(({ api }) => api),
+      peers: this.#configured,
+      remembered: this.#remembered,
       dial: this.#dial,
       hello: () => this.#hello(),
       onWelcome: () => {
@@ -158,6 +175,7 @@ export class SimAgent {
     if (run === undefined) return;
     this.#options.note('agent ends', this.box.name, how);
     this.#records = run.supervisor.records;
+    this.#remembered = run.session.peers;
     this.#run = undefined;
     this.#isLeaving = false;
     run.supervisor.close();

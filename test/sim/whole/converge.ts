@@ -49,6 +49,10 @@ export async function converge(
       return members.every((member) => served.has(member));
     });
   }
+  for (const agent of cluster.agents) {
+    const members = membersOfCluster(cluster);
+    if (!members.some((member) => agent.knows(member))) agent.restartWith(members);
+  }
   let obstacle: string | undefined;
   let lookedMs = 0;
   const isSettled = (): boolean => {
@@ -61,6 +65,9 @@ export async function converge(
     return true;
   };
   if (!(await reach(isSettled))) throw new Violation(`services: ${obstacle}`);
+  await need('every agent knows every member', () =>
+    membersOfCluster(cluster).every((member) => cluster.agents.every((agent) => agent.knows(member))),
+  );
   await need('all states agree', () => statesAgree(cluster, membersOfCluster(cluster)));
 }
 

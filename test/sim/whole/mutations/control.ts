@@ -40,6 +40,14 @@ export const controlMutations: readonly Mutation[] = [
     edits: [{ find: 'filter(({ forgotten }) => forgotten);', replace: 'filter(() => false);' }],
   },
   {
+    name: 'an agent learns of new peers only in its next session',
+    source: 'S6 of gateway/session.ts; found in this project',
+    file: 'src/gateway/gateway.ts',
+    edits: [
+      { find: 'else session.tellPeers(peers);', replace: 'else session.tellPeers(peers.slice(0, 1));' },
+    ],
+  },
+  {
     name: 'a node is given up before its lease is over',
     source: 'I1 of agent/lease.ts',
     file: 'src/control/liveness.ts',
