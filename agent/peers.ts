@@ -170,6 +170,18 @@ export class PeerBook {
     this.#isWelcome = true;
   }
 
+  /** A peer has named these; they replace those that were named before. */
+  learn(peers: readonly string[]): void {
+    const urls = this.#known(peers);
+    if (urls.join(' ') === this.#urls.join(' ')) return;
+    this.#urls = urls;
+    try {
+      writeWhole(this.#path, { format: 1, peers: urls });
+    } catch (error) {
+      this.#log({ error: messageOf(error) }, 'peers cannot be remembered');
+    }
+  }
+
   /** The session lasts: when it ends, the search begins with the shortest waits. */
   served(): void {
     this.#unreachable.clear();
@@ -199,18 +211,6 @@ export class PeerBook {
     this.#redirects = 0;
     this.#answered = false;
     this.#refused = false;
-  }
-
-  /** A peer has named these; they replace those that were named before. */
-  learn(peers: readonly string[]): void {
-    const urls = this.#known(peers);
-    if (urls.join(' ') === this.#urls.join(' ')) return;
-    this.#urls = urls;
-    try {
-      writeWhole(this.#path, { format: 1, peers: urls });
-    } catch (error) {
-      this.#log({ error: messageOf(error) }, 'peers cannot be remembered');
-    }
   }
 
   #known(peers: readonly string[]): string[] {

@@ -9,7 +9,7 @@
 //     starts from the complete set.
 // S5. When the machine of an agent shuts down, its replicas are replaced at once. The session goes on until they have ended. At
 //     feature level 1 the node is given up later, as one that went silent.
-// S6. An agent is told of new addresses of peers: all that it knew at its welcome may be gone when it looks for the next leader.
+// S6. An agent is told of new addresses of peers. Those of its welcome may all be gone when it looks for the next leader.
 
 import type { WebSocket } from 'ws';
 import { unreachable } from '../lib/assert.ts';

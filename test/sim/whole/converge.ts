@@ -49,6 +49,7 @@ export async function converge(
       return members.every((member) => served.has(member));
     });
   }
+  // A3 of agent.ts.
   for (const agent of cluster.agents) {
     const members = membersOfCluster(cluster);
     if (!members.some((member) => agent.knows(member))) agent.restartWith(members);
