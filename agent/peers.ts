@@ -7,6 +7,7 @@
 // B3. With a leader that does not answer here, the agent speaks through a peer that still names it.
 // B4. Without credentials, a peer on another machine is spoken to only if that is asked for.
 // B5. While no peer answers, addresses at which peers were found by other means (src/discovery) are tried before the others.
+// B6. Only a leader makes the agent forget a peer. Others add to what it knows: one that was removed, or lost its disk, names old members.
 
 import { join } from 'node:path';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
@@ -136,7 +137,7 @@ export class PeerBook {
   redirected(leader: string | null, peers: readonly string[]): number {
     this.#answered = true;
     this.#isLost = false;
-    this.learn(peers);
+    this.learn([...peers, ...this.#urls]); // B6
     const isTiresome = this.#refused || this.#redirects >= limits.agentRedirectsMax;
     if (leader === null || !this.#isAllowed(leader) || isTiresome) {
       return this.#wait();
@@ -170,7 +171,7 @@ export class PeerBook {
     this.#isWelcome = true;
   }
 
-  /** A peer has named these; they replace those that were named before. */
+  /** These replace the peers that it knows, except the configured ones. */
   learn(peers: readonly string[]): void {
     const urls = this.#known(peers);
     if (urls.join(' ') === this.#urls.join(' ')) return;

@@ -62,6 +62,18 @@ test('peers that were removed, and name themselves first, do not keep an agent f
   expect(asked.filter((url) => url === leader)).toHaveLength(3);
 });
 
+test('only a leader makes an agent forget a peer: one that was removed or wiped knows the founders alone', () => {
+  const book = bookOf(follower);
+  book.take();
+  book.welcomed([leader]);
+  book.served();
+  book.failed();
+  book.redirected(null, [follower]);
+  expect(book.urls).toContain(leader);
+  book.welcomed([follower]);
+  expect(book.urls).not.toContain(leader);
+});
+
 test('while nobody leads, an agent whose peers answer stays near', () => {
   const book = bookOf(follower, leader);
   const all = Array.from({ length: 60 }, () => {

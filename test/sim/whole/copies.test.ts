@@ -74,6 +74,18 @@ test('what a node runs that was given up does not count, unless its lease is ove
   expect(() => start(two, replica('db', 0, { onIsolation: 'stop' }), 6)).toThrow(/recreate/);
 });
 
+test('it may start again beside its replacement, until the cluster takes it back', () => {
+  anew();
+  start(one, replica('db', 0));
+  giveUp();
+  start(two, replica('db', 0), 6);
+  const assigned = { ...replica('db', 0), assignmentId: 'db-0-1' };
+  one.start(assigned);
+  const rowIn = (state: 'lost' | 'starting') => assignmentRow('db-0-1', { node: 'node-1', state });
+  copies.changed(7, [{ before: rowIn('lost'), after: rowIn('starting') }]);
+  expect(() => one.start(assigned)).toThrow(/recreate/);
+});
+
 test('it counts on its own node, and so does what was placed after the node returned', () => {
   anew();
   start(one, replica('shard', 0));

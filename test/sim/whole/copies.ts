@@ -2,12 +2,13 @@
 //
 // C1. Of a recreated service one revision runs, and each replica once.
 // C2. Of a service whose replicas are apart, a node runs one.
-// C3. Other nodes do not wait for what was left behind on a node that the cluster had given up; unless it has `onIsolation: stop`,
-//     whose lease is over before. That node itself always waits.
+// C3. A replica that was left behind on a node that the cluster gave up may run, and start again, beside those of other nodes; unless
+//     it has `onIsolation: stop`, or the cluster has taken it back. On its own node it always counts.
 // C4. An attempt of a run starts once, and runs of the jobs `forbid` and `replace` never overlap.
 
 import { present } from '../../../src/lib/assert.ts';
 import type { Assigned } from '../../../src/protocol/agent.ts';
+import { isLive } from '../../../src/protocol/replica.ts';
 import type { RowChange } from '../../../src/state/view.ts';
 import { Violation } from '../observation.ts';
 import type { Program, SimBox } from './box.ts';
@@ -16,7 +17,7 @@ export class Copies {
   readonly #boxes: readonly SimBox[];
   /** By node: the entry that gave it up last. */
   readonly #givenUp = new Map<string, number>();
-  /** By assignment: the entry that placed it. */
+  /** By assignment: the entry that placed it, or took it back. */
   readonly #placed = new Map<string, number>();
   /** By assignment, as the state has it: a revert takes over what runs the same. */
   readonly #revisions = new Map<string, number>();
@@ -33,7 +34,8 @@ export class Copies {
     for (const { before, after } of changes) {
       if (after?.kind === 'Assignment') {
         this.#revisions.set(after.metadata.name, after.spec.revision);
-        if (before === undefined) this.#placed.set(after.metadata.name, index);
+        const wasLost = before?.kind === 'Assignment' && before.status.state === 'lost';
+        if (before === undefined || (wasLost && isLive(after))) this.#placed.set(after.metadata.name, index);
       }
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
       if (before?.kind === 'Node' && before.status.state === 'down') continue;
@@ -48,7 +50,7 @@ export class Copies {
     const others = this.#boxes.flatMap((other) =>
       [...other.programs.values()]
         .filter((one) => one !== program && one.assigned.service === service)
-        .filter((one) => other === box || !this.#isLeft(other, one))
+        .filter((one) => other === box || !(this.#isLeft(box, program) || this.#isLeft(other, one)))
         .map((one) => ({ box: other, assigned: one.assigned })),
     );
     const { index, assignmentId } = program.assigned;
