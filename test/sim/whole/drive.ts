@@ -3,6 +3,7 @@
 //
 // D1. The store id that is drawn on it is one that no other drive of the run has.
 // D2. No run of a disk has the id of another one, not even of the disk that it was copied from.
+// D3. Rot in one copy of the superblock may reach the other one: independent faults would hardly ever take both.
 
 import { asStoreId, type StoreId } from '../../../raft/types.ts';
 import { assert, present } from '../../../src/lib/assert.ts';
@@ -122,13 +123,14 @@ export class Drive {
     return true;
   }
 
-  /** One bit of one file is not what it was; answers which file, or undefined when there is none with a bit in it. */
+  /** One bit of one file is not what it was; answers which file, or undefined when there is none with a bit in it. D3. */
   rot(prng: Prng): string | undefined {
     const paths = this.disk.paths().filter((path) => this.disk.content(path).length > 0);
     const path = paths[prng.int({ from: 0, to: Math.max(1, paths.length) })];
     if (path === undefined) return undefined;
     const bit = prng.int({ from: 0, to: this.disk.content(path).length * 8 });
-    flip(this.disk, path, bit);
+    const copies = paths.filter((one) => one.includes('/superblock-'));
+    for (const one of copies.includes(path) && prng.chance(0.2) ? copies : [path]) flip(this.disk, one, bit);
     return path;
   }
 

@@ -1,7 +1,8 @@
 // Seeds that once failed, run before all others. A change of the simulator changes the events that a seed leads to, so unit tests
 // hold each fault as well.
 
-export const wholeRegressionSeeds: readonly number[] = [
+/** These failed when all peers ran one build, and so they run with the old one. */
+export const seedsOfOldBuild: readonly number[] = [
   // The same copy of a superblock was damaged at two starts in a row: the second run got the number of the first.
   61,
   // A disk that replaced a lost one, and was lost before it voted, could not be replaced: the old voter still had its name.
@@ -19,6 +20,14 @@ export const wholeRegressionSeeds: readonly number[] = [
   1795276016,
   // An alarm that a full queue dropped was not sent again: a leader refused all writes because of a disk that had room.
   1795276046,
+];
+
+export const wholeRegressionSeeds: readonly number[] = [
+  ...seedsOfOldBuild,
   // A crashed replica gave up its node as soon as it was asked to stop, while its disconnected agent started it again.
   2034199944,
+  // A node that had been given up returned, and started an `apart` replica beside one that it was still stopping.
+  312,
+  // A wiped peer told an agent the founders, and the agent forgot the only member.
+  1852,
 ];

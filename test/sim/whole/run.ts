@@ -21,7 +21,7 @@ import { soundWholeParts, type WholeParts } from './machine.ts';
 import { WholeNemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
 import { type CourseName, drawWholePlan, type WholePlan } from './plan.ts';
-import { wholeRegressionSeeds } from './regressions.ts';
+import { seedsOfOldBuild } from './regressions.ts';
 import type { Situations } from './situations.ts';
 import type { Course } from './stage.ts';
 import { Survivors } from './survivors.ts';
@@ -50,8 +50,7 @@ export async function runWhole(
 ): Promise<WholeResult> {
   const prng = new Prng(seed);
   const drawn = drawWholePlan(new Prng(prng.next()));
-  // What these found was found when all peers ran one build.
-  const plan = wholeRegressionSeeds.includes(seed) ? { ...drawn, builds: 'old' as const } : drawn;
+  const plan = seedsOfOldBuild.includes(seed) ? { ...drawn, builds: 'old' as const } : drawn;
   const trace = new Trace(options.print);
   options.print?.(`plan ${JSON.stringify(plan)}`);
   const cluster = new WholeCluster({ prng, plan, trace, parts: options.parts ?? soundWholeParts });
