@@ -156,6 +156,8 @@ test('logs of replaced replicas and of earlier runs are sent when they are asked
     console.log(isFirst ? 'crashes' : 'runs now');
     if (isFirst) process.exit(1);
     ${forever}`;
+  leader.desire();
+  await leader.status('a', { reason: 'STOPPED' });
   leader.desire(assigned('b', script(again), 4));
   await leader.status('b', { state: 'running', restarts: 1 });
   open(leader, { streamId: 1, assignmentId: 'b', follow: true });

@@ -67,6 +67,8 @@ test('an earlier version starts again without a build, also while no peer has it
   leader.desire(assigned('two', program({ source: two, build })));
   await leader.status('two', { state: 'running' });
   peer.close();
+  leader.desire();
+  await leader.status('two', { reason: 'STOPPED' });
   leader.desire(assigned('again', program({ source: one, build })));
   await leader.status('again', { state: 'running' });
   expect(logOf(agent.dataDir, 'again')).toBe('');
