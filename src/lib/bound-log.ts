@@ -6,28 +6,26 @@ const pieceBytes = 1024 ** 2;
 
 /**
  * Moves the text of `file` to `file.1`, in place of what is there, once it has more than `bytesMax`. The process must append to the file.
- * Lines that it writes within the last microseconds of the move can be lost.
+ * Lines that it writes between the last read and the truncation are lost.
  */
 export function boundLog(file: string, bytesMax: number): void {
   if (!existsSync(file) || statSync(file).size <= bytesMax) return;
   const log = openSync(file, 'r+');
+  let moved: number | undefined;
   try {
-    copy(log, `${file}.1`);
+    moved = openSync(`${file}.1`, 'w', 0o600);
+    copy(log, moved);
   } catch {
     // A full disk has no room for a copy, and even less for a log that grows.
   }
-  ftruncateSync(log);
+  ftruncateSync(log); // Right after the last read: closing the copy can take long.
   closeSync(log);
+  if (moved !== undefined) closeSync(moved);
 }
 
 /** Up to the end as it is after the last piece. */
-function copy(from: number, path: string): void {
-  const to = openSync(path, 'w', 0o600);
-  try {
-    const piece = Buffer.allocUnsafe(pieceBytes);
-    for (let size = readSync(from, piece); size > 0; size = readSync(from, piece))
-      writeSync(to, piece, 0, size);
-  } finally {
-    closeSync(to);
-  }
+function copy(from: number, to: number): void {
+  const piece = Buffer.allocUnsafe(pieceBytes);
+  for (let size = readSync(from, piece); size > 0; size = readSync(from, piece))
+    writeSync(to, piece, 0, size);
 }

@@ -9,12 +9,14 @@ import { tempDirectory } from '../storage/temp-directory.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-/** Writes 17 MiB, and then line after line. */
+/** Writes 17 MiB and a line. Further lines wait for the file `go`: one that is written during the move may be lost. */
 const talkative = `
-import { writeSync } from 'node:fs';
+import { existsSync, writeSync } from 'node:fs';
 for (let i = 0; i < 17; i += 1) writeSync(1, ('x'.repeat(1023) + '\\n').repeat(1024));
 let number = 0;
-setInterval(() => writeSync(1, 'line ' + number++ + '\\n'), 5);
+const write = () => writeSync(1, 'line ' + number++ + '\\n');
+write();
+setInterval(() => existsSync(new URL('go', import.meta.url)) && write(), 5);
 process.on('message', () => process.exit(0));
 `;
 
@@ -32,6 +34,7 @@ test('logs stay bounded while the box runs', async () => {
   vi.advanceTimersByTime(10_000);
   expect(statSync(`${log}.1`).size).toBeGreaterThan(17 * 1024 ** 2);
   expect(statSync(log).size).toBeLessThan(1024 ** 2);
+  writeFileSync(join(folder, 'go'), '');
   await until('it writes on', () => lines(log).length > 10);
   process.emit('SIGHUP');
   await ended;
