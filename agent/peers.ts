@@ -7,7 +7,7 @@
 // B3. With a leader that does not answer here, the agent speaks through a peer that still names it.
 // B4. Without credentials, a peer on another machine is spoken to only if that is asked for.
 // B5. While no peer answers, addresses at which peers were found by other means (src/discovery) are tried before the others.
-// B6. Only a leader makes the agent forget a peer. Others add to what it knows: one that was removed, or lost its disk, names old members.
+// B6. Only a leader makes the agent forget a peer. A redirect only adds addresses: a removed or wiped peer names old members.
 
 import { join } from 'node:path';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
@@ -171,7 +171,7 @@ export class PeerBook {
     this.#isWelcome = true;
   }
 
-  /** These replace the peers that it knows, except the configured ones. */
+  /** Replaces the known peers with `peers`, and saves them. The configured ones stay. */
   learn(peers: readonly string[]): void {
     const urls = this.#known(peers);
     if (urls.join(' ') === this.#urls.join(' ')) return;
