@@ -12,6 +12,7 @@ import type { Records } from './records.ts';
 import type { Handle, StartOptions } from './runtime.ts';
 import type { Runtimes } from './runtimes.ts';
 import type { Sources } from './sources/sources.ts';
+import type { Waits } from './waits.ts';
 import { writeFiles } from './workload-files.ts';
 
 type Ports = Readonly<Record<string, number>>;
@@ -42,17 +43,22 @@ export type Launched =
 
 export class Launcher {
   readonly #options: LauncherOptions;
+  readonly #waits: Waits;
 
-  constructor(options: LauncherOptions) {
+  constructor(options: LauncherOptions, waits: Waits) {
     this.#options = options;
+    this.#waits = waits;
   }
 
   /** Comes before `launch`, and may take minutes: its secrets and addresses may change meanwhile. Answers why it cannot start. */
   async prepare({ assigned }: Replica, isWanted: () => boolean): Promise<Failed | undefined> {
-    const problem = await this.#options.sources.prepare(assigned, isWanted);
+    const { sources, runtimes } = this.#options;
+    const { assignmentId, workload } = assigned;
+    const problem = await this.#waits.during(assignmentId, 'its files', sources.prepare(assigned, isWanted));
     if (!isWanted()) return unwanted();
     if (problem !== undefined) return failed('SOURCE_FAILED', problem);
-    const missing = await this.#options.runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted);
+    const image = runtimes[workload.runtime].obtain?.(assigned, isWanted);
+    const missing = image && (await this.#waits.during(assignmentId, 'its image', image));
     if (!isWanted()) return unwanted();
     return missing === undefined ? undefined : failed('IMAGE_FAILED', missing);
   }
@@ -80,7 +86,8 @@ export class Launcher {
       if (problem !== undefined) return failed('FILE_FAILED', problem);
       const { ports } = reserved;
       if (!records.hasStarted(assignmentId)) {
-        const obstacle = await hooks.beforeStart({ assigned, ports }, request.isWanted);
+        const hook = hooks.beforeStart({ assigned, ports }, request.isWanted);
+        const obstacle = await this.#waits.during(assignmentId, 'its hook beforeStart', hook);
         if (!request.isWanted()) return unwanted();
         if (obstacle !== undefined) return failed('HOOK_FAILED', obstacle);
       }

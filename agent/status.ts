@@ -68,6 +68,13 @@ export function withIsolation(status: Status, { assigned }: Replica, desired: As
   return { ...status, reason: 'ISOLATED' satisfies ReplicaReason };
 }
 
+/** `wait`: what holds up its launch (waits.ts). */
+export function withWait(status: Status, wait: string | undefined): Status {
+  return wait === undefined
+    ? status
+    : { ...status, reason: 'WAITING' satisfies ReplicaReason, message: wait };
+}
+
 /** For a peer that does not take `ready`. */
 export function withoutReadiness({ ready: _ready, ...status }: Status): Status {
   return status;

@@ -30,8 +30,9 @@ import type { Lease } from './lease.ts';
 import { untilReached } from './network/reaching.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { isSameHandle, type Handle, type Runtime } from './runtime.ts';
-import { statusOf, type Status, withIsolation } from './status.ts';
+import { statusOf, type Status, withIsolation, withWait } from './status.ts';
 import type { AgentTiming } from './timing.ts';
+import { Waits } from './waits.ts';
 
 const lastLinesMax = 10;
 /**
@@ -100,13 +101,16 @@ export class Supervisor {
   readonly #launcher: Launcher;
   readonly #units = new Map<string, Unit>();
   readonly #checks: HealthChecks;
+  readonly #waits: Waits;
   /** V3, V4. */
   readonly #gate = new LaunchGate({
     units: this.#units,
     launch: (unit) => void this.#launch(unit),
     onWait: ({ replica }, leftover) => {
-      const note = `this replica waits until ${leftover.replica.assigned.assignmentId} has stopped`;
-      this.#options.logs.note(replica.assigned.assignmentId, note);
+      const { assignmentId } = replica.assigned;
+      const old = leftover.replica.assigned.assignmentId;
+      this.#options.logs.note(assignmentId, `this replica waits until ${old} has stopped`);
+      this.#waits.begin(assignmentId, `the old replica ${old} to stop`);
     },
   });
   readonly #timers: NodeJS.Timeout[] = [];
@@ -114,7 +118,14 @@ export class Supervisor {
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#launcher = new Launcher(options);
+    this.#waits = new Waits({
+      afterMs: options.timing.reportWaitMs,
+      onChange: (assignmentId) => {
+        const unit = this.#units.get(assignmentId);
+        if (unit !== undefined) this.#report(unit);
+      },
+    });
+    this.#launcher = new Launcher(options, this.#waits);
     this.#checks = new HealthChecks({
       files: options.healthFiles,
       clock: systemClock,
@@ -254,6 +265,7 @@ export class Supervisor {
       clearTimeout(unit.timeout);
     }
     this.#checks.close();
+    this.#waits.close();
   }
 
   async #restore(record: ReplicaRecord, assigned: Assigned | undefined): Promise<void> {
@@ -386,13 +398,16 @@ export class Supervisor {
   }
 
   async #launch(unit: Unit): Promise<void> {
+    const { assignmentId } = unit.replica.assigned;
     const isWanted = (): boolean => this.#phase !== 'closed' && unit.replica.wanted === 'running';
+    this.#waits.end(assignmentId); // The gate has let it pass.
     if (hasOwnFiles(unit.replica.assigned.workload)) {
       const obstacle = await this.#launcher.prepare(unit.replica, isWanted);
       if (obstacle !== undefined) return this.#input(unit, { ...obstacle, kind: 'launchFailed' });
     }
     if (unit.replica.assigned.urls !== undefined) {
-      await untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
+      const reached = untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
+      await this.#waits.during(assignmentId, 'the proxy of its node', reached);
     }
     const { replica, ports } = unit;
     const launched = await this.#launcher.launch({
@@ -412,7 +427,7 @@ export class Supervisor {
     unit.adopted = false;
     unit.ports = launched.ports;
     const { process, startedAt } = launched;
-    this.#options.log({ assignment: replica.assigned.assignmentId, pid: process.pid }, 'replica started');
+    this.#options.log({ assignment: assignmentId, pid: process.pid }, 'replica started');
     this.#guard(unit, process);
     this.#input(unit, { kind: 'launched', process, startedAt });
   }
@@ -608,9 +623,14 @@ export class Supervisor {
 
   #report(unit: Unit): void {
     const { replica, ports } = unit;
-    const health = this.#checks.reportOf(replica.assigned.assignmentId);
-    const status = statusOf(replica, ports, this.#options.nextSequence(), health);
-    unit.status = withIsolation(status, replica, unit.desired);
+    const { assignmentId } = replica.assigned;
+    const status = statusOf(
+      replica,
+      ports,
+      this.#options.nextSequence(),
+      this.#checks.reportOf(assignmentId),
+    );
+    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.of(assignmentId));
     this.#options.onStatus(unit.status);
   }
 

@@ -18,6 +18,8 @@ export interface AgentTiming extends ReplicaTiming {
    * replicas may run elsewhere by now; but a machine that comes back without any peer must serve again, too.
    */
   readonly launchHoldMs: number;
+  /** How long a replica waits for something before its status says so, in milliseconds. */
+  readonly reportWaitMs: number;
   /** See lease.ts: after the leader heard the node last, when its lease is over, and when guards kill. */
   readonly lease: { readonly overMs: number; readonly killMs: number };
   /** Between two tries to save what the node shall run, in milliseconds. */
@@ -39,6 +41,7 @@ export const defaultTiming: AgentTiming = {
   stoppingPollMs: 50,
   drainMs: 2_500,
   launchHoldMs: 15_000,
+  reportWaitMs: 2_000,
   lease: { overMs: limits.leaseMs, killMs: limits.leaseKillMs },
   saveRetryMs: 1_000,
   logPollMs: 200,

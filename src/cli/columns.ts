@@ -17,7 +17,7 @@ import type {
   Setting,
   Token,
 } from '../protocol/objects.ts';
-import { shownState } from '../protocol/replica.ts';
+import { isWaiting, shownState } from '../protocol/replica.ts';
 import type { ServiceOf } from '../protocol/route-state.ts';
 import { sleepingReason } from '../protocol/sleep.ts';
 import type { Tone } from './colour.ts';
@@ -155,7 +155,7 @@ const assignmentColumns = (nowMs: () => number): readonly Column<Assignment>[] =
   {
     title: 'REASON',
     cell: (one) => one.status.reason ?? '',
-    tone: (one) => (one.status.state === 'exited' ? undefined : 'bad'),
+    tone: (one) => toneOfReason(one.status),
     isCut: true,
   },
 ];
@@ -285,6 +285,9 @@ const tones: Readonly<Record<string, Tone>> = {
 
 /** Of the state that something is in. */
 export const toneOf = (state: string): Tone | undefined => tones[state];
+
+export const toneOfReason = (status: Assignment['status']): Tone | undefined =>
+  status.state === 'exited' || isWaiting(status) ? undefined : 'bad';
 
 /** `http=20412,admin=20413`, in the order of names. */
 export const renderPorts = (ports: Readonly<Record<string, number>>): string => renderPairs(ports);

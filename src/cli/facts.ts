@@ -23,7 +23,7 @@ import type { ServiceOf } from '../protocol/route-state.ts';
 import { runtimesText, runtimeText } from '../protocol/runtime-versions.ts';
 import { everyNodeText, limitsText, requestsOf } from '../protocol/service-text.ts';
 import type { Tone } from './colour.ts';
-import { renderLabels, renderPorts, toneOf } from './columns.ts';
+import { renderLabels, renderPorts, toneOf, toneOfReason } from './columns.ts';
 import { gpuModels } from './gpu-text.ts';
 import { runTones } from './job-columns.ts';
 import { objectName } from './kinds.ts';
@@ -211,7 +211,7 @@ function assignmentFacts(assignment: Assignment): readonly Fact[] {
     { title: 'Node', value: spec.node },
     { title: 'State', value: `${state} (${spec.desired} is asked)`, tone: toneOf(state) },
     { title: 'Ready', value: status.readySince === undefined ? '' : `since ${status.readySince}` },
-    { title: 'Reason', value: status.reason ?? '', tone: status.state === 'exited' ? undefined : 'bad' },
+    { title: 'Reason', value: status.reason ?? '', tone: toneOfReason(status) },
     { title: 'Message', value: messageOfReplica(assignment) },
     { title: 'Pid', value: String(status.pid ?? '') },
     { title: 'Started', value: status.startedAt ?? '' },

@@ -4,6 +4,7 @@ import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
 import type { Job } from '../protocol/objects.ts';
 import { isRevert, stoppedReason } from '../protocol/progress.ts';
+import { isWaiting } from '../protocol/replica.ts';
 import { sleepingReason } from '../protocol/sleep.ts';
 import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../protocol/why.ts';
 import { type JobWhy, whyJob } from '../protocol/why-job.ts';
@@ -135,7 +136,7 @@ function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
       : renderTable(conditionColumns(nowMs), why.conditions, style) + wordsOfReverted(why.conditions),
     why.replicas.length === 0
       ? ''
-      : renderTable(replicaColumns, why.replicas, style) + lastWords(why.replicas),
+      : renderTable(replicaColumns, why.replicas, style) + waits(why.replicas) + lastWords(why.replicas),
     why.nodes.length === 0
       ? 'There is no node.\n'
       : `${placing}\n${renderTable(verdictColumns(why.nodes, style.isWide), why.nodes, style)}${remedies(why.nodes)}`,
@@ -194,8 +195,18 @@ const replicaColumns: readonly Column<ReplicaState>[] = [
   { title: 'STATE', cell: (one) => one.state, tone: (one) => (one.state === 'failed' ? 'bad' : undefined) },
   { title: 'RESTARTS', cell: (one) => String(one.restarts), leaves: 2 },
   { title: 'REASON', cell: (one) => one.reason },
-  { title: 'LAST FAILURE', cell: (one) => one.message.split('\n')[0] ?? '', isCut: true },
+  {
+    title: 'LAST FAILURE',
+    cell: (one) => (isWaiting(one) ? '' : (one.message.split('\n')[0] ?? '')),
+    isCut: true,
+  },
 ];
+
+const waits = (replicas: readonly ReplicaState[]): string =>
+  replicas
+    .filter(isWaiting)
+    .map(({ index, message }) => `  replica ${index}: ${printable(message)}\n`)
+    .join('');
 
 /** The lines that failed replicas wrote last. */
 function lastWords(replicas: readonly ReplicaState[]): string {

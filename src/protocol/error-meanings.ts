@@ -22,7 +22,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   UNAUTHENTICATED: {
     status: 401,
     title: 'Not authenticated',
-    help: 'Send a valid token: `orion login` keeps one for the command line.',
+    help: 'Send a valid token, or to a webhook its secret. `orion login` keeps a token for the command line.',
   },
   FORBIDDEN: {
     status: 403,

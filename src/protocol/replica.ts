@@ -22,6 +22,10 @@ export function isUnknown({ spec, status }: Assignment): boolean {
   return status.state === 'lost' || (status.state === 'failed' && status.reason === 'EXIT_UNKNOWN');
 }
 
+/** Its agent has not started it yet, and its message says what it waits for. */
+export const isWaiting = ({ reason }: Pick<Assignment['status'], 'reason'>): boolean =>
+  reason === ('WAITING' satisfies ReplicaReason);
+
 export type ShownState = Assignment['status']['state'] | 'unknown' | 'unready';
 
 /**
@@ -131,6 +135,8 @@ const replicaReasons = {
   TIMED_OUT: { cause: 'program' },
   /** An attempt of a job was not started, because `startWithinSeconds` had passed. */
   TOO_LATE: { cause: 'request' },
+  /** Its start takes long; the message says what it waits for. */
+  WAITING: { cause: 'request' },
   /** It runs, but does not pass its ready check. */
   NOT_READY: { cause: 'program' },
   /** Another process listens on a port that it needs; the message names that process. */

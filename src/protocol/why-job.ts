@@ -12,6 +12,7 @@ import {
   serviceNameOf,
 } from './jobs.ts';
 import type { Job, Run } from './objects.ts';
+import { isWaiting } from './replica.ts';
 import { judgeNodes, type NodeVerdict, type WhyObjects } from './why.ts';
 
 export interface JobWhy {
@@ -52,7 +53,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const others = active.filter((run) => run !== unplaced);
   const [summary = '', ...details] = [
     ...problems,
-    ...others.slice(0, runsShownMax).map(runText),
+    ...others.slice(0, runsShownMax).map((run) => runText(run, waitOf(run, objects))),
     ...(others.length > runsShownMax ? [`${others.length - runsShownMax} more run(s) are active`] : []),
     ...causes(job),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
@@ -68,7 +69,13 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
 
 const runsShownMax = 3;
 
-function runText({ metadata: { name }, status: { state, reason, message, history } }: Run): string {
+/** What an attempt of the run waits for on its node. */
+const waitOf = ({ metadata }: Run, { assignments }: JobObjects): string | undefined =>
+  assignments.find(({ spec, status }) => spec.workload.run?.name === metadata.name && isWaiting(status))
+    ?.status.message;
+
+function runText({ metadata: { name }, status }: Run, wait?: string): string {
+  const { state, reason, message = wait, history } = status;
   const nodes = new Set(history.filter((one) => one.state === state).map(({ node }) => node));
   const verb =
     reason === 'UNPLACED'

@@ -1,6 +1,6 @@
 // Hooks run by an agent whose leader the test plays, with real processes and a server of the test's own.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -15,6 +15,7 @@ import {
   assigned,
   forever,
   gateway,
+  impatient,
   isPidAlive,
   quick,
   script,
@@ -51,6 +52,16 @@ const run = (id: string, actions: HookAction[], fields: object = {}): AgentDown 
 });
 
 const textOf = (file: string): string => (existsSync(file) ? readFileSync(file, 'utf8') : '');
+
+test('a replica says that it waits for beforeStart, until it starts', async () => {
+  const leader = await leaderWithHooks();
+  const path = temporaryDirectory();
+  await agentFor(leader, { timing: impatient });
+  leader.desire(hooked(script(forever, { path }), sh('until [ -e released ]; do sleep 0.02; done')));
+  await leader.status('a', { reason: 'WAITING', message: 'it waits for its hook beforeStart' });
+  writeFileSync(join(path, 'released'), '');
+  expect(await leader.status('a', { state: 'running' })).not.toHaveProperty('reason');
+});
 
 test('beforeStart runs in folder and environment of a new replica; its output is in the log and the event', async () => {
   const leader = await leaderWithHooks();

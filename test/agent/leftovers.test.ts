@@ -4,12 +4,21 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { until } from '../e2e/until.ts';
-import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDirectory } from './rig.ts';
+import {
+  agentFor,
+  assigned,
+  forever,
+  gateway,
+  impatient,
+  isPidAlive,
+  script,
+  temporaryDirectory,
+} from './rig.ts';
 
 /** Runs `old`, which takes SIGTERM and ends only once `release` is called. */
 async function slowToStop() {
   const leader = await gateway();
-  const { dataDir } = await agentFor(leader);
+  const { dataDir } = await agentFor(leader, { timing: impatient });
   const path = temporaryDirectory();
   const source = `process.on('SIGTERM', () => {}); console.log('armed');
     setInterval(() => require('fs').existsSync('released') && process.exit(), 10)`;
@@ -29,15 +38,17 @@ test('a new replica starts after the leftover of its service has ended; other se
   await leader.status('other', { state: 'running' });
   expect(leader.statuses.filter((one) => one.assignmentId === 'new' && one.pid !== undefined)).toEqual([]);
   expect(logOf('new')).toContain('this replica waits until old has stopped');
+  const message = 'it waits for the old replica old to stop';
+  await leader.status('new', { state: 'starting', reason: 'WAITING', message });
   release();
-  await leader.status('new', (status) => status.pid !== undefined);
+  expect(await leader.status('new', (status) => status.pid !== undefined)).not.toHaveProperty('reason');
   expect(isPidAlive(pid)).toBe(false);
 });
 
 test('a replica that waits for a leftover is stopped at once', async () => {
   const { leader, pid } = await slowToStop();
   leader.desire(fresh);
-  await leader.status('new', { state: 'starting' });
+  await leader.status('new', { reason: 'WAITING' });
   leader.desire({ ...fresh, desired: 'stopped' });
   await leader.status('new', { reason: 'STOPPED' });
   expect(leader.statuses.filter((one) => one.assignmentId === 'new' && one.pid !== undefined)).toEqual([]);

@@ -28,6 +28,9 @@ export const quick: Partial<AgentTiming> = {
   logPollMs: 20,
 };
 
+/** With these, an agent reports a wait before a start almost at once. */
+export const impatient: Partial<AgentTiming> = { ...quick, reportWaitMs: 20 };
+
 export function temporaryDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'orion-agent-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));

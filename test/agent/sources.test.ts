@@ -13,6 +13,7 @@ import {
   assigned,
   forever,
   gateway,
+  impatient,
   isPidAlive,
   script,
   temporaryDirectory,
@@ -32,7 +33,7 @@ const versionsIn = (dataDir: string): readonly string[] =>
 
 async function rig() {
   const [leader, peer] = await Promise.all([gateway(), ArchivePeer.open()]);
-  const agent = await agentFor(leader, { peers: [leader.url, peer.url] });
+  const agent = await agentFor(leader, { peers: [leader.url, peer.url], timing: impatient });
   return { leader, peer, agent };
 }
 
@@ -94,6 +95,7 @@ test('a build ends with everything that it started once no replica waits for it'
     'the build runs',
     () => existsSync(pidFile) && Number(readFileSync(pidFile, 'utf8')),
   );
+  await leader.status('a', { state: 'starting', reason: 'WAITING', message: 'it waits for its files' });
   leader.desire();
   await until('it is gone', () => !isPidAlive(pid));
   await until('its files are gone', () => versionsIn(agent.dataDir).length === 0);

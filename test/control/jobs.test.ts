@@ -76,6 +76,15 @@ test('a run waits for an agent that supports jobs, and says so', async () => {
   expect(world.attempts('a-1')).toHaveLength(1);
 });
 
+test('why says what an attempt waits for on its node', async () => {
+  const world = await JobWorld.with({ a: {}, b: {} }, ['n1']);
+  await world.start('a');
+  const message = 'it waits for its image';
+  await world.report('a-1', { state: 'starting', reason: 'WAITING', message, startedAt: undefined });
+  expect(world.why('a')).toMatchObject({ isHealthy: true, summary: `run a-1 is pending on n1: ${message}` });
+  expect(JSON.stringify(world.why('b'))).not.toContain(message);
+});
+
 test('a run on a silent node is unknown and starts no second time; the node returns with its result', async () => {
   const world = await running();
   await world.lose('n1');

@@ -16,7 +16,7 @@ import { runInContainer } from '../../../agent/containers/exec.ts';
 import { LogPositionFile } from '../../../agent/containers/log-position.ts';
 import { bootId, identify } from '../../../agent/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
-import { agentFor, assigned, gateway, script, temporaryDirectory } from '../rig.ts';
+import { agentFor, assigned, gateway, impatient, script, temporaryDirectory } from '../rig.ts';
 import { RuntimeRig } from '../runtime-suite.ts';
 
 const workload = script('', { runtime: 'container', image: 'me/web:3', path: '/', restart: 'never' });
@@ -56,6 +56,20 @@ test('an agent fetches the image of a service before a replica starts, and tells
   await agentFor(leader);
   const { message } = await leader.status('a', { state: 'failed' });
   expect(message).toBe('there is no image me/web:3: check its name and its tag (manifest unknown)');
+});
+
+test('a replica says that it waits for its image', async () => {
+  const { socket } = await play({
+    '/_ping': saying('OK'),
+    '/containers/json': saying([]),
+    '/images/create': (response) => response.flushHeaders(),
+  });
+  process.env['CONTAINER_HOST'] = `unix://${socket}`;
+  const leader = await gateway();
+  leader.desire(assigned('a', workload));
+  await agentFor(leader, { timing: impatient });
+  const { state, message } = await leader.status('a', { reason: 'WAITING' });
+  expect({ state, message }).toEqual({ state: 'starting', message: 'it waits for its image' });
 });
 
 test('a hook that is ended while its container starts is stopped once it runs', async () => {
