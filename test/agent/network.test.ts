@@ -16,7 +16,16 @@ import { urlOfService } from '../../src/protocol/service-address.ts';
 import { until } from '../e2e/until.ts';
 import { freePort } from '../transport/free-port.ts';
 import type { FakeGateway } from './fake-gateway.ts';
-import { agentFor, assigned, gateway, killServices, quick, script, temporaryDirectory } from './rig.ts';
+import {
+  agentFor,
+  assigned,
+  gateway,
+  impatient,
+  killServices,
+  quick,
+  script,
+  temporaryDirectory,
+} from './rig.ts';
 
 const speaker = script(
   "require('net').createServer((one) => one.on('error', () => {}).end(process.env.SAYS)).listen(process.env.PORT)",
@@ -108,6 +117,17 @@ test('a replica starts once it reaches the services on which it depends, at the 
   const agent = await agentFor(leader);
   await leader.status('front-0-2', { state: 'failed', exitCode: 7 });
   await agent.stopAll();
+});
+
+test('a replica says that it waits for the proxy, until that listens', async () => {
+  const leader = await gateway();
+  const port = await freePort();
+  leader.desire({ ...saying('hello'), urls: { db: `tcp://127.0.0.1:${port}` } });
+  await agentFor(leader, { timing: impatient });
+  await leader.status('web-0-1', { reason: 'WAITING', message: 'it waits for the proxy of its node' });
+  const proxy = net.createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  onTestFinished(() => void proxy.close());
+  expect(await leader.status('web-0-1', { state: 'running' })).not.toHaveProperty('reason');
 });
 
 test('after a reboot without any peer, services are reached as before; another proxy follows one that was killed', async () => {
