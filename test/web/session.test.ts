@@ -86,9 +86,8 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     credentials = { ca: started.signer.certificate, token: await tokenFor(cluster, 'ann') };
     client = new OrionClient({ peers: cluster.peerUrls(), ...credentials, deadlineMs: 60_000 });
     home = cluster.peer('peer-1').api.replace('http:', 'https:');
-    const manifest = cluster.manifest('talk', [
-      { name: 'talk', script: talker, replicas, env: { HISTFILE: '' } },
-    ]);
+    const env = { HOME: cluster.folder }; // The shell of the terminal leaves the developer's start-up files and history alone.
+    const manifest = cluster.manifest('talk', [{ name: 'talk', script: talker, replicas, env }]);
     await client.apply(JSON.stringify(manifest), { format: 'json' });
     browser = await launchBrowser();
     await cluster.untilRuns('talk', replicas);
