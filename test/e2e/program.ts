@@ -22,6 +22,12 @@ function findRoot(): string {
   return folder;
 }
 
+/**
+ * Under vitest a program lives for seconds, and V8's optimizing compiler costs more than it saves: about a seventh of the processor time.
+ * Benchmarks, chaos runs and the upgrade test keep it.
+ */
+const nodeFlags = process.env['VITEST'] === undefined ? [] : ['--no-opt'];
+
 const alive = new Set<ChildProcess>();
 process.once('exit', () => {
   for (const child of alive) child.kill('SIGKILL');
@@ -75,7 +81,7 @@ export class Program {
     assert(!this.running, `${this.id} is not running yet`);
     assert(existsSync(this.mainFile), 'the build stands in dist/: run `npm run build` first');
     const log = openSync(this.logFile, 'a');
-    const program = [process.execPath, this.mainFile, ...this.args];
+    const program = [process.execPath, ...nodeFlags, this.mainFile, ...this.args];
     const [command = process.execPath, ...args] = [...this.#prefix, ...program];
     const child = spawn(command, args, {
       // Its agents find containers only where `prefix` says so, never those of this machine.
