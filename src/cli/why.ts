@@ -205,7 +205,7 @@ const replicaColumns: readonly Column<ReplicaState>[] = [
 const waits = (replicas: readonly ReplicaState[]): string =>
   replicas
     .filter(isWaiting)
-    .map(({ index, message }) => `  replica ${index}: ${printable(message)}\n`)
+    .map(({ assignment, message }) => `  ${assignment}: ${printable(message)}\n`)
     .join('');
 
 /** The lines that failed replicas wrote last. */

@@ -17,5 +17,5 @@ test('why says what a replica waits for, and does not call that a failure', asyn
   onTestFinished(() => api.stop());
   const { stdout } = await orion(['why', 'hello-0-17', '--peers', api.url]);
   expect(stdout).toMatch(/^assignment\/hello-0-17: replica 2 is starting \(WAITING\)\n/);
-  expect(stdout).toMatch(/ WAITING +-\n {2}replica 2: it waits for its image\n/);
+  expect(stdout).toMatch(/ WAITING +-\n {2}hello-0-17: it waits for its image\n/);
 });
