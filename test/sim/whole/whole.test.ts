@@ -3,10 +3,11 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { soundWholeParts, type WholeParts } from './machine.ts';
 import { wholeMutants } from './mutants.ts';
+import { wholeRegressionSeeds } from './regressions.ts';
 import { runWhole } from './run.ts';
 import { Situations } from './situations.ts';
 
-const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
+const seeds = [...wholeRegressionSeeds, ...Array.from({ length: 28 }, (_, i) => i + 1)];
 /** Small, for busy machines. */
 const slices = Array.from({ length: 20 }, (_, i) => i);
 /** Within how many seeds each mutant must be found. */
@@ -17,8 +18,8 @@ describe('whole peers under faults', () => {
   let ran = 0;
   let messages = 0;
 
-  test.each(slices)('keep every promise and get well again (slice %i of 40 seeds)', async (slice) => {
-    for (const seed of seeds.filter((seed) => seed % slices.length === slice)) {
+  test.each(slices)('keep every promise and get well again (slice %i of the seeds)', async (slice) => {
+    for (const seed of seeds.filter((_, at) => at % slices.length === slice)) {
       const result = await runWhole(seed);
       expect(result.failure, `seed ${seed}: npm run sim:whole -- --seed ${seed} --verbose`).toBeUndefined();
       situations.merge(result.situations);
