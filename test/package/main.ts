@@ -83,7 +83,7 @@ try {
     program = join(packed.folder, await compileProgram(packed, compiler));
   });
 
-  await check('npm install from git', async () => {
+  const cloning = check('npm install from git', async () => {
     const cloned = new Project(join(folder, 'cloned'), hereFolder);
     await cloned.install(`git+file://${writeRepository()}`);
     await packing;
@@ -95,22 +95,24 @@ try {
     }
     await cloned.run('npx', 'orion', '--help');
   });
-  await packing;
 
-  for (const version of nodeVersions) {
-    const nodeFolder = await installNode(version);
-    if (nodeFolder === undefined) {
-      figures.skipped += 1;
-      continue;
-    }
+  /** One cluster at a time: those that start together would choose the same ports. */
+  let lastCluster: Promise<unknown> = Promise.resolve();
+  const tryOn = async (version: string): Promise<void> => {
+    const [nodeFolder] = await Promise.all([installNode(version), packing]);
+    if (nodeFolder === undefined) return void (figures.skipped += 1);
     await check(`install and run a cluster on Node ${version}`, async () => {
       const project = new Project(join(folder, `on-${version}`), nodeFolder);
-      // Without install scripts: nothing may have to be downloaded or compiled.
-      await project.install('--ignore-scripts', archive);
+      // Without install scripts: nothing may have to be downloaded or compiled. The first check has just asked the registry.
+      await project.install('--ignore-scripts', '--prefer-offline', archive);
       cpSync(program, join(project.folder, 'program.js'));
-      await tryCluster(project, 'program.js');
+      const tried = lastCluster.then(() => tryCluster(project, 'program.js'));
+      lastCluster = tried.catch(() => undefined);
+      await tried;
     });
-  }
+  };
+
+  await Promise.all([cloning, ...nodeVersions.map(tryOn)]);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
