@@ -71,6 +71,8 @@ export class Launcher {
     readonly replica: Replica;
     readonly held: Ports;
     readonly isWanted: () => boolean;
+    /** The process is started right after this. */
+    readonly onStart: () => void;
     readonly onExit: StartOptions['onExit'];
   }): Promise<Launched> {
     const { runtimes, logs, records, hooks } = this.#options;
@@ -97,6 +99,7 @@ export class Launcher {
       runtime.prepare(assigned);
       records.save({ format: 1, replica, ports }); // Before the start: no process is ever without a record.
       logs.poll(assignmentId); // Lines of earlier runs are known by their time.
+      request.onStart();
       const startedAt = new Date().toISOString();
       const started = await runtime.start({ assigned, ports, onExit });
       if (started.kind === 'failed') return failed('SPAWN_FAILED', started.message);

@@ -139,13 +139,13 @@ export class ProcessRuntime implements Runtime {
     return `it used ${mebibytes(exact)} of memory, and its limit is ${mebibytes(limit)}`;
   }
 
-  guard({ assignmentId }: Assigned, handle: Handle): void {
+  guard({ assignmentId }: Assigned, handle: Handle | undefined): void {
     const { agentId, leaseFile } = this.#options;
     startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId });
   }
 
-  endGuard({ assignmentId }: Assigned): void {
-    endGuard(this.#options.leaseFile, assignmentId);
+  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
+    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
   }
 
   isGone({ assignmentId }: Assigned, handle: Handle): boolean {

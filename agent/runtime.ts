@@ -163,10 +163,13 @@ export interface Runtime {
   measure(assigned: Assigned, handle: Handle): Measured | undefined;
   /** Why a start that uses `memory` bytes may not go on: it is past its limit. Undefined: it may. */
   outOfMemory(assigned: Assigned, memory: number): string | undefined;
-  /** Ends the start when the lease of the node is over (lease.ts), also while no agent runs. Called again by each agent. */
-  guard(assigned: Assigned, handle: Handle): void;
+  /**
+   * Ends the start when the lease of the node is over (lease.ts), also while no agent runs. Called before the start without a handle, after
+   * it with one, and again by each agent.
+   */
+  guard(assigned: Assigned, handle: Handle | undefined): void;
   /** The start may go on without a lease from now on. */
-  endGuard(assigned: Assigned): void;
+  endGuard(assigned: Assigned, handle: Handle | undefined): void;
   /** True when nothing of the start is left, and `endOf` knows all that it will know. */
   isGone(assigned: Assigned, handle: Handle): boolean;
   /** How the last start ended; undefined if nothing recorded it. */

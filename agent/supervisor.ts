@@ -336,6 +336,7 @@ export class Supervisor {
     if (replica.phase.kind !== before.phase.kind) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
+      if (before.phase.kind === 'launching') this.#endGuardOfFailedStart(unit);
     }
     this.#checkWhileLive(unit);
     // V1: the record of a launch is written with its ports, and follows that of an end at once if nothing is waited for. An agent that
@@ -414,6 +415,7 @@ export class Supervisor {
       replica,
       held: ports,
       isWanted,
+      onStart: () => this.#guard(unit, undefined),
       onExit: (process) => {
         // The runtime lost its watcher, but the process lives: the supervisor polls it from now on.
         if (this.#runtimeOf(unit).isAlive(process)) unit.adopted = true;
@@ -432,12 +434,18 @@ export class Supervisor {
     this.#input(unit, { kind: 'launched', process, startedAt });
   }
 
-  /** V6. */
-  #guard(unit: Unit, process: Handle): void {
+  /** V6. Without `process`: of the one that is about to be started. */
+  #guard(unit: Unit, process: Handle | undefined): void {
     const { assigned } = unit.replica;
     if (assigned.onIsolation !== 'stop') return;
     this.#options.lease.publish();
     this.#runtimeOf(unit).guard(assigned, process);
+  }
+
+  #endGuardOfFailedStart(unit: Unit): void {
+    const { assigned, phase } = unit.replica;
+    if (assigned.onIsolation !== 'stop' || processOf(phase) !== undefined) return;
+    this.#runtimeOf(unit).endGuard(assigned, undefined);
   }
 
   #wakeAfter(unit: Unit, delayMs: number): void {
@@ -480,9 +488,8 @@ export class Supervisor {
     unit.replica = { ...before, assigned: { ...rest, ...(onIsolation !== undefined && { onIsolation }) } };
     this.#saveOrTell(unit, before);
     const live = processOf(unit.replica.phase);
-    if (live === undefined) return;
-    if (onIsolation === undefined) this.#runtimeOf(unit).endGuard(unit.replica.assigned);
-    else this.#guard(unit, live.process);
+    if (onIsolation === undefined) this.#runtimeOf(unit).endGuard(unit.replica.assigned, live?.process);
+    else if (live !== undefined) this.#guard(unit, live.process);
   }
 
   #onHealth(assignmentId: string): void {

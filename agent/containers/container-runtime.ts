@@ -148,7 +148,7 @@ export class ContainerRuntime implements Runtime {
   /** The kernel keeps containers within their limits. */
   outOfMemory(): undefined {}
 
-  guard(assigned: Assigned, handle: Handle): void {
+  guard(assigned: Assigned, handle: Handle | undefined): void {
     const { assignmentId } = assigned;
     const { agentId, leaseFile } = this.#options;
     const container = this.#containerOf(assigned);
@@ -157,8 +157,8 @@ export class ContainerRuntime implements Runtime {
     startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId, killer });
   }
 
-  endGuard({ assignmentId }: Assigned): void {
-    endGuard(this.#options.leaseFile, assignmentId);
+  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
+    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
   }
 
   isGone(assigned: Assigned, handle: Handle): boolean {

@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { startGuard } from '../../agent/guard.ts';
+import { endGuard, type Guarded, guardFileOf, startGuard } from '../../agent/guard.ts';
 import { bootSeconds, Lease } from '../../agent/lease.ts';
-import { identify } from '../../agent/process-table.ts';
+import { identify, markOf } from '../../agent/process-table.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import { until } from '../e2e/until.ts';
@@ -16,7 +16,7 @@ import {
   forever,
   gateway,
   isPidAlive,
-  killServices,
+  leaseFileOf,
   quick,
   script,
   temporaryDirectory,
@@ -31,9 +31,6 @@ test('it stops when the node loses contact, others run on, and both run once the
   await agentFor(leader, { timing: { ...quick, lease } });
   const { pid: single = 0 } = await leader.status('single', { state: 'running' });
   const { pid: other = 0 } = await leader.status('other', { state: 'running' });
-  for (const agentId of leader.agentIds) {
-    onTestFinished(() => rmSync(new Lease(agentId, lease, () => {}).file, { force: true }));
-  }
   leader.greet = (socket) => socket.close();
   leader.drop();
   await until('it is stopped', () => !isPidAlive(single));
@@ -55,7 +52,6 @@ test('it is reported as isolated while it may start again, and as stopped once t
   leader.desire({ ...once('single'), desired: 'stopped' });
   await leader.status('single', { state: 'exited', reason: 'STOPPED' });
   expect(leader.statuses.at(-1)).toMatchObject({ assignmentId: 'single', reason: 'STOPPED' });
-  for (const agentId of leader.agentIds) rmSync(new Lease(agentId, lease, () => {}).file, { force: true });
 });
 
 test('a changed `onIsolation` applies to the process that runs', async () => {
@@ -65,11 +61,12 @@ test('a changed `onIsolation` applies to the process that runs', async () => {
   await agentFor(leader, { timing: { ...quick, lease } });
   const { pid: former = 0 } = await leader.status('former', { state: 'running' });
   const { pid: later = 0 } = await leader.status('later', { state: 'running' });
-  const [file] = [...leader.agentIds].map((agentId) => new Lease(agentId, lease, () => {}).file);
-  onTestFinished(() => rmSync(file ?? '', { force: true }));
-  await until('the guard runs', () => existsSync(`${file}-former`));
+  const [leaseFile = ''] = [...leader.agentIds].map(leaseFileOf);
+  const isGuarded = (assignmentId: string, pid: number): boolean =>
+    existsSync(guardFileOf({ leaseFile, assignmentId, process: present(identify(pid), 'it runs') }));
+  await until('the guard runs', () => isGuarded('former', former));
   leader.desire(free, { ...assigned('later', script(forever), 1), onIsolation: 'stop' });
-  await until('another one is guarded', () => existsSync(`${file}-later`) && !existsSync(`${file}-former`));
+  await until('another one is guarded', () => isGuarded('later', later) && !isGuarded('former', former));
   leader.greet = (socket) => socket.close();
   leader.drop();
   await until('it is stopped', () => !isPidAlive(later));
@@ -93,28 +90,75 @@ test('it runs on while an agent is restarted, and its replacement knows its fenc
     () => leader.hellos.length === 2 && leader.statuses.at(-1),
   );
   expect(leader.statuses.at(-1)).toMatchObject({ assignmentId: 'single', state: 'running', pid });
-  for (const agentId of leader.agentIds) rmSync(new Lease(agentId, lease, () => {}).file, { force: true });
-  killServices(leader);
 });
 
-test('without any agent, the guard kills the replica when the lease is over, and ends with it', async () => {
+/** Guards without an agent, with a lease that lasts until `endLease`. */
+function guardRig() {
   const leaseFile = join(temporaryDirectory(), 'lease');
   const end = (inSeconds: number): void =>
     writeFileSync(leaseFile, `${Math.round((bootSeconds() + inSeconds) * 100)}\n`);
   end(1_000);
-  const child = spawn('sleep', ['1000'], { stdio: 'ignore' });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  const ended = new Promise((resolve) => child.once('exit', (_code, signal) => resolve(signal)));
-  const process = present(identify(child.pid ?? 0), 'it runs');
-  startGuard({ process, leaseFile, mark: 4_711, assignmentId: 'a' });
-  const own = `${leaseFile}-a`;
-  const guard = await until('the guard runs', () => existsSync(own) && readFileSync(own, 'utf8').trim());
-  startGuard({ process, leaseFile, mark: 4_711, assignmentId: 'a' });
-  await until('another guard took its place', () => !isPidAlive(Number(guard)));
-  expect(isPidAlive(process.pid)).toBe(true);
-  end(-1);
+  const replica = { leaseFile, assignmentId: 'a', mark: markOf(leaseFile, 'a') };
+  const run = () => {
+    const marked = `ulimit -S -w ${replica.mark} || ulimit -S -x ${replica.mark}; exec sleep 1000`;
+    const child = spawn('/bin/sh', ['-c', marked], { stdio: 'ignore' });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const ended = new Promise((resolve) => child.once('exit', (_code, signal) => resolve(signal)));
+    return { child, ended, guarded: { ...replica, process: present(identify(child.pid ?? 0), 'it runs') } };
+  };
+  return { starting: { ...replica, process: undefined }, run, endLease: () => end(-1) };
+}
+
+/** The pid of the guard of a process, once that runs. */
+const guardOf = (guarded: Guarded): Promise<number> =>
+  until('the guard runs', () => Number(readFileSync(guardFileOf(guarded), 'utf8')) || false);
+
+test('without any agent, the guard kills the replica when the lease is over, and ends with it', async () => {
+  const { run, endLease } = guardRig();
+  const { ended, guarded } = run();
+  startGuard(guarded);
+  const guard = await guardOf(guarded);
+  startGuard(guarded);
+  await until('another guard took its place', () => !isPidAlive(guard));
+  expect(isPidAlive(guarded.process.pid)).toBe(true);
+  endLease();
   expect(await ended).toBe('SIGKILL');
-  await until('the guard has ended', () => !existsSync(own));
+  await until('the guard has ended', () => !existsSync(guardFileOf(guarded)));
+});
+
+test('the guard of a crashed process may end after the next one started, which stays guarded', async () => {
+  const { run, endLease } = guardRig();
+  const crashed = run();
+  startGuard(crashed.guarded);
+  const slow = await guardOf(crashed.guarded);
+  process.kill(slow, 'SIGSTOP');
+  crashed.child.kill('SIGKILL');
+  await crashed.ended;
+  const { ended, guarded } = run();
+  startGuard(guarded);
+  await until('it has a guard of its own', async () => (await guardOf(guarded)) !== slow);
+  process.kill(slow, 'SIGCONT');
+  await until('the first guard has ended', () => !isPidAlive(slow));
+  expect(existsSync(guardFileOf(guarded))).toBe(true);
+  endLease();
+  expect(await ended).toBe('SIGKILL');
+});
+
+test('the guard of a start kills a process that no agent has learned of', async () => {
+  const { starting, run, endLease } = guardRig();
+  startGuard(starting);
+  onTestFinished(() => endGuard(starting));
+  const { ended } = run();
+  endLease();
+  expect(await ended).toBe('SIGKILL');
+});
+
+test('the guard of a process replaces that of its start', () => {
+  const { starting, run } = guardRig();
+  startGuard(starting);
+  expect(existsSync(guardFileOf(starting))).toBe(true);
+  startGuard(run().guarded);
+  expect(existsSync(guardFileOf(starting))).toBe(false);
 });
 
 test('a lease that cannot be written is over until it can', () => {

@@ -1,15 +1,16 @@
 // One agent against a gateway that a test plays, with real processes. Everything it started is gone afterwards.
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { EventLoops } from '../../agent/event-loops.ts';
+import { Lease } from '../../agent/lease.ts';
 import { startAgent, type Agent, type AgentOptions } from '../../agent/main.ts';
 import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { findStarted, identify, isAlive } from '../../agent/process-table.ts';
-import type { AgentTiming } from '../../agent/timing.ts';
+import { type AgentTiming, defaultTiming } from '../../agent/timing.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { builtFile } from '../lib/built.ts';
@@ -97,8 +98,14 @@ export function killServices(fake: FakeGateway): void {
     for (const { pid } of findStarted(agentId).values()) kill(pid);
     new EventLoops(agentId, '/nowhere').prune(() => false);
     rmSync(secretDirectory(agentId, '/nowhere'), { recursive: true, force: true });
+    const lease = leaseFileOf(agentId);
+    const withGuards = readdirSync(dirname(lease)).filter((name) => name.startsWith(basename(lease)));
+    for (const name of withGuards) rmSync(join(dirname(lease), name), { force: true });
   }
 }
+
+export const leaseFileOf = (agentId: string): string =>
+  new Lease(agentId, defaultTiming.lease, () => {}).file;
 
 /** False for a zombie, too: nobody may be there to reap what outlived its parent. */
 export function isPidAlive(pid: number): boolean {

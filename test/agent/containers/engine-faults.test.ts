@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -14,9 +14,19 @@ import { ContainerRuntime } from '../../../agent/containers/container-runtime.ts
 import { Engine, EngineGone } from '../../../agent/containers/engine.ts';
 import { runInContainer } from '../../../agent/containers/exec.ts';
 import { LogPositionFile } from '../../../agent/containers/log-position.ts';
+import { guardFileOf } from '../../../agent/guard.ts';
 import { bootId, identify } from '../../../agent/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
-import { agentFor, assigned, gateway, impatient, script, temporaryDirectory } from '../rig.ts';
+import {
+  agentFor,
+  assigned,
+  gateway,
+  impatient,
+  leaseFileOf,
+  quick,
+  script,
+  temporaryDirectory,
+} from '../rig.ts';
 import { RuntimeRig } from '../runtime-suite.ts';
 
 const workload = script('', { runtime: 'container', image: 'me/web:3', path: '/', restart: 'never' });
@@ -70,6 +80,30 @@ test('a replica says that it waits for its image', async () => {
   await agentFor(leader, { timing: impatient });
   const { state, message } = await leader.status('a', { reason: 'WAITING' });
   expect({ state, message }).toEqual({ state: 'starting', message: 'it waits for its image' });
+});
+
+test('a start is guarded before the engine hears of it, and no longer once it has failed', async () => {
+  let onAsked = (_response: ServerResponse): void => {};
+  const asked = new Promise<ServerResponse>((resolve) => (onAsked = resolve));
+  const { socket } = await play({
+    '/_ping': saying('OK'),
+    '/info': saying({}),
+    '/version': saying({}),
+    '/containers/json': saying([]),
+    '/images/': saying({ Id: 'i', Config: {} }),
+    '/containers/create': (response) => onAsked(response),
+  });
+  process.env['CONTAINER_HOST'] = `unix://${socket}`;
+  const leader = await gateway();
+  leader.desire({ ...assigned('a', workload), onIsolation: 'stop' });
+  await agentFor(leader, { timing: { ...quick, lease: { overMs: 600_000, killMs: 600_000 } } });
+  const response = await asked;
+  const [leaseFile = ''] = [...leader.agentIds].map(leaseFileOf);
+  const file = guardFileOf({ leaseFile, assignmentId: 'a', process: undefined });
+  expect(existsSync(file)).toBe(true);
+  response.writeHead(500).end('{"message":"no room"}');
+  await leader.status('a', { state: 'failed' });
+  expect(existsSync(file)).toBe(false);
 });
 
 test('a hook that is ended while its container starts is stopped once it runs', async () => {
