@@ -2,14 +2,22 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { Lease } from '../../agent/lease.ts';
+import { expect, test } from 'vitest';
 import { Records } from '../../agent/records.ts';
 import { newReplica } from '../../agent/replica.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { until } from '../e2e/until.ts';
-import { agentFor, assigned, gateway, isPidAlive, quick, script, temporaryDirectory } from './rig.ts';
+import {
+  agentFor,
+  assigned,
+  gateway,
+  isPidAlive,
+  leaseFileOf,
+  quick,
+  script,
+  temporaryDirectory,
+} from './rig.ts';
 
 const attempt = (id: string, shell: string, run: Partial<NonNullable<Workload['run']>> = {}): Assigned => ({
   ...assigned(
@@ -61,8 +69,7 @@ test('an attempt that was stopped in isolation says so, and does not start again
   const lease = { overMs: 1_000, killMs: 60_000 };
   await agentFor(leader, { timing: { ...quick, lease } });
   const { pid = 0 } = await leader.status('one', { state: 'running' });
-  const [file = ''] = [...leader.agentIds].map((agentId) => new Lease(agentId, lease, () => {}).file);
-  onTestFinished(() => rmSync(file, { force: true }));
+  const [file = ''] = [...leader.agentIds].map(leaseFileOf);
   leader.desire({ ...one, onIsolation: 'stop' });
   await until('the agent has the change', () => existsSync(file));
   leader.greet = (socket) => socket.close();
