@@ -3,7 +3,8 @@
 //
 // G1. One guard for each process: a new one takes the file of that process, and the one before ends. Without that file the guard ends.
 //     No file serves two processes: the guard of a crashed one may still run when the next one starts.
-// G2. It ends with the replica's first process, after it has killed everything that bears the replica's mark (process-table.ts).
+// G2. That guard ends with the replica's first process, after it has killed everything that bears the replica's mark
+//     (process-table.ts).
 // G3. The agent may die before it knows the process. So a guard that goes by the mark alone runs from before the start, until the guard
 //     of the process does.
 // G4. A guard looks at the lease before each kill: with a new lease, the next process may bear the mark already.
@@ -26,7 +27,7 @@ export interface GuardOptions extends Guarded {
   readonly killer?: readonly string[];
 }
 
-const common = `
+const sharedScript = `
 lease=$1 mark=$2 own=$3 end=0
 shift 3
 trap '' HUP INT QUIT TERM USR1 USR2 PIPE
@@ -45,7 +46,7 @@ kill_marked() {
 }
 `;
 
-const ofProcess = `${common}
+const processScript = `${sharedScript}
 pid=$1 start=$2
 shift 2
 echo $$ > "$own"
@@ -61,7 +62,7 @@ rm -f "$own"
 `;
 
 /** An engine may start a container long after the agent died, so this guard searches many times before it gives up. */
-const ofStart = `${common}
+const startScript = `${sharedScript}
 searches=240
 while [ -e "$own" ] && [ "$searches" -gt 0 ]; do
   if is_over; then kill_marked; searches=$((searches - 1)); fi
@@ -74,21 +75,21 @@ export function guardFileOf({ leaseFile, assignmentId, process }: Guarded): stri
   return `${leaseFile}-${assignmentId}${process === undefined ? '' : `@${process.pid}-${process.startTime}`}`;
 }
 
-const endStartGuard = (guarded: Guarded): void =>
+const endGuardOfStart = (guarded: Guarded): void =>
   rmSync(guardFileOf({ ...guarded, process: undefined }), { force: true });
 
 /** G1, G3. */
 export function endGuard(guarded: Guarded): void {
   rmSync(guardFileOf(guarded), { force: true });
-  endStartGuard(guarded);
+  endGuardOfStart(guarded);
 }
 
 export function startGuard(options: GuardOptions): void {
-  const { process: guarded, leaseFile, mark, killer = [] } = options;
+  const { process: identity, leaseFile, mark, killer = [] } = options;
   const file = guardFileOf(options);
-  if (guarded === undefined) writeFileSync(file, '');
-  const script = guarded === undefined ? ofStart : ofProcess;
-  const target = guarded === undefined ? [] : [guarded.pid, guarded.startTime, ...killer];
+  if (identity === undefined) writeFileSync(file, '');
+  const script = identity === undefined ? startScript : processScript;
+  const target = identity === undefined ? [] : [identity.pid, identity.startTime, ...killer];
   const words = [leaseFile, mark, file, ...target].map(String);
   const guard = spawn('/bin/sh', ['-c', script, 'orion-guard', ...words], {
     stdio: 'ignore',
@@ -97,5 +98,5 @@ export function startGuard(options: GuardOptions): void {
   });
   guard.on('error', () => {}); // The agent still stops the replica.
   guard.unref();
-  if (guarded !== undefined && guard.pid !== undefined) endStartGuard(options); // G3
+  if (identity !== undefined && guard.pid !== undefined) endGuardOfStart(options); // G3
 }

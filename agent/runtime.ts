@@ -168,7 +168,7 @@ export interface Runtime {
    * it with one, and again by each agent.
    */
   guard(assigned: Assigned, handle: Handle | undefined): void;
-  /** The start may go on without a lease from now on. */
+  /** Ends the guards of the start, which then needs no lease. `handle`: undefined if it has no process. */
   endGuard(assigned: Assigned, handle: Handle | undefined): void;
   /** True when nothing of the start is left, and `endOf` knows all that it will know. */
   isGone(assigned: Assigned, handle: Handle): boolean;

@@ -68,7 +68,7 @@ export function withIsolation(status: Status, { assigned }: Replica, desired: As
   return { ...status, reason: 'ISOLATED' satisfies ReplicaReason };
 }
 
-/** `wait`: what holds up its launch (waits.ts). */
+/** `wait`: the message of waits.ts, if the launch is held up. */
 export function withWait(status: Status, wait: string | undefined): Status {
   return wait === undefined
     ? status

@@ -637,7 +637,7 @@ export class Supervisor {
       this.#options.nextSequence(),
       this.#checks.reportOf(assignmentId),
     );
-    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.of(assignmentId));
+    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.messageOf(assignmentId));
     this.#options.onStatus(unit.status);
   }
 

@@ -1,9 +1,9 @@
-// What replicas wait for before their start. A wait counts only once it has lasted, since each report of it is a write of the cluster.
+// Tracks the waits of replicas before their start. The agent reports only a wait that lasts, since each report is a write of the cluster.
 
 export interface WaitsOptions {
-  /** From when on a wait counts, in milliseconds. */
+  /** A wait is reported after so long, in milliseconds. */
   readonly afterMs: number;
-  /** The answer of `of` has changed. */
+  /** The message of the replica has changed. */
   readonly onChange: (assignmentId: string) => void;
 }
 
@@ -16,8 +16,7 @@ export class Waits {
     this.#options = options;
   }
 
-  /** A sentence for the status of the replica. */
-  of(assignmentId: string): string | undefined {
+  messageOf(assignmentId: string): string | undefined {
     return this.#lasting.get(assignmentId);
   }
 

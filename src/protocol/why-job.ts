@@ -69,7 +69,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
 
 const runsShownMax = 3;
 
-/** What an attempt of the run waits for on its node. */
+/** The message of an attempt of the run that waits on its node. */
 const waitOf = ({ metadata }: Run, { assignments }: JobObjects): string | undefined =>
   assignments.find(({ spec, status }) => spec.workload.run?.name === metadata.name && isWaiting(status))
     ?.status.message;

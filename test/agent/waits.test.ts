@@ -4,10 +4,10 @@ import { Waits } from '../../agent/waits.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** `told`: what `of` answered at each change. */
+/** `told`: the message at each change. */
 function rig() {
   const told: (string | undefined)[] = [];
-  const waits: Waits = new Waits({ afterMs: 100, onChange: (id) => told.push(waits.of(id)) });
+  const waits: Waits = new Waits({ afterMs: 100, onChange: (id) => told.push(waits.messageOf(id)) });
   return { waits, told };
 }
 
@@ -26,7 +26,7 @@ test('a wait that lasts is reported, and so is its end', () => {
   const { waits, told } = rig();
   waits.begin('a', 'its files');
   vi.advanceTimersByTime(100);
-  expect(waits.of('b')).toBeUndefined();
+  expect(waits.messageOf('b')).toBeUndefined();
   waits.begin('a', 'its image');
   vi.advanceTimersByTime(100);
   waits.end('a');
