@@ -32,8 +32,8 @@ function writing(
 
 test('a replica finds its files whole, for its user alone, before it runs', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const path = temporaryDirectory();
+  await agentFor(leader);
   const elsewhere = temporaryDirectory();
   mkdirSync(join(path, 'conf'));
   const source = `const fs = require('fs');
@@ -104,8 +104,8 @@ test('as much as a node may take arrives in one message', async () => {
 
 test('a file that cannot be written is a typed failure of that replica, mended with the next try', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const path = temporaryDirectory();
+  await agentFor(leader);
   leader.desire(assigned('a', script(forever, { path, files: [file('conf/app', 'x')] })));
   const failed = await leader.status('a', { state: 'failed', reason: 'FILE_FAILED' });
   expect(failed.message).toContain(join(path, 'conf'));

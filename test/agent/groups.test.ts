@@ -9,8 +9,8 @@ import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDire
 
 test('stopping takes the whole group along: a grandchild that ignores SIGTERM is killed after the grace', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   const stubborn = `process.on('SIGTERM', () => {}); require('fs').writeFileSync('pid', String(process.pid)); ${forever}`;
   const parent = `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(stubborn)}]); ${forever}`;
   const workload = script(parent, { path: directory, stop: { signal: 'SIGTERM', graceSeconds: 1 } });
@@ -27,8 +27,8 @@ test('stopping takes the whole group along: a grandchild that ignores SIGTERM is
 
 test('a grandchild has the whole grace to end in order, though its parent is gone at once', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   const orderly = `process.on('SIGTERM', () => setTimeout(() => { require('fs').writeFileSync('saved', ''); process.exit() }, 300));
     require('fs').writeFileSync('up', ''); ${forever}`;
   const parent = `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(orderly)}]); ${forever}`;

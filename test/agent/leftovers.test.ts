@@ -18,8 +18,8 @@ import {
 /** Runs `old`, which takes SIGTERM and ends only once `release` is called. */
 async function slowToStop() {
   const leader = await gateway();
-  const { dataDir } = await agentFor(leader, { timing: impatient });
   const path = temporaryDirectory();
+  const { dataDir } = await agentFor(leader, { timing: impatient });
   const source = `process.on('SIGTERM', () => {}); console.log('armed');
     setInterval(() => require('fs').existsSync('released') && process.exit(), 10)`;
   leader.desire(assigned('old', script(source, { path, stop: { signal: 'SIGTERM', graceSeconds: 600 } })));

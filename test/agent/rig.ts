@@ -32,6 +32,7 @@ export const quick: Partial<AgentTiming> = {
 /** With these, an agent reports a wait before a start almost at once. */
 export const impatient: Partial<AgentTiming> = { ...quick, reportWaitMs: 20 };
 
+/** Clean-ups run in reverse order: make a folder that replicas write to before their agent. */
 export function temporaryDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'orion-agent-'));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));

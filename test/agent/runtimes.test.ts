@@ -12,8 +12,8 @@ import { handleOf, RuntimeRig } from './runtime-suite.ts';
 
 test('an entry is run by its runtime, from the directory of the workload', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   mkdirSync(join(directory, 'dist'));
   const source = `require('fs').writeFileSync('ran', JSON.stringify(process.argv.slice(2))); ${forever}`;
   writeFileSync(join(directory, 'dist', '-main.cjs'), source);

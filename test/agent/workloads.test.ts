@@ -120,8 +120,8 @@ test('a command or a directory that does not exist is a typed failure of that re
 
 test('a script whose first line names what is not there is told from one that is not there itself', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const path = temporaryDirectory();
+  await agentFor(leader);
   writeFileSync(join(path, 'run.sh'), '#!/bin/sh\r\nexit 0\r\n', { mode: 0o700 });
   leader.desire(
     assigned('a', script('', { path, command: ['./run.sh'] })),
@@ -135,8 +135,8 @@ test('a script whose first line names what is not there is told from one that is
 
 test('quoted arguments survive byte for byte, and nothing goes through a shell', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   const args = ['two words', '$HOME', '"quoted"', "it's", '*', '', '; exit 1', 'ünï', '\n', '--flag=a b'];
   const source = `require('fs').writeFileSync('args', JSON.stringify(process.argv.slice(1))); ${forever}`;
   const command = [process.execPath, '-e', source, '--', ...args.slice(0, 3)];
@@ -147,8 +147,8 @@ test('quoted arguments survive byte for byte, and nothing goes through a shell',
 
 test('N replicas on one machine have N ports of their own, kept over restarts and told in the environment', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   const source = `const fs = require('fs'); const e = process.env;
     fs.appendFileSync('seen-' + e.ORION_REPLICA_INDEX, JSON.stringify([e.PORT, e.PORT_HTTP, e.PORT_ADMIN_UI]) + '\\n');
     require('http').createServer().listen(Number(e.PORT), '127.0.0.1', () => setTimeout(() => process.exit(1), 150));`;
@@ -189,8 +189,8 @@ test('a fixed port that somebody else listens on is PORT_IN_USE until it is free
 test('a workload gets what orion says of it, its own environment, and nothing of the agent’s beyond a short list', async () => {
   process.env['ORION_TEST_SECRET'] = 'secret';
   const leader = await gateway();
-  await agentFor(leader);
   const directory = temporaryDirectory();
+  await agentFor(leader);
   const source = `require('fs').writeFileSync('env', JSON.stringify(process.env)); ${forever}`;
   const workload = script(source, { path: directory, env: { GREETING: 'a=b c', ORION_NODE_ID: 'forged' } });
   leader.desire(assigned('web-2-x', workload, 2));
@@ -289,8 +289,8 @@ test('the first crash is followed by a start at once, the next one in a row by a
 
 test('a script that this node lacks is a fault of the node, not of the program', async () => {
   const leader = await gateway();
-  await agentFor(leader);
   const path = temporaryDirectory();
+  await agentFor(leader);
   const { command: _command, ...bare } = script('', { path });
   leader.desire(
     assigned('a', { ...bare, runtime: 'node', entry: 'server.js' }),
