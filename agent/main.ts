@@ -51,6 +51,7 @@ import { Supervisor } from './supervisor.ts';
 import { defaultTiming, type AgentTiming } from './timing.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
 import { UsageMeter } from './usage/meter.ts';
+import { resolveUsers, type Users } from './users.ts';
 
 export interface AgentOptions {
   /** URLs of peers; one that answers is enough, it names the others. */
@@ -70,6 +71,10 @@ export interface AgentOptions {
   readonly insecure?: boolean;
   /** Id of a cluster that this agent may move to, whatever it belonged to. */
   readonly acceptCluster?: string;
+  /** Name or uid of the user of workloads; default the agent's. Needs root. */
+  readonly runAs?: string;
+  /** The same for the proxy; `resolveUsers` has the default. */
+  readonly proxyAs?: string;
   /** Where the proxy of this machine serves routes and names; default 80, 443 and 53, or higher ones for a user who may not open these. */
   readonly proxyPorts?: Partial<ProxyPorts>;
   readonly timing?: Partial<AgentTiming>;
@@ -93,21 +98,25 @@ export interface Agent {
  */
 export async function startAgent(options: AgentOptions): Promise<Agent> {
   checkNames(options);
+  const users = resolveUsers(options);
   const directory = openDirectory(resolve(options.dataDir));
   try {
-    return await compose(options, directory);
+    return await compose(options, directory, users);
   } catch (error) {
     directory.release();
     throw error;
   }
 }
 
-async function compose(options: AgentOptions, directory: AgentDirectory): Promise<Agent> {
+async function compose(options: AgentOptions, directory: AgentDirectory, users: Users): Promise<Agent> {
   const { log, nodeId, insecure = false } = options;
   const { agentId, start } = directory.identity;
   const prng = new Prng(randomInt(2 ** 32));
   const timing = { ...defaultTiming, ...options.timing };
   if (!hasProc) log({}, 'no /proc here: what started as an earlier agent died is not found again');
+  if (users.workloads !== undefined && users.proxy === undefined) {
+    log({}, 'the proxy runs as root: create the user orion-proxy, or pass --proxy-as');
+  }
   const credentials = new CredentialFile(directory.path);
   const peers = new PeerBook({
     configured: options.peers,

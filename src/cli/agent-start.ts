@@ -44,6 +44,13 @@ export class AgentStartCommand extends OrionCommand {
   acceptCluster = Option.String('--accept-cluster', {
     description: 'Id of a restored cluster that this agent may join',
   });
+  runAs = Option.String('--run-as', {
+    description: "User of services, builds, hooks and checks; needs root (default: the agent's user)",
+  });
+  proxyAs = Option.String('--proxy-as', {
+    description:
+      "User of the proxy; needs root (default: orion-proxy with --run-as if it exists, else the agent's user)",
+  });
   httpPort = Option.String('--http-port', {
     description: 'Port of routes without TLS (default: 80, or 8080 for users who may not open that)',
   });
@@ -61,6 +68,8 @@ export class AgentStartCommand extends OrionCommand {
       insecure: this.insecure,
       ...(this.address === undefined ? {} : { address: this.address }),
       ...(this.acceptCluster === undefined ? {} : { acceptCluster: this.acceptCluster }),
+      ...(this.runAs === undefined ? {} : { runAs: this.runAs }),
+      ...(this.proxyAs === undefined ? {} : { proxyAs: this.proxyAs }),
       proxyPorts: {
         ...portOf('http', this.httpPort),
         ...portOf('https', this.httpsPort),
