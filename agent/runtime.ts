@@ -153,6 +153,8 @@ export interface Runtime {
   /** Called before the record says that a start is under way, so that `find` can tell whether there was one. Makes `runFileOf`. May throw. */
   prepare(assigned: Assigned): void;
   start(options: StartOptions): Promise<Started>;
+  /** Paths of the image's volumes that it keeps for a replica which was started or found. Absent: it keeps none. */
+  imageVolumesOf?(assigned: Assigned): readonly string[];
   /** What became of a start of an earlier agent. `handle`: from its record, if that has one. */
   find(assigned: Assigned, handle: Handle | undefined): Promise<Found>;
   /** True while the workload's main process lives. */

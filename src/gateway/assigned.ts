@@ -51,7 +51,7 @@ const desiredOf = ({ spec }: Assignment): Assigned['desired'] =>
 
 function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
-  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus } = spec;
+  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, knownData } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -64,5 +64,6 @@ function assigned(assignment: Assignment): Assigned {
     ...(fence !== undefined && { fence }),
     ...(hooks !== undefined && { hooks }),
     ...(gpus !== undefined && { gpus }),
+    ...(knownData !== undefined && { knownData }),
   };
 }

@@ -6,6 +6,7 @@
 // A3. Any message may be lost with its connection: on a new one the agent reports everything again.
 
 import { z } from 'zod';
+import { replicaDataSchema } from './data-schema.ts';
 import { healthSchema } from './health.ts';
 import { hookEndSchema, hookRunSchema, hooksSchema } from './hooks.ts';
 import { logSelectionSchema } from './log-selection.ts';
@@ -151,6 +152,8 @@ export const assignedSchema = z.strictObject({
   gpus: z.array(z.string()).optional(),
   /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
   urls: z.record(z.string(), z.string()).optional(),
+  /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
+  knownData: replicaDataSchema.optional(),
 });
 
 export const agentDownSchema = z.discriminatedUnion('type', [

@@ -30,6 +30,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * containers, static sites, WebAssembly and versions of runtimes. `hardware`: it tells of its machine, and assigns graphics processors.
  * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
  * `jobs`: it runs attempts of jobs, and keeps their logs.
+ * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
  */
 const capabilities = [
   'tolerant',
@@ -48,6 +49,7 @@ const capabilities = [
   'tunnels',
   'logQueries',
   'jobs',
+  'data',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

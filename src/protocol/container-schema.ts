@@ -6,6 +6,12 @@ export const mountSchema = z.strictObject({
   source: z.string().describe('Absolute path on the node.'),
   target: z.string().describe('Absolute path where the program finds it.'),
   readOnly: z.literal(true).optional().describe('The program cannot change it. Absent: it can.'),
+  shared: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Any node will do, as with NFS or scratch space. Absent: a writable mount binds a replica to its node.',
+    ),
 });
 
 export const containerSchema = z.strictObject({

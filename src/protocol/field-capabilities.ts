@@ -16,6 +16,7 @@ const fieldCapabilities = {
   gpus: 'hardware',
   hooks: 'hooks',
   secrets: 'secrets',
+  knownData: 'data',
 } as const satisfies Partial<Record<keyof ServiceSpec | keyof Assigned, Capability>>;
 
 /** Fields of a workload without which a replica would be another program: agents that do not know them are told nothing of it. */
@@ -50,9 +51,15 @@ const capabilities: Readonly<Record<Field, Capability>> = {
 export function takenBy(capabilities: ReadonlySet<Capability>, assigned: Assigned): Assigned {
   const taken = { ...assigned };
   for (const field of outerFields) if (!capabilities.has(fieldCapabilities[field])) delete taken[field];
-  const { limits, ...resources } = assigned.workload.resources;
-  if (limits === undefined || capabilities.has('usage')) return taken;
-  return { ...taken, workload: { ...assigned.workload, resources } };
+  const workload = capabilities.has('data') ? assigned.workload : belowLevel3(assigned.workload);
+  const { limits, ...resources } = workload.resources;
+  if (limits === undefined || capabilities.has('usage')) return { ...taken, workload };
+  return { ...taken, workload: { ...workload, resources } };
+}
+
+function belowLevel3({ level: _level, ...workload }: Workload): Workload {
+  const mounts = workload.mounts?.map(({ shared: _shared, ...mount }) => mount);
+  return mounts === undefined ? workload : { ...workload, mounts };
 }
 
 /** False for a replica that an agent with `capabilities` must not run at all: it would lack its secrets, or run another program. */

@@ -10,7 +10,7 @@
 // Level 1: the first release. docs/operations.md, "Upgrading", lists what needs which level.
 
 /** The highest level that this build supports. */
-export const supportedLevel = 2;
+export const supportedLevel = 3;
 
 /** Of builds that announce none. */
 export const firstLevel = 1;

@@ -110,6 +110,7 @@ export const manifestMountSchema = z.strictObject({
     mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'a folder below /' }),
   ),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
+  shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
 });
 
 export const manifestServiceSchema = z.strictObject({

@@ -284,10 +284,11 @@ function normalisedJob(job: z.infer<typeof manifestJobSchema>): ManifestJob {
   return { name, labels, spec: { ...(Object.fromEntries(shared) as JobSpec), ...storedJobFields(job) } };
 }
 
-const storedMount = ({ source, target, readOnly }: z.infer<typeof manifestMountSchema>): Mount => ({
+const storedMount = ({ source, target, readOnly, shared }: z.infer<typeof manifestMountSchema>): Mount => ({
   source,
   target,
   ...(readOnly === true && { readOnly }),
+  ...(shared === true && { shared }),
 });
 
 /** `fields` without those that are absent, or say what applies anyway; undefined when nothing is left. */

@@ -2,6 +2,7 @@
 // Types are inferred from the schemas, so that they always agree.
 
 import { z } from 'zod';
+import { replicaDataSchema } from './data-schema.ts';
 import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
 import { containerSchema, mountSchema } from './container-schema.ts';
@@ -158,6 +159,13 @@ const secretFileShape = {
 /** What a replica runs: everything an agent needs to start it, the settings that it uses filled in. */
 export const workloadSchema = z.strictObject({
   ...workloadShape,
+  level: z
+    .int()
+    .min(3)
+    .optional()
+    .describe(
+      'Feature level at which its revision or attempt was created, whose defaults apply. Absent: below 3.',
+    ),
   run: workloadRunSchema.optional().describe('Present in the attempts of a job.'),
   usedSecrets: z
     .strictObject({
@@ -402,6 +410,9 @@ export const replicaReportShape = {
   ports: z.record(z.string(), z.int()).describe('Its ports by name.'),
   restarts: z.int().min(0).describe('How often it was started again.'),
   exitCode: z.int().optional().describe('Of its last end.'),
+  data: replicaDataSchema
+    .optional()
+    .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),
   reason: z
     .string()
     .optional()
@@ -445,6 +456,9 @@ const assignmentSchema = z.strictObject({
         .describe('Its node gives it up: its agent stops it, and it does not run a second time.'),
       onIsolation: z.literal('stop').optional().describe('As in its service.'),
       hooks: hooksSchema.optional().describe('What its agent runs before it starts.'),
+      knownData: replicaDataSchema
+        .optional()
+        .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),
       gpus: z
         .array(z.string())
         .min(1)

@@ -69,6 +69,8 @@ export interface RevisionRow {
   readonly reverts?: number;
   /** Its hook `onFailure` was asked for. From level 2 on. */
   readonly isFailureTold?: true;
+  /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. From level 3 on. */
+  readonly level?: number;
 }
 
 /** The active level (level.ts), from 2 on. */

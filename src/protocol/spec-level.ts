@@ -1,6 +1,7 @@
 // The feature level that the fields of a service need (level.ts).
 
 import { type CommandBody, commandLevels } from './command.ts';
+import type { Mount } from './container-schema.ts';
 import { firstLevel } from './level.ts';
 import type { ServiceSpec } from './objects.ts';
 import type { Placement } from './placement-schema.ts';
@@ -42,17 +43,23 @@ const resourcesLevels = { limits: 2 } as const satisfies Partial<
   Record<keyof ServiceSpec['resources'], number>
 >;
 
+const mountLevels = { shared: 3 } as const satisfies Partial<Record<keyof Mount, number>>;
+
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
   Math.max(
     firstLevel,
     ...Object.entries(levels).map(([field, level]) => (Object.hasOwn(part, field) ? level : firstLevel)),
   );
 
+const mountsLevel = ({ mounts = [] }: Pick<ServiceSpec, 'mounts'>): number =>
+  mounts.reduce((level, mount) => Math.max(level, levelIn(mount, mountLevels)), firstLevel);
+
 const specLevel = (spec: ServiceSpec): number =>
   Math.max(
     levelIn(spec, fieldLevels),
     levelIn(spec.placement, placementLevels),
     levelIn(spec.resources, resourcesLevels),
+    mountsLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
   );
 
@@ -64,5 +71,8 @@ export function levelOf(body: CommandBody): number {
   const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)
     ? listsLevel
     : ofKind;
-  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofLists);
+  const ofJobs = body.manifests
+    .flatMap(({ jobs = [] }) => jobs)
+    .reduce((level, { spec }) => Math.max(level, mountsLevel(spec)), ofLists);
+  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofJobs);
 }

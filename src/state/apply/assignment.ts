@@ -24,8 +24,8 @@ import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
+import { currentWorkload } from './revision.ts';
 import { succeed, withdrawn } from './succession.ts';
-import { workloadNow } from './uses.ts';
 
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
   const service = plannedService(overlay, command);
@@ -63,11 +63,8 @@ function markObserved(overlay: Overlay, service: Service): void {
   overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
 }
 
-function placeReplica(
-  overlay: Overlay,
-  { metadata, spec, status }: Service,
-  { index, node, replaces }: NewReplica,
-): Assignment {
+function placeReplica(overlay: Overlay, service: Service, { index, node, replaces }: NewReplica): Assignment {
+  const { metadata, spec, status } = service;
   const assignment: Assignment = {
     kind: 'Assignment',
     metadata: overlay.metadata({
@@ -81,7 +78,7 @@ function placeReplica(
       index,
       node,
       desired: 'running',
-      workload: workloadNow(overlay, spec),
+      workload: currentWorkload(overlay, service),
       ...careOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(replaces !== undefined && { replaces }),

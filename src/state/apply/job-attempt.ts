@@ -91,6 +91,7 @@ function workloadOf(overlay: Overlay, job: Job, run: Run, attempt: number): Work
   const secretEnv = Object.entries(usedSecrets?.env ?? {}).filter(([name]) => !Object.hasOwn(env, name));
   return {
     ...workload,
+    ...(overlay.level >= 3 && { level: overlay.level }),
     ...(usedSecrets !== undefined && { usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) } }),
     args: [...workload.args, ...args],
     env: {

@@ -11,7 +11,7 @@
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
 
 import { limits } from '../../lib/limits.ts';
-import type { Service, ServiceSpec } from '../../protocol/objects.ts';
+import type { Service, ServiceSpec, Workload } from '../../protocol/objects.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
 import { progressingType, resultOf, rollingOut } from '../../protocol/progress.ts';
 import { isAsleep } from '../../protocol/sleep.ts';
@@ -19,10 +19,11 @@ import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
+import { workloadNow } from './uses.ts';
 
 /**
  * Puts `service` as its revision `revision`, which begins here. `repeats`: the earlier one whose workload it runs again. `reverts`: the
- * one whose rollout failed.
+ * one whose rollout failed. `level`: the feature level whose defaults apply.
  */
 export function beginRevision(
   overlay: Overlay,
@@ -31,7 +32,13 @@ export function beginRevision(
     revision,
     repeats,
     reverts,
-  }: { readonly revision: number; readonly repeats?: number; readonly reverts?: number },
+    level = overlay.level,
+  }: {
+    readonly revision: number;
+    readonly repeats?: number;
+    readonly reverts?: number;
+    readonly level?: number;
+  },
 ): void {
   const { metadata } = service;
   const wakes = revision > 1 && isAsleep(service.spec); // R7
@@ -57,6 +64,7 @@ export function beginRevision(
     result: 'progressing',
     ...(repeats !== undefined && { repeats }),
     ...(reverts !== undefined && { reverts }),
+    ...(level >= 3 && { level }),
   });
 }
 
@@ -129,6 +137,12 @@ export function keepResult(overlay: Overlay, service: Service): void {
 /** R2. */
 export function dropRevisions(overlay: Overlay, service: Service): void {
   for (const row of overlay.revisionsOf(service.metadata.name)) overlay.deleteRevision(row);
+}
+
+/** What replicas of the current revision of `service` run. */
+export function currentWorkload(overlay: Overlay, service: Service): Workload {
+  const level = currentOf(overlay, service)?.level;
+  return { ...workloadNow(overlay, service.spec), ...(level !== undefined && { level }) };
 }
 
 /** Absent in a state that was restored from before revisions were kept. */

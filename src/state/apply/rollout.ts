@@ -7,6 +7,7 @@
 
 import { unreachable } from '../../lib/assert.ts';
 import type { CommandResult, RolloutAction } from '../../protocol/command.ts';
+import { firstLevel } from '../../protocol/level.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
 import { revertOf } from '../../protocol/progress.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
@@ -20,9 +21,8 @@ import { changeCare } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { withPublished } from './ports.ts';
-import { beginRevision, currentOf } from './revision.ts';
+import { beginRevision, currentOf, currentWorkload } from './revision.ts';
 import { keepStopped } from './stopping.ts';
-import { workloadNow } from './uses.ts';
 
 export function askOfRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
   const { name, action } = command;
@@ -138,7 +138,12 @@ function revert(
       service.spec,
     ),
   };
-  beginRevision(overlay, before, { revision, repeats: target.repeats ?? target.revision, reverts });
+  beginRevision(overlay, before, {
+    revision,
+    repeats: target.repeats ?? target.revision,
+    reverts,
+    level: target.level ?? firstLevel,
+  });
   const begun = overlay.get('service', service.metadata.name) ?? before;
   const row = currentOf(overlay, begun);
   const said = row === undefined ? [] : [revertOf(row, { isComplete: false, why: message })];
@@ -151,8 +156,9 @@ function revert(
 }
 
 /** L1, L2. */
-function takeOver(overlay: Overlay, { metadata, spec, status }: Service): void {
-  const workload = workloadNow(overlay, spec);
+function takeOver(overlay: Overlay, service: Service): void {
+  const { metadata, spec, status } = service;
+  const workload = currentWorkload(overlay, service);
   const chosen = new Map<number, readonly Assignment[]>();
   for (const row of overlay.assignmentsOfService(metadata.name)) {
     const { serviceUid, index } = row.spec;
