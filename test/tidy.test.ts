@@ -501,6 +501,11 @@ const bans: readonly Ban[] = [
       /(?<![.#\w])(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(get|request)\b.* from 'node:https?'/,
     instead: 'open it by its endpoint (src/lib/endpoint.ts)',
   },
+  {
+    where: (file) => product(file) && file !== 'src/security/key-pairs.ts',
+    pattern: /\bgenerateKey(Pair)?(Sync)?\b/,
+    instead: 'use src/security/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
+  },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },
   {

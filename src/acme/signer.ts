@@ -8,7 +8,8 @@ import type { CommandBody } from '../protocol/command.ts';
 import type { Certificate } from '../protocol/objects.ts';
 import { accountSecret, localAuthoritiesSecret } from '../protocol/own-secrets.ts';
 import type { ChallengeRecords } from '../records/challenge-records.ts';
-import { type Issue, newKeyPair } from '../security/issuing.ts';
+import type { Issue } from '../security/issuing.ts';
+import { newKeyPair } from '../security/key-pairs.ts';
 import type { KeptTexts } from '../security/kept-texts.ts';
 import {
   authorityFor,

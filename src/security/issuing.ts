@@ -1,11 +1,11 @@
 // Certificates of a cluster: its authority, and what that signs for peers and agents. Keys are ECDSA P-256, which browsers take, too.
 
 import { spawn } from 'node:child_process';
-import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { hostNameOf, type Identity } from './identity.ts';
+import { newKeyPair } from './key-pairs.ts';
 
 const dayMs = 86_400_000;
 /** How long a certificate of a peer or an agent is valid. It is renewed when a third of that has passed. */
@@ -49,24 +49,10 @@ export type CertificateOrder =
 /** Answers with PEM. */
 export type Issue = (order: CertificateOrder) => Promise<string>;
 
-/** Both PEM. */
-export interface KeyPair {
-  readonly publicKey: string;
-  readonly privateKey: string;
-}
-
 export interface Authority {
   /** PEM. */
   readonly certificate: string;
   readonly privateKey: string;
-}
-
-export function newKeyPair(): KeyPair {
-  return generateKeyPairSync('ec', {
-    namedCurve: 'P-256',
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-  });
 }
 
 /** A new authority of the cluster with this domain (identity.ts). */

@@ -13,10 +13,10 @@ import {
   type Issue,
   issueElsewhere,
   leafMs,
-  newKeyPair,
   type Permitted,
   validity,
 } from './issuing.ts';
+import { newKeyPair } from './key-pairs.ts';
 import type { KeptTexts } from './kept-texts.ts';
 import { permits } from './name-constraints.ts';
 

@@ -7,12 +7,14 @@ import {
   createPrivateKey,
   createPublicKey,
   diffieHellman,
-  generateKeyPairSync,
   hkdfSync,
   type KeyObject,
   randomBytes,
 } from 'node:crypto';
 import { OrionError } from '../lib/errors.ts';
+import { type BoxKeys, newBoxKeys } from './key-pairs.ts';
+
+export { type BoxKeys, newBoxKeys };
 
 /** Text in base64url: parts with dots between. */
 export type Sealed = string;
@@ -46,25 +48,13 @@ export function unseal(key: Uint8Array, sealed: Sealed, purpose: string): Buffer
   }
 }
 
-/** A pair of keys for {@link sealTo}, each 32 bytes in base64url. */
-export interface BoxKeys {
-  readonly publicKey: string;
-  readonly privateKey: string;
-}
-
-export function newBoxKeys(): BoxKeys {
-  const { privateKey } = generateKeyPairSync('x25519');
-  const { d = '', x = '' } = privateKey.export({ format: 'jwk' });
-  return { publicKey: x, privateKey: d };
-}
-
 /** For the owner of the private key alone. `publicKey`: see {@link BoxKeys}. Throws INVALID for one that is none. */
 export function sealTo(publicKey: string, data: Uint8Array, purpose: string): Sealed {
-  const ephemeral = generateKeyPairSync('x25519');
-  const { x = '' } = ephemeral.publicKey.export({ format: 'jwk' });
+  const ephemeral = newBoxKeys();
+  const x = ephemeral.publicKey;
   let key: Uint8Array;
   try {
-    key = sharedKey(ephemeral.privateKey, publicObject(publicKey), x + publicKey);
+    key = sharedKey(privateObject(ephemeral), publicObject(publicKey), x + publicKey);
   } catch (error) {
     throw new OrionError('INVALID', 'This is no X25519 public key.', { cause: error });
   }

@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { issueHere } from '../../src/security/certificate.ts';
-import { type Authority, newKeyPair } from '../../src/security/issuing.ts';
+import type { Authority } from '../../src/security/issuing.ts';
+import { newKeyPair } from '../../src/security/key-pairs.ts';
 
 export interface PebbleOptions {
   /** Where it asks for answers. */

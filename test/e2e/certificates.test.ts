@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Certificate } from '../../src/protocol/objects.ts';
 import { nameOfRoute } from '../../src/protocol/route-names.ts';
-import { newKeyPair } from '../../src/security/issuing.ts';
+import { newKeyPair } from '../../src/security/key-pairs.ts';
 import { hasKnot, Knot } from '../acme/knot.ts';
 import { hasPebble, Pebble, serverCertificate } from '../acme/pebble.ts';
 import { orion } from '../cli/terminal.ts';

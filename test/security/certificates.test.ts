@@ -5,13 +5,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { issueHere } from '../../src/security/certificate.ts';
 import { type Identity, identityOf, newDomain } from '../../src/security/identity.ts';
-import {
-  type Authority,
-  crossCertificate,
-  issueLeaf,
-  newAuthority,
-  newKeyPair,
-} from '../../src/security/issuing.ts';
+import { type Authority, crossCertificate, issueLeaf, newAuthority } from '../../src/security/issuing.ts';
+import { newKeyPair } from '../../src/security/key-pairs.ts';
 import { domainOf, fingerprintOf, Trust } from '../../src/security/trust.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 

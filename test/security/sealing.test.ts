@@ -1,6 +1,8 @@
-import { randomBytes, sign, verify } from 'node:crypto';
-import { expect, test } from 'vitest';
+import crypto, { KeyObject, randomBytes, sign, verify } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { clusterKeysOf } from '../../src/security/cluster-keys.ts';
+import { newKeyPair } from '../../src/security/key-pairs.ts';
 import {
   type BoxKeys,
   derivedKey,
@@ -53,4 +55,17 @@ test('the keys of a cluster follow from its secret, on each peer the same', () =
   const signature = sign(null, secret, one.token.privateKey);
   expect(verify(null, secret, two.token.publicKey, signature)).toBe(true);
   expect(verify(null, secret, clusterKeysOf(randomBytes(32)).token.publicKey, signature)).toBe(false);
+});
+
+test('generated keys never exist as KeyObjects, whose export can deadlock with the garbage collector', () => {
+  const generate = vi.spyOn(crypto, 'generateKeyPairSync');
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    generate.mockRestore();
+    syncBuiltinESMExports();
+  });
+  newKeyPair();
+  sealTo(newBoxKeys().publicKey, secret, 'db');
+  const generated = generate.mock.results.flatMap(({ value }) => Object.values(value as object) as unknown[]);
+  expect(generated.map((key) => key instanceof KeyObject)).toEqual(Array(6).fill(false));
 });

@@ -4,7 +4,8 @@ import { mkdirSync } from 'node:fs';
 import { issueHere } from '../../src/security/certificate.ts';
 import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
 import { type Identity, newDomain } from '../../src/security/identity.ts';
-import { type Authority, issueLeaf, newAuthority, newKeyPair } from '../../src/security/issuing.ts';
+import { type Authority, issueLeaf, newAuthority } from '../../src/security/issuing.ts';
+import { newKeyPair } from '../../src/security/key-pairs.ts';
 import { newBoxKeys } from '../../src/security/sealing.ts';
 
 export interface TestCluster {
