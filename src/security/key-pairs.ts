@@ -30,12 +30,13 @@ export interface BoxKeys {
 const jwk = { format: 'jwk' } as const;
 
 /** Node's type declarations lack the JWK encoding. */
-const generateJwk = generateKeyPairSync as unknown as (
+type GenerateJwk = (
   type: 'x25519',
   encodings: { readonly publicKeyEncoding: typeof jwk; readonly privateKeyEncoding: typeof jwk },
 ) => { readonly privateKey: { readonly x: string; readonly d: string } };
 
 export function newBoxKeys(): BoxKeys {
-  const { x, d } = generateJwk('x25519', { publicKeyEncoding: jwk, privateKeyEncoding: jwk }).privateKey;
+  const generate = generateKeyPairSync as unknown as GenerateJwk;
+  const { x, d } = generate('x25519', { publicKeyEncoding: jwk, privateKeyEncoding: jwk }).privateKey;
   return { publicKey: x, privateKey: d };
 }
