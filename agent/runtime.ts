@@ -149,7 +149,7 @@ export interface Runtime {
   /** Whether this node has what the runtime needs. */
   isInstalled(): Promise<boolean>;
   /** Brings what a start needs to this node, unless `isWanted` says no meanwhile. Answers why it cannot. Absent: it needs nothing. */
-  obtain?(assigned: Assigned, isWanted: () => boolean): Promise<string | undefined>;
+  obtain?(assigned: Assigned, isWanted: () => boolean, onProgress?: () => void): Promise<string | undefined>;
   /** Called before the record says that a start is under way, so that `find` can tell whether there was one. Makes `runFileOf`. May throw. */
   prepare(assigned: Assigned): void;
   start(options: StartOptions): Promise<Started>;

@@ -70,11 +70,15 @@ export class ContainerRuntime implements Runtime {
   }
 
   /** Brings the image to this node. Answers why that failed. */
-  async obtain(assigned: Assigned, isWanted: () => boolean): Promise<string | undefined> {
+  async obtain(
+    assigned: Assigned,
+    isWanted: () => boolean,
+    onProgress = (): void => {},
+  ): Promise<string | undefined> {
     const note = (text: string): void =>
       fs.appendFileSync(this.#logFileOf(assigned), `[orion] ${text}\n`, { mode: 0o600 });
     try {
-      return await this.#images.obtain({ assigned, isWanted, note });
+      return await this.#images.obtain({ assigned, isWanted, note, onProgress });
     } catch (error) {
       return messageOf(error);
     }

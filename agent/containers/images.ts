@@ -25,6 +25,8 @@ export interface Waiting {
   readonly isWanted: () => boolean;
   /** Tells the readers of its log. */
   readonly note: (text: string) => void;
+  /** The engine has reported something about the pull. */
+  readonly onProgress: () => void;
 }
 
 interface Pull {
@@ -106,7 +108,10 @@ export class Images {
     const note = (text: string): void => {
       for (const one of waiting) one.note(text);
     };
-    const done = this.#pull({ assigned, image, note, signal: cancel.signal });
+    const onProgress = (): void => {
+      for (const one of waiting) one.onProgress();
+    };
+    const done = this.#pull({ assigned, image, note, onProgress, signal: cancel.signal });
     const pull = { waiting, done, cancel };
     this.#pulls.set(key, pull);
     const forget = (): void => void (this.#pulls.get(key) === pull && this.#pulls.delete(key));
@@ -119,13 +124,16 @@ export class Images {
     readonly assigned: Assigned;
     readonly image: string;
     readonly note: (text: string) => void;
+    readonly onProgress: () => void;
     readonly signal: AbortSignal;
   }): Promise<string | undefined> {
-    const { assigned, image, note, signal } = pull;
+    const { assigned, image, note, onProgress, signal } = pull;
     const since = performance.now();
     try {
       const answer = await this.#ask(assigned, image, signal);
-      const failure = await followPull(answer, (text) => note(`fetches the image ${image}: ${text}`));
+      const failure = await followPull(answer, onProgress, (text) =>
+        note(`fetches the image ${image}: ${text}`),
+      );
       if (failure !== undefined) return explain(failure, assigned, image);
       note(`has the image ${image} after ${Math.ceil((performance.now() - since) / 1_000)} s`);
       return undefined;
@@ -147,7 +155,11 @@ export class Images {
 }
 
 /** Reads the engine's answer to its end. Resolves with the error in it. */
-async function followPull(answer: Readable, note: (text: string) => void): Promise<string | undefined> {
+async function followPull(
+  answer: Readable,
+  onProgress: () => void,
+  note: (text: string) => void,
+): Promise<string | undefined> {
   const layers = new Map<string, { readonly current: number; readonly total: number }>();
   let toldMs = performance.now();
   let rest = '';
@@ -165,6 +177,7 @@ async function followPull(answer: Readable, note: (text: string) => void): Promi
     note(`${mebibytes(sum('current'))} of ${mebibytes(sum('total'))}`);
   };
   for await (const piece of answer) {
+    onProgress();
     const lines = (rest + String(piece)).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines) take(line);

@@ -19,6 +19,7 @@ import type { Logs } from '../logs.ts';
 import type { Machine } from '../machine.ts';
 import { runBuild } from './building.ts';
 import { fetchArchive } from './fetching.ts';
+import { watchGrowth } from './growth.ts';
 import { noRoom, roomIn, withinRoom } from './room.ts';
 import { type Version, versionOf, Versions } from './versions.ts';
 
@@ -41,8 +42,8 @@ interface Job {
   /** Why the version could not be made, or undefined. */
   readonly end: Promise<string | undefined>;
   readonly unwanted: AbortController;
-  /** Replicas that wait for it. */
-  waiting: number;
+  /** Replicas that wait for it, each by its listener for progress. */
+  readonly waiting: Set<() => void>;
 }
 
 /** Between two looks whether a replica is still wanted, and whether it is the turn of a job, in milliseconds. */
@@ -54,7 +55,8 @@ export class Sources {
   /** By key. */
   readonly #jobs = new Map<string, Job>();
   readonly #closing = new AbortController();
-  #working = 0;
+  /** Keys of the jobs that are not queued. */
+  readonly #working = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: SourcesOptions) {
@@ -76,8 +78,15 @@ export class Sources {
     this.#closing.abort();
   }
 
-  /** Resolves when the files of a replica are there, or it is not wanted any more; else with why they are not. */
-  async prepare(assigned: Assigned, isWanted: () => boolean): Promise<string | undefined> {
+  /**
+   * Resolves when the files of a replica are there, or it is not wanted any more; else with why they are not.
+   * `onProgress` is called when bytes arrive, or the build writes output.
+   */
+  async prepare(
+    assigned: Assigned,
+    isWanted: () => boolean,
+    onProgress = (): void => {},
+  ): Promise<string | undefined> {
     const version = versionOf(assigned.workload);
     if (version === undefined) return undefined;
     while (isWanted()) {
@@ -93,13 +102,13 @@ export class Sources {
       if (known !== undefined) {
         this.#options.logs.note(assigned.assignmentId, 'waits for the files that another replica prepares'); // S1
       }
-      return this.#waitFor(known ?? this.#begin(version, assigned), isWanted);
+      return this.#waitFor(known ?? this.#begin(version, assigned), isWanted, onProgress);
     }
     return undefined;
   }
 
-  async #waitFor(job: Job, isWanted: () => boolean): Promise<string | undefined> {
-    job.waiting += 1;
+  async #waitFor(job: Job, isWanted: () => boolean, onProgress: () => void): Promise<string | undefined> {
+    job.waiting.add(onProgress);
     let look: NodeJS.Timeout | undefined;
     const unwanted = new Promise<undefined>((resolve) => {
       look = setInterval(() => void (isWanted() || resolve(undefined)), lookMs);
@@ -108,8 +117,8 @@ export class Sources {
       return await Promise.race([job.end, unwanted]);
     } finally {
       clearInterval(look);
-      job.waiting -= 1;
-      if (job.waiting === 0) job.unwanted.abort();
+      job.waiting.delete(onProgress);
+      if (job.waiting.size === 0) job.unwanted.abort();
     }
   }
 
@@ -117,7 +126,7 @@ export class Sources {
     const unwanted = new AbortController();
     const signal = AbortSignal.any([unwanted.signal, this.#closing.signal]);
     const end = this.#make(version, assigned, signal).finally(() => this.#jobs.delete(version.key));
-    const job = { version, end, unwanted, waiting: 0 };
+    const job = { version, end, unwanted, waiting: new Set<() => void>() };
     this.#jobs.set(version.key, job);
     return job;
   }
@@ -126,11 +135,13 @@ export class Sources {
     const { directory } = this.#versions;
     const archive = this.#versions.archiveOf(version);
     try {
-      while (this.#working >= sourceLimits.preparedMax) await pause(lookMs, undefined, { signal });
+      while (this.#working.size >= sourceLimits.preparedMax) await pause(lookMs, undefined, { signal });
     } catch {
       return undefined;
     }
-    this.#working += 1;
+    this.#working.add(version.key);
+    const files = [archive, this.#options.logs.pathOf(assigned.assignmentId)];
+    const endWatch = watchGrowth(files, () => this.#reportProgress(version));
     try {
       await this.#versions.remove(version);
       const bytes = version.source.bytes * 2; // the archive, and what is in it
@@ -151,7 +162,15 @@ export class Sources {
       const why = isFull ? noRoom(directory, version.source.bytes * 2) : error;
       return `the files of this service cannot be prepared: ${messageOf(why)}`;
     } finally {
-      this.#working -= 1;
+      endWatch();
+      this.#working.delete(version.key);
+    }
+  }
+
+  /** Queued jobs advance with the running ones. */
+  #reportProgress(version: Version): void {
+    for (const [key, { waiting }] of this.#jobs) {
+      if (key === version.key || !this.#working.has(key)) for (const onProgress of waiting) onProgress();
     }
   }
 
