@@ -210,6 +210,8 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     credentials,
     insecure,
     ports: chooseProxyPorts(options.proxyPorts ?? {}, log),
+    users,
+    onAccessLog: (service, lines) => accessLogs.append(service, lines),
     replicas: () => supervisor.serving,
     send: (message) => void (session.capabilities.has('network') && session.send(message)),
     fraction: () => prng.fraction(),

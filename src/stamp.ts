@@ -10,7 +10,7 @@ const root = join(import.meta.dirname, '..');
 const hash = createHash('sha256');
 for (const folder of ['agent', 'raft', 'src', 'tui']) {
   const names = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' });
-  for (const name of names.filter((one) => one.endsWith('.js')).toSorted()) {
+  for (const name of names.filter((one) => /\.c?js$/.test(one)).toSorted()) {
     hash.update(`${folder}/${name}\n`).update(readFileSync(join(root, folder, name)));
   }
 }

@@ -1,6 +1,6 @@
 // The access logs that the proxy writes into the agent's directory (src/proxy/access-log.ts): kept small, and read like logs of replicas.
 
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -16,6 +16,7 @@ export class AccessLogs {
   readonly #log: AgentLog;
   readonly #files = new Map<string, LogFile>();
   #timer: NodeJS.Timeout | undefined;
+  #hasFailed = false;
 
   /** `directory`: the agent's. */
   constructor(directory: string, log: AgentLog) {
@@ -38,6 +39,18 @@ export class AccessLogs {
     this.#files.set(service, file);
     file.poll(Date.now());
     return file;
+  }
+
+  /** For a proxy that cannot open the directory. A full disk costs the lines. */
+  append(service: string, lines: string): void {
+    try {
+      mkdirSync(join(this.#directory, accessLogFolder), { recursive: true, mode: 0o700 });
+      appendFileSync(accessLogOf(this.#directory, service), lines, { mode: 0o600 });
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!this.#hasFailed) this.#log({ error: messageOf(error) }, 'access logs cannot be written');
+      this.#hasFailed = true;
+    }
   }
 
   #look(): void {

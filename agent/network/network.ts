@@ -5,23 +5,27 @@
 // N2. What this agent knows of its own replicas is newer than the rows of the leader: the proxy hears it at once.
 // N3. Each cluster has a proxy of its own. An agent that moves to another cluster leaves the proxy of the old one, which would keep its ports.
 
+import { dirname } from 'node:path';
 import { boundLog } from '../../src/lib/bound-log.ts';
 import { buildOf } from '../../src/lib/build.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { saveRelayPort } from '../../src/lib/relay-port-file.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent.ts';
 import type { NodeProxy } from '../../src/protocol/network.ts';
-import type { FromProxy, ToProxy } from '../../src/protocol/proxy-link.ts';
+import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/proxy-link.ts';
 import { urlOfService } from '../../src/protocol/service-address.ts';
 import type { Demand } from '../../src/protocol/traffic.ts';
 import { version } from '../../src/protocol/version.ts';
 import type { CredentialFile } from '../../src/security/credentials.ts';
 import type { AgentLog } from '../log.ts';
+import type { Users } from '../users.ts';
+import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
 import type { ProxyPorts } from './ports.ts';
-import { ProxyLink, proxyLogOf, proxyProgram } from './proxy-link.ts';
-import { proxySocket } from './proxy-socket.ts';
+import { ProxyLink, proxyProgram } from './proxy-link.ts';
+import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
 type LocalReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
@@ -35,6 +39,9 @@ export interface NetworkOptions {
   readonly credentials: CredentialFile;
   readonly insecure: boolean;
   readonly ports: ProxyPorts;
+  readonly users: Users;
+  /** From a proxy that runs as another user. */
+  readonly onAccessLog: (service: string, lines: string) => void;
   /** Of this node, with ports. */
   readonly replicas: () => readonly LocalReplica[];
   /** To a leader that takes it. */
@@ -55,11 +62,15 @@ export class Network {
   readonly #rows: KnownRows;
   readonly #secrets: KnownSecrets;
   readonly #link: ProxyLink;
+  /** Undefined: the proxy runs as this agent's user. */
+  readonly #isolation: Isolation | undefined;
   readonly #unsubscribe: () => void;
   readonly #logTimer: NodeJS.Timeout;
   /** To whose proxy the link leads. N3 */
   #clusterId: string | undefined;
   #proxy: NodeProxy = {};
+  /** Of the proxy. Undefined: there is none; null: it does not report its build. */
+  #build: string | null | undefined;
   /** The last report of the proxy, which each new leader needs. */
   #demand: Demand | undefined;
   #told = '';
@@ -68,20 +79,22 @@ export class Network {
 
   constructor(options: NetworkOptions) {
     this.#options = options;
-    const { directory, credentials, program = proxyProgram, fraction, log } = options;
+    const { directory, credentials, users, program = proxyProgram, fraction, log } = options;
+    this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
     this.#secrets = new KnownSecrets(directory, log);
     this.#logTimer = setInterval(() => this.#boundLog(), logLookMs);
     this.#link = new ProxyLink({
-      path: () => proxySocket(this.#clusterId ?? ''),
+      path: () => this.#socket(),
       program,
+      users,
       greeting: () => this.#greeting(),
       onMessage: (message) => this.#onProxy(message),
       onProblem: (problem) => this.#report({ problems: [problem] }),
       fraction,
       log,
     });
-    this.#unsubscribe = credentials.onChange(() => this.#link.send(this.#attachment()));
+    this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
   }
 
   /** With what an earlier agent has heard. */
@@ -107,7 +120,7 @@ export class Network {
   }
 
   onWelcome(): void {
-    this.#options.send({ type: 'proxy', proxy: this.#proxy });
+    this.#sendReport();
     if (this.#demand !== undefined) this.#options.send({ type: 'demand', demand: this.#demand });
   }
 
@@ -120,7 +133,7 @@ export class Network {
     } else {
       const box = this.#options.credentials.current?.box.publicKey ?? '';
       const isNew = this.#secrets.replace(message.secrets, box);
-      if (isNew) this.#link.send({ type: 'secrets', secrets: this.#secrets.all });
+      if (isNew) this.#link.send(this.#secretsMessage());
     }
   }
 
@@ -187,9 +200,19 @@ export class Network {
     return [
       this.#attachment(),
       ...(told === undefined ? [] : [{ type: 'rows', version: told, complete: true, rows: all } as const]),
-      { type: 'secrets', secrets: this.#secrets.all },
+      this.#secretsMessage(),
       replicas,
     ];
+  }
+
+  #socket(): string {
+    const { directory, users } = this.#options;
+    return proxySocket(this.#clusterId ?? '', { directory, user: users.proxy });
+  }
+
+  #secretsMessage(): ToProxy {
+    const { all } = this.#secrets;
+    return { type: 'secrets', secrets: this.#isolation?.reseal(all) ?? all };
   }
 
   #attachment(): ToProxy {
@@ -201,34 +224,50 @@ export class Network {
       directory,
       isExposed: insecure || credentials.current !== undefined,
       ports,
-      version: buildOf(version),
+      version: linkVersionOf(buildOf(version)),
       program: program ?? proxyProgram,
+      socket: this.#socket(),
+      isolated: this.#isolation?.facts,
     };
   }
 
   #onProxy(message: FromProxy): void {
+    if (message.type === 'access') return this.#options.onAccessLog(message.service, message.lines);
     if (message.type === 'demand') this.#demand = message.demand;
     if (message.type !== 'listening') return this.#options.send(message);
-    const { port, dns, problems } = message;
-    this.#report({
-      ...(port !== undefined && { port }),
-      ...(dns !== undefined && { dns }),
-      ...(problems.length > 0 && { problems }),
-    });
+    const { port, dns, problems, build = null } = message;
+    if (port !== undefined && this.#isolation !== undefined) saveRelayPort(this.#options.directory, port);
+    this.#report(
+      {
+        ...(port !== undefined && { port }),
+        ...(dns !== undefined && { dns }),
+        ...(problems.length > 0 && { problems }),
+      },
+      build,
+    );
   }
 
-  #report({ problems, ...proxy }: NodeProxy): void {
+  #report({ problems, ...proxy }: NodeProxy, build?: string | null): void {
     const told = problems
       ?.slice(0, limits.proxyProblemsMax)
       .map((one) => one.slice(0, limits.proxyProblemChars));
     this.#proxy = { ...proxy, ...(told !== undefined && { problems: told }) };
-    this.#options.send({ type: 'proxy', proxy: this.#proxy });
+    this.#build = build;
+    this.#sendReport();
+  }
+
+  #sendReport(): void {
+    this.#options.send({ type: 'proxy', proxy: this.#proxy, build: this.#build });
   }
 
   #boundLog(): void {
     if (this.#clusterId === undefined || !this.#link.isOpen) return;
     try {
-      boundLog(proxyLogOf(proxySocket(this.#clusterId)), limits.logFileBytesMax);
+      const socket = this.#socket(); // This also restores its directory.
+      boundLog(proxyLogOf(socket), limits.logFileBytesMax);
+      // The successor of a proxy of release 0.2.0 writes to the log of that one.
+      const released = releasedSocketOf(socket);
+      if (isOwnDirectory(dirname(released))) boundLog(proxyLogOf(released), limits.logFileBytesMax);
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the log of the proxy cannot be kept small');
     }

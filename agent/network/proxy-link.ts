@@ -3,10 +3,13 @@
 // Y1. While the link is open, it finds the proxy again whenever their connection ends, and says everything anew.
 // Y2. A proxy that ends again and again is started with a growing pause, and the agent tells why.
 // Y3. The end of an agent ends no proxy (`close`), unless the agent says that its node leaves (`leave`).
+// Y4. A proxy at another socket is used, and then listens at this agent's, too. One of another user hands over its ports (takeover.ts).
+// Y5. A proxy restores a socket file that was deleted. One that does not, such as one of release 0.2.0, is killed: it would hold the ports
+//     with outdated routes.
 
 import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
-import * as net from 'node:net';
+import type * as net from 'node:net';
 import { extname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -14,15 +17,22 @@ import { backoffMs } from '../../src/lib/backoff.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
 import { readLines } from '../../src/lib/lines.ts';
+import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
 import { soleSocketOf } from '../../src/lib/sole-socket.ts';
 import { parseTolerant } from '../../src/protocol/capabilities.ts';
 import {
+  adopterWord,
   type FromProxy,
   fromProxySchema,
   proxyNodeFlags,
   type ToProxy,
 } from '../../src/protocol/proxy-link.ts';
 import type { AgentLog } from '../log.ts';
+import { hasProc } from '../process-table.ts';
+import { commandAs, type Users } from '../users.ts';
+import { killProxies, proxiesFor } from './other-proxies.ts';
+import { connectTo, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.ts';
+import { takeOver } from './takeover.ts';
 
 /** The program of this build. */
 export const proxyProgram = fileURLToPath(
@@ -32,14 +42,13 @@ export const proxyProgram = fileURLToPath(
   ),
 );
 
-/** What the proxy writes. It is no file of an agent, since the proxy belongs to all agents of the machine. */
-export const proxyLogOf = (socket: string): string => `${socket}.log`;
-
 export interface ProxyLinkOptions {
   /** Of the socket. Throws when there can be none. */
   readonly path: () => string;
   /** What starts a proxy. */
   readonly program: string;
+  /** Default: everything runs as the agent's user. */
+  readonly users?: Users | undefined;
   /** What a proxy is told first; `attach` comes first. */
   readonly greeting: () => readonly ToProxy[];
   readonly onMessage: (message: FromProxy) => void;
@@ -53,6 +62,9 @@ export interface ProxyLinkOptions {
 const lookMs = 20;
 /** For its start, in milliseconds. */
 const startMs = 20_000;
+/** For a proxy to restore its socket, and between two checks, in milliseconds. */
+const restoreMs = 4 * proxyLimits.directoryLookMs;
+const restorePollMs = 250;
 /** A connection that lasted this long was no failure, in milliseconds. */
 const stableMs = 10_000;
 const pauseMs = { baseMs: 200, maxMs: 60_000 };
@@ -81,6 +93,16 @@ export class ProxyLink {
   /** Nothing happens without a connection: the next greeting says it. */
   send(message: ToProxy): void {
     if (this.#socket !== undefined) write(this.#socket, message);
+  }
+
+  /** Sends the greeting again. */
+  refresh(): void {
+    const socket = this.#socket;
+    try {
+      if (socket !== undefined) for (const message of this.#options.greeting()) write(socket, message);
+    } catch (error) {
+      socket?.destroy(error as Error);
+    }
   }
 
   /** The proxy goes on. */
@@ -118,7 +140,7 @@ export class ProxyLink {
     for (let failures = 0; !closing.aborted; failures += 1) {
       const sinceMs = performance.now();
       try {
-        const socket = (await this.#connect()) ?? (await this.#start(closing));
+        const socket = (await this.#connect()) ?? (await this.#recover(closing));
         if (closing.aborted) socket?.destroy();
         else if (socket !== undefined) await this.#talk(socket);
         if (!closing.aborted) this.#options.log({}, 'the proxy has ended, or another build replaces it');
@@ -133,19 +155,67 @@ export class ProxyLink {
     }
   }
 
-  /** Undefined: no proxy answers. */
-  async #connect(): Promise<net.Socket | undefined> {
-    const place = soleSocketOf(this.#options.path());
-    if (place === undefined) return undefined;
-    const socket = net.connect(place);
-    return new Promise((resolve) => {
-      socket.once('connect', () => resolve(socket));
-      socket.once('error', () => resolve(undefined));
-    });
+  get #uid(): number {
+    return this.#options.users?.proxy?.uid ?? ownUid;
   }
 
-  /** Several agents may do this at once: one of their proxies stays. Throws why there is none. */
-  async #start(closing: AbortSignal): Promise<net.Socket | undefined> {
+  /** Undefined: no proxy of the right user answers, at this agent's socket or another one (Y4). */
+  async #connect(): Promise<net.Socket | undefined> {
+    const path = this.#options.path();
+    const connect = (to: string): Promise<net.Socket | undefined> => connectTo(soleSocketOf(to), this.#uid);
+    let socket = await connect(path);
+    if (socket !== undefined) return socket;
+    const others = hasProc
+      ? this.#proxies().filter(({ uid }) => uid === this.#uid)
+      : [{ path: releasedSocketOf(path) }];
+    for (const other of others) socket ??= await connect(other.path);
+    return socket;
+  }
+
+  #proxies(): readonly ProxyProcess[] {
+    return proxiesFor(this.#options.path(), this.#options.users);
+  }
+
+  /** Y4, Y5. Throws why there is no proxy. */
+  async #recover(closing: AbortSignal): Promise<net.Socket | undefined> {
+    const { path, greeting, log } = this.#options;
+    const foreign = this.#proxies().find(({ uid }) => uid !== this.#uid);
+    try {
+      if (foreign !== undefined) {
+        await takeOver(foreign, greeting(), async (channel) =>
+          (await this.#start(closing, channel))?.destroy(),
+        );
+      }
+    } catch (error) {
+      log({ pid: foreign?.pid, error: messageOf(error) }, 'cannot take over from the proxy of another user');
+    }
+    for (let waitedMs = 0; !closing.aborted; waitedMs += restorePollMs) {
+      const proxies = this.#proxies();
+      const socket = await this.#connect();
+      if (socket !== undefined) return socket;
+      if (waitedMs >= restoreMs || !proxies.some((proxy) => proxy.path === path())) {
+        await killProxies(proxies, log);
+        return this.#start(closing);
+      }
+      await sleep(restorePollMs, undefined, { ref: false });
+    }
+    return undefined;
+  }
+
+  /** Y5. `pid`: of the proxy in use. Its predecessor is its parent, and its successor its child. */
+  #killRivals(path: string, pid: number): void {
+    const proxies = proxiesFor(path, this.#options.users);
+    const own = proxies.find((proxy) => proxy.pid === pid);
+    if (own === undefined) return;
+    const rivals = proxies.filter(
+      (proxy) => ![pid, own.parentPid].includes(proxy.pid) && proxy.parentPid !== pid,
+    );
+    void killProxies(rivals, this.#options.log);
+  }
+
+  /** Several agents may do this at once: one of their proxies stays. `channel`: see takeover.ts. Throws why there is none. */
+  async #start(closing: AbortSignal, channel?: net.Socket): Promise<net.Socket | undefined> {
+    const { program, users, greeting } = this.#options;
     const path = this.#options.path();
     const logFile = proxyLogOf(path);
     const log = fs.openSync(logFile, 'a', 0o600);
@@ -153,22 +223,28 @@ export class ProxyLink {
     let end: string | undefined;
     try {
       const { PATH, HOME, TZ } = process.env;
-      const child = spawn(process.execPath, [...proxyNodeFlags, this.#options.program, path], {
+      const env = { PATH, HOME: users?.proxy?.home ?? HOME, TZ };
+      const argv = [process.execPath, ...proxyNodeFlags, program, path, ...(channel ? [adopterWord] : [])];
+      const [command = '', ...args] = commandAs(users?.proxy, argv);
+      if (users?.proxy !== undefined) args.unshift('--no-new-privs', '--bounding-set=-all,+net_bind_service');
+      const child = spawn(command, args, {
         cwd: '/',
-        env: { PATH, HOME, TZ },
-        stdio: ['ignore', log, log],
+        env: channel ? { ...env, NODE_CHANNEL_FD: '3' } : env,
+        stdio: channel ? ['pipe', log, log, channel] : ['ignore', log, log],
         detached: true,
       });
+      child.stdin?.on('error', () => {}).end(JSON.stringify(greeting()));
       child.once('error', (error) => (end = messageOf(error)));
       child.once('exit', (code, signal) => {
         if (code !== 0) end = `it ended with ${signal ?? `code ${code}`}; ${lastLineOf(logFile, begin)}`;
       });
       child.unref();
     } finally {
+      channel?.destroy();
       fs.closeSync(log);
     }
     for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !closing.aborted;) {
-      const socket = await this.#connect();
+      const socket = await connectTo(soleSocketOf(path), this.#uid);
       if (socket !== undefined) return socket;
       if (end !== undefined) throw new Error(end);
       await sleep(lookMs, undefined, { ref: false });
@@ -179,6 +255,7 @@ export class ProxyLink {
 
   /** Until the connection ends. */
   #talk(socket: net.Socket): Promise<void> {
+    const path = this.#options.path();
     this.#socket = socket;
     socket.on('error', (error) =>
       this.#options.log({ error: messageOf(error) }, 'the link to the proxy failed'),
@@ -189,12 +266,18 @@ export class ProxyLink {
         resolve();
       });
     });
+    let pid: number | undefined;
     readLines(socket, proxyLimits.linkMessageBytesMax, (line) => {
       const message = parse(line);
       if (message === undefined) socket.destroy(new Error('the proxy sent a message of an unknown form'));
-      else if (message !== 'unknown') this.#options.onMessage(message);
+      if (message === undefined || message === 'unknown') return;
+      this.#options.onMessage(message);
+      if (message.type !== 'listening' || message.pid === undefined || pid !== undefined) return;
+      pid = message.pid;
+      this.#killRivals(path, pid);
     });
-    for (const message of this.#options.greeting()) write(socket, message);
+    socket.resume();
+    this.refresh();
     return closed;
   }
 }

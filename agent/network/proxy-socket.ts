@@ -1,28 +1,113 @@
 // Where the agents of one machine find their proxy: one socket for each user, cluster and network namespace.
 //
-// X1. Only this user may enter its directory. It is gone after a reboot, or has dead sockets, which harm nobody (lib/sole-socket.ts).
+// X1. Only the proxy's user may enter its directory, and no cleaner of temporary files visits it. Dead sockets there are harmless
+//     (lib/sole-socket.ts).
 // X2. Processes in other network namespaces may share the file system, and need a proxy of their own.
+// X3. Root opens no file in a directory of another user, except a socket of that user.
 
-import { readlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import * as fs from 'node:fs';
+import * as net from 'node:net';
+import { hostname, tmpdir, userInfo } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { makeDirectories } from '../../src/lib/directories.ts';
 import { hash128 } from '../../src/lib/hash.ts';
-import { hasProc } from '../process-table.ts';
 import { makePrivate } from '../private-directory.ts';
+import { hasProc } from '../process-table.ts';
+import type { SystemUser } from '../users.ts';
 
-/** The same for all agents, whatever their TMPDIR. */
-const temporary = hasProc ? '/tmp' : tmpdir();
+/** Of root's agents. It has the logs, and a directory of sockets for each user. */
+const runDirectory = '/run/orion-proxy';
+/** The path of a socket has at most 103 bytes on some systems, and lib/sole-socket.ts adds 9. */
+const pathBytesMax = 94;
+/** Linux's O_PATH, which Node does not export. */
+const pathOnly = 0o10_000_000;
 
-/** Throws if somebody else has made the directory. */
-export function proxySocket(clusterId: string): string {
-  const directory = join(temporary, `orion-proxy-${process.getuid?.() ?? 0}`);
+export const ownUid = process.getuid?.() ?? 0;
+
+interface Agent {
+  readonly directory?: string;
+  /** Of the proxy, if that is not the agent's. */
+  readonly user?: SystemUser | undefined;
+}
+
+/** Creates the directory of the socket. Throws if there is no place for it. */
+export function proxySocket(clusterId: string, { directory, user }: Agent = {}): string {
+  const name = `${hash128(clusterId).slice(0, 12)}-${networkNamespace()}`;
+  if (user !== undefined) return join(makeRunDirectory(user), name);
+  const places = [
+    () => makeRunDirectory({ uid: ownUid, gid: process.getgid?.() ?? 0 }),
+    // Not $HOME, which differs between agents, and not /run/user, which goes at logout. Machines may share a home.
+    () => makeBelow(userInfo().homedir, `.local/state/orion/proxy-${hash128(hostname()).slice(0, 6)}`, name),
+    ...(directory === undefined ? [] : [() => makeBelow(directory, 'proxy', name)]),
+  ];
+  for (const make of places.slice(ownUid === 0 ? 0 : 1)) {
+    try {
+      return join(make(), name);
+    } catch {
+      // It is read-only, missing or too deep.
+    }
+  }
+  const last = releasedSocketOf(name);
+  makePrivate(dirname(last));
+  return last;
+}
+
+/** Where a proxy of release 0.2.0 listens in place of `socket`. */
+export const releasedSocketOf = (socket: string): string =>
+  join(hasProc ? '/tmp' : tmpdir(), `orion-proxy-${ownUid}`, basename(socket));
+
+export const isInRunDirectory = (socket: string): boolean => socket.startsWith(`${runDirectory}/`);
+
+export function isOwnDirectory(path: string): boolean {
+  const found = fs.lstatSync(path, { throwIfNoEntry: false });
+  return found?.isDirectory() === true && found.uid === ownUid;
+}
+
+/** What the proxy writes. It is no file of an agent, since the proxy belongs to all agents of the machine. */
+export const proxyLogOf = (socket: string): string =>
+  `${isInRunDirectory(socket) ? join(runDirectory, basename(socket)) : socket}.log`; // X3
+
+/** Connects to the socket `file`, which must belong to `uid` and not be a link (X3). Undefined: no process answers there. */
+export async function connectTo(file: string | undefined, uid: number): Promise<net.Socket | undefined> {
+  if (file === undefined) return undefined;
+  let descriptor: number | undefined;
+  try {
+    if (hasProc) descriptor = fs.openSync(file, pathOnly | fs.constants.O_NOFOLLOW);
+    const found = descriptor === undefined ? fs.lstatSync(file) : fs.fstatSync(descriptor);
+    if (!found.isSocket() || found.uid !== uid) return undefined;
+    // Paused, because a takeover passes the connection on unread.
+    const socket = net.connect(descriptor === undefined ? file : `/proc/self/fd/${descriptor}`).pause();
+    return await new Promise((resolve, reject) =>
+      socket.once('connect', () => resolve(socket)).on('error', reject),
+    );
+  } catch {
+    return undefined;
+  } finally {
+    if (descriptor !== undefined) fs.closeSync(descriptor);
+  }
+}
+
+function makeRunDirectory({ uid, gid }: Pick<SystemUser, 'uid' | 'gid'>): string {
+  const directory = join(runDirectory, String(uid));
+  makeDirectories(directory, 0o700);
+  fs.chmodSync(runDirectory, 0o711);
+  fs.chownSync(directory, uid, gid);
+  fs.chmodSync(directory, 0o700);
+  return directory;
+}
+
+function makeBelow(base: string, relative: string, name: string): string {
+  const directory = join(base, relative);
+  if (fs.statSync(base).uid !== ownUid) throw new Error(`${base} belongs to another user`);
+  if (Buffer.byteLength(join(directory, name)) > pathBytesMax) throw new Error(`${directory} is too long`);
+  makeDirectories(dirname(directory), 0o700);
   makePrivate(directory);
-  return join(directory, `${hash128(clusterId).slice(0, 12)}-${networkNamespace()}`);
+  return directory;
 }
 
 function networkNamespace(): string {
   try {
-    return readlinkSync('/proc/self/ns/net').replaceAll(/\D/g, '');
+    return fs.readlinkSync('/proc/self/ns/net').replaceAll(/\D/g, '');
   } catch {
     return '0';
   }

@@ -1,4 +1,4 @@
-// `orion version`: of this program, of every peer and of every agent; what does not go together is told, and what the cluster waits for.
+// `orion version`: of this program, and of every peer, agent and proxy. It warns of mismatches, and of what holds the level back.
 
 import { buildOf } from '../lib/build.ts';
 import type { ClusterView } from '../protocol/api.ts';
@@ -23,13 +23,15 @@ interface Versions {
   readonly peers: readonly (Build & { readonly api: string })[];
   /** Null while no leader can tell. */
   readonly agents: readonly Build[] | null;
+  /** By the node whose agent reports it. Null while no leader can tell. */
+  readonly proxies: readonly Omit<Build, 'level'>[] | null;
 }
 
 export class VersionCommand extends OutputCommand {
   static override paths = [['version']];
   static override usage = {
     category: 'Cluster',
-    description: 'Show the version of this program, of every peer and of every agent.',
+    description: 'Show the version of this program, and of every peer, agent and proxy.',
   };
 
   protected override async run(): Promise<void> {
@@ -44,13 +46,17 @@ export class VersionCommand extends OutputCommand {
       level: view.level ?? null,
       peers: view.peers.map(({ id, api, version: of, level = null }) => ({ id, api, version: of, level })),
       agents: stats === undefined ? null : agentsOf(stats),
+      proxies: stats === undefined ? null : proxiesOf(stats),
     };
     await this.show(format, versions, {
-      table: ({ peers, agents, level }, style) =>
-        `\n${renderTable([...columns('PEER', own), apiColumn], peers, style)}` +
+      table: ({ peers, agents, proxies, level }, style) =>
+        `\n${renderTable([...columns('PEER', own), levelColumn, apiColumn], peers, style)}` +
         (agents === null || agents.length === 0
           ? ''
-          : `\n${renderTable(columns('AGENT', own), agents, style)}`) +
+          : `\n${renderTable([...columns('AGENT', own), levelColumn], agents, style)}`) +
+        (proxies === null || proxies.length === 0
+          ? ''
+          : `\n${renderTable(columns('PROXY', own), proxies, style)}`) +
         (level ? `\nactive level ${level.active}\n` : ''),
       names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
     });
@@ -61,21 +67,30 @@ export class VersionCommand extends OutputCommand {
 const agentsOf = ({ nodes }: LeaderStats): readonly Build[] =>
   Object.entries(nodes).map(([id, { version: of = null, level = null }]) => ({ id, version: of, level }));
 
-const columns = (title: string, own: string): readonly Column<Build>[] => [
+const proxiesOf = ({ nodes }: LeaderStats): Versions['proxies'] =>
+  Object.entries(nodes).flatMap(([id, { proxy }]) => (proxy === undefined ? [] : [{ id, version: proxy }]));
+
+const columns = (title: string, own: string): readonly Column<Omit<Build, 'level'>>[] => [
   { title, cell: ({ id }) => id },
   {
     title: 'VERSION',
     cell: (build) => build.version ?? 'unknown',
     tone: (build) => (build.version === own ? 'good' : 'warning'),
   },
-  { title: 'LEVEL', cell: ({ level }) => (level === null ? '-' : String(level)) },
 ];
+
+const levelColumn: Column<Build> = {
+  title: 'LEVEL',
+  cell: ({ level }) => (level === null ? '-' : String(level)),
+};
 
 const apiColumn: Column<Versions['peers'][number]> = { title: 'API', cell: (peer) => peer.api, leaves: 1 };
 
 /** What does not go together, and what to do about it. */
 function warnings(versions: Versions): readonly string[] {
-  return [differing(versions), waiting(versions)].filter((warning) => warning !== undefined);
+  return [differing(versions), outdatedProxies(versions), waiting(versions)].filter(
+    (warning) => warning !== undefined,
+  );
 }
 
 function differing({ client, peers }: Versions): string | undefined {
@@ -86,6 +101,15 @@ function differing({ client, peers }: Versions): string | undefined {
   const [only] = known;
   if (only === undefined || only === client) return undefined;
   return `warning: this program is ${client} and the peers are ${only}: bring both to the same version`;
+}
+
+function outdatedProxies({ agents, proxies }: Versions): string | undefined {
+  const outdated = (proxies ?? []).filter(
+    (proxy) => proxy.version !== agents?.find(({ id }) => id === proxy.id)?.version,
+  );
+  if (outdated.length === 0) return undefined;
+  const names = outdated.map(({ id }) => id).join(', ');
+  return `warning: the proxy runs another version than the agent on ${names}: upgrade all agents of that machine, and restart them`;
 }
 
 /** Which peers keep the cluster below the level that the others support: one that is off does, too. */

@@ -290,9 +290,11 @@ export class Gateway implements LogSource, SessionHost {
 
   onHeartbeat(node: string, used: Resources): void {
     this.#options.liveness.heartbeat(node);
+    const { build, proxyBuild } = this.#byNode.get(node)?.session ?? {};
     this.#used.set(node, {
       ...used,
-      ...this.#byNode.get(node)?.session.build,
+      ...build,
+      ...(proxyBuild !== undefined && { proxy: proxyBuild }),
       atMs: Math.floor(this.clock.wallMs()),
     });
   }

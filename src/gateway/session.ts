@@ -98,6 +98,8 @@ export class Session {
   readonly node: string | undefined;
   /** Which one its agent is, for people. */
   readonly build: { readonly version?: string; readonly level?: number };
+  /** See `NodeStats.proxy`. */
+  proxyBuild: string | null | undefined;
   /** Digest of what its agent knows for its proxy (protocol/network-digest.ts). */
   network: string | undefined;
   readonly logs: LogStreams;
@@ -337,6 +339,7 @@ export class Session {
         if (state.kind === 'live') this.#onHookEnd(state.agent, message);
         return;
       case 'proxy':
+        this.proxyBuild = message.build;
         if (state.kind === 'live') this.#proxy.tell(state.agent.nodeId, message.proxy);
         return;
       case 'traffic':

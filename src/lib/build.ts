@@ -1,4 +1,4 @@
-// Which build this is: `0.1.0+3f9a2c1b`, the version and what `npm run build` wrote down of the program's files (stamp.ts).
+// Which build this is: `0.1.0+3f9a2c1b`, the version and the digest that `npm run build` took of the program's files (stamp.ts).
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,11 +6,16 @@ import { join } from 'node:path';
 /** Within the built program. */
 export const stampFile = join(import.meta.dirname, '..', 'build-stamp');
 
-/** Sources that run as they are have no stamp: then it is the version alone. */
-export function buildOf(version: string): string {
+/** Read together with the code: an upgrade replaces the file while this process still runs the old build. */
+const stamp = readStamp();
+
+/** Unbuilt sources have no stamp, and report the version alone. */
+export const buildOf = (version: string): string => (stamp === undefined ? version : `${version}+${stamp}`);
+
+function readStamp(): string | undefined {
   try {
-    return `${version}+${readFileSync(stampFile, 'utf8')}`;
+    return readFileSync(stampFile, 'utf8');
   } catch {
-    return version;
+    return undefined;
   }
 }

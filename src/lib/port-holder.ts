@@ -1,6 +1,6 @@
 // Which process listens on a TCP port of this machine: the answer to "port in use" that a person needs next.
 
-import * as fs from 'node:fs';
+import { linkOr, namesIn, readOr } from './proc-files.ts';
 
 /** `proc(5)`, `/proc/net/tcp`: the state of a socket that listens. */
 const listenState = '0A';
@@ -51,28 +51,4 @@ function commandOf(pid: number): string {
   const isScript = script !== '' && !script.startsWith('-') && !script.includes('=');
   const command = (isScript ? `${program} ${script}` : program).trim() || readOr(`/proc/${pid}/comm`).trim();
   return command.slice(0, commandCharsMax);
-}
-
-function namesIn(directory: string): string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return []; // Another user's, or gone.
-  }
-}
-
-function linkOr(path: string): string {
-  try {
-    return fs.readlinkSync(path);
-  } catch {
-    return '';
-  }
-}
-
-function readOr(path: string): string {
-  try {
-    return fs.readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -47,8 +47,12 @@ export async function listenAlone(
       continue;
     }
     for (const number of numbers) fs.rmSync(`${path}.${number}`, { force: true });
+    const { ino } = fs.lstatSync(own);
     fs.unlinkSync(own);
-    return () => fs.rmSync(mine, { force: true });
+    // If the file was deleted, its name may be that of another socket by now.
+    return () => {
+      if (fs.lstatSync(mine, { throwIfNoEntry: false })?.ino === ino) fs.rmSync(mine, { force: true });
+    };
   }
 }
 

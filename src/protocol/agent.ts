@@ -112,7 +112,12 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     end: hookEndSchema,
   }),
   /** Only to peers with `network`: the proxy of its machine. Said on each connection, and after a change. */
-  z.strictObject({ type: z.literal('proxy'), proxy: nodeProxySchema }),
+  z.strictObject({
+    type: z.literal('proxy'),
+    proxy: nodeProxySchema,
+    /** Of the running proxy, for people. Null: it does not report its build. */
+    build: z.string().max(64).nullish(),
+  }),
   /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one tells it. */
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
   /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */

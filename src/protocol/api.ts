@@ -287,6 +287,11 @@ export const leaderStatsSchema = z.strictObject({
         cpu: z.number().min(0).describe('cores in use'),
         memory: z.number().min(0).describe('bytes in use'),
         version: z.string().exactOptional().describe('build of its agent'),
+        proxy: z
+          .string()
+          .nullable()
+          .exactOptional()
+          .describe('build of its proxy; null if that does not report it'),
         level: z.int().min(1).exactOptional().describe('highest feature level that its agent supports'),
         atMs: z.int().min(0).describe('when it was heard, in milliseconds since 1970'),
       }),

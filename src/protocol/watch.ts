@@ -46,6 +46,8 @@ export interface NodeStats {
   readonly version?: string;
   /** The highest feature level that its agent supports. */
   readonly level?: number;
+  /** The build of its proxy; null for one of release 0.2.0. Absent: none runs, or the agent is of an earlier release. */
+  readonly proxy?: string | null;
   /** When it was heard, in milliseconds since 1970 by the leader's clock. */
   readonly atMs: number;
 }

@@ -2,6 +2,7 @@
 // them to readers (agent/network/access-logs.ts).
 //
 // A1. Lines are written a few times a second, all that came meanwhile at once. A disk that is too slow costs lines, never requests.
+// A2. A proxy that cannot open the agent's directory sends the lines to the agent, and holds them while that is away or busy.
 
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -16,6 +17,8 @@ const waitingCharsMax = 1024 * 1024;
 export interface AccessLogOptions {
   /** Of an agent on this machine; undefined while none is attached. */
   readonly directory: () => string | undefined;
+  /** A2. Undefined while the proxy writes the files itself. The function returns whether the agent took the lines. */
+  readonly sender?: () => ((service: string, lines: string) => boolean) | undefined;
   readonly log: (fields: object, message: string) => void;
 }
 
@@ -42,18 +45,24 @@ export class AccessLog {
   #flushLater(): void {
     if (this.#willFlush) return;
     this.#willFlush = true;
-    setTimeout(() => void this.#flush(), flushMs);
+    const timer = setTimeout(() => void this.#flush(), flushMs);
+    if (this.#options.sender?.() !== undefined) timer.unref(); // A proxy that was replaced has no agent to wait for.
   }
 
   async #flush(): Promise<void> {
+    const send = this.#options.sender?.();
+    if (send === undefined) await this.#writeAll();
+    else for (const [service, text] of this.#waiting) if (send(service, text)) this.#waiting.delete(service);
+    this.#willFlush = false;
+    if (this.#waiting.size > 0) this.#flushLater();
+  }
+
+  async #writeAll(): Promise<void> {
     const directory = this.#options.directory();
     const texts = [...this.#waiting];
     this.#waiting.clear();
-    if (directory !== undefined) {
-      for (const [service, text] of texts) await this.#write(accessLogOf(directory, service), text);
-    }
-    this.#willFlush = false;
-    if (this.#waiting.size > 0) this.#flushLater();
+    if (directory === undefined) return;
+    for (const [service, text] of texts) await this.#write(accessLogOf(directory, service), text);
   }
 
   async #write(path: string, text: string): Promise<void> {

@@ -1,12 +1,14 @@
-// The socket at which agents of this machine speak with the proxy (protocol/proxy-link.ts).
+// The sockets at which agents of this machine speak with the proxy (protocol/proxy-link.ts).
 //
 // S1. Several agents may start a proxy at once: one of them answers at the socket, and the others end (lib/sole-socket.ts). A proxy that
 //     replaces another one leaves no moment without an answer.
 
-import { createServer, type Server, type Socket } from 'node:net';
+import { lstatSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
-import { listenAlone } from '../lib/sole-socket.ts';
+import { listenAlone, soleSocketOf } from '../lib/sole-socket.ts';
 import { parseTolerant } from '../protocol/capabilities.ts';
 import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/proxy-link.ts';
 import { readLines } from '../lib/lines.ts';
@@ -15,6 +17,8 @@ import type { Attachment } from './local-nodes.ts';
 /** The connection of one agent, which has attached its node. */
 export interface AgentLink {
   readonly attachment: Attachment;
+  /** Whether the agent has read all earlier messages. */
+  readonly isDrained: boolean;
   tell(message: FromProxy): void;
 }
 
@@ -24,18 +28,24 @@ interface LinkServerOptions {
   readonly onMessage: (link: AgentLink, message: ToProxy) => void;
 }
 
+interface Listener {
+  /** The file that was linked to it. */
+  readonly name: string | undefined;
+  close(): void;
+}
+
 export class LinkServer {
   readonly #options: LinkServerOptions;
-  readonly #server: Server;
+  /** By path. */
+  readonly #listeners = new Map<string, Listener>();
+  /** Paths at which a listener is being opened. */
+  readonly #opening = new Set<string>();
   readonly #sockets = new Set<Socket>();
   readonly #links = new Set<AgentLink>();
-  /** Removes the name of the socket. */
-  #release: () => void = () => {};
+  #isOpen = false;
 
   constructor(options: LinkServerOptions) {
     this.#options = options;
-    this.#server = createServer((socket) => this.#accept(socket));
-    this.#server.maxConnections = proxyLimits.linksMax;
   }
 
   /** The one that attached first comes first. */
@@ -45,16 +55,50 @@ export class LinkServer {
 
   /** False: another proxy answers there (S1). `isSuccessor`: it gives its place to this one. */
   async listen({ isSuccessor = false }: { readonly isSuccessor?: boolean } = {}): Promise<boolean> {
-    const release = await listenAlone(this.#server, this.#options.path, { isSuccessor });
-    if (release !== undefined) this.#release = release;
-    return release !== undefined;
+    const listener = await this.#open(this.#options.path, isSuccessor);
+    if (listener !== undefined) this.#listeners.set(this.#options.path, listener);
+    this.#isOpen = listener !== undefined;
+    return this.#isOpen;
+  }
+
+  /** L4 of proxy-link.ts: listens at `path`, unless this proxy or another one does. The agent creates the directory. */
+  async keep(path: string): Promise<void> {
+    const known = this.#listeners.get(path);
+    const isIntact = known?.name !== undefined && known.name === soleSocketOf(path);
+    if (!this.#isOpen || isIntact || this.#opening.has(path)) return;
+    this.#opening.add(path);
+    try {
+      if (lstatSync(dirname(path), { throwIfNoEntry: false })?.uid !== process.getuid?.()) return;
+      const listener = await this.#open(path, false);
+      if (listener === undefined) return;
+      if (!this.#isOpen) return listener.close();
+      known?.close();
+      this.#listeners.set(path, listener);
+      if (known !== undefined) this.#options.log({ path }, 'restored the deleted socket');
+    } catch (error) {
+      this.#options.log({ path, error: messageOf(error) }, 'cannot listen for agents');
+    } finally {
+      this.#opening.delete(path);
+    }
   }
 
   /** Agents connect again, to the proxy that has the path then. */
   close(): void {
-    this.#release();
-    this.#server.close();
+    this.#isOpen = false;
+    for (const listener of this.#listeners.values()) listener.close();
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async #open(path: string, isSuccessor: boolean): Promise<Listener | undefined> {
+    const server = createServer((socket) => this.#accept(socket));
+    server.maxConnections = proxyLimits.linksMax;
+    const release = await listenAlone(server, path, { isSuccessor });
+    if (release === undefined) return undefined;
+    const close = (): void => {
+      release();
+      server.close();
+    };
+    return { name: soleSocketOf(path), close };
   }
 
   #accept(socket: Socket): void {
@@ -77,7 +121,13 @@ export class LinkServer {
         if (message === undefined) throw new Error('it sent a message of an unknown form');
         if (message.type === 'attach') {
           if (link !== undefined) this.#links.delete(link);
-          link = { attachment: message, tell: (told) => tell(socket, told) };
+          link = {
+            attachment: message,
+            get isDrained() {
+              return socket.writableLength === 0;
+            },
+            tell: (told) => tell(socket, told),
+          };
           this.#links.add(link);
         }
         if (link === undefined) throw new Error('its first message is not "attach"');

@@ -2,7 +2,7 @@
 //
 // M1. A node stays when its agent ends (L2 of proxy-link.ts). It goes when the agent detaches it, or when the agent's directory is gone.
 
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { ToProxy } from '../protocol/proxy-link.ts';
 
 export type Attachment = Extract<ToProxy, { type: 'attach' }>;
@@ -85,10 +85,19 @@ export class LocalNodes {
 
   /** Nodes whose directories were removed, as tests and people do without a word. */
   withoutDirectory(): readonly string[] {
-    return this.attachments.filter(({ directory }) => !existsSync(directory)).map(({ node }) => node);
+    return this.attachments.filter(({ directory }) => isGone(directory)).map(({ node }) => node);
   }
 
   #tell(): void {
     for (const listener of this.#listeners) listener();
+  }
+}
+
+function isGone(directory: string): boolean {
+  try {
+    statSync(directory);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'EACCES'; // The agent may be another user.
   }
 }

@@ -1,6 +1,9 @@
 // The program of the proxy of a machine (proxy.ts). Argument: the path of its socket for agents, which start it (protocol/proxy-link.ts).
 
+import { json } from 'node:stream/consumers';
 import { messageOf } from '../lib/errors.ts';
+import { adopterWord } from '../protocol/proxy-link.ts';
+import { adopt } from './adoption.ts';
 import { Proxy } from './proxy.ts';
 import { inheritFrom, successorWord } from './replacement.ts';
 
@@ -18,6 +21,7 @@ for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => und
 try {
   const proxy = new Proxy({ path, log, onEnd: () => process.exit(0) });
   if (word === successorWord) inheritFrom(process, proxy);
+  else if (word === adopterWord) inheritFrom(process, adopt(proxy, json(process.stdin)));
   else await proxy.start();
 } catch (error) {
   log({ error: messageOf(error) }, 'the proxy cannot start');

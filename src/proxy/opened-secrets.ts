@@ -4,13 +4,12 @@
 
 import { messageOf } from '../lib/errors.ts';
 import type { DeliveredSecret } from '../protocol/agent.ts';
-import { CredentialFile } from '../security/credentials.ts';
 import { openSecret } from '../security/secrets.ts';
+import { type CredentialSource, credentialsFrom } from './credentials.ts';
 import type { ProxySecrets } from './secrets.ts';
 
 interface Passed {
-  /** Of the agent, with its credentials. */
-  readonly directory: string;
+  readonly source: CredentialSource;
   readonly secrets: Readonly<Record<string, DeliveredSecret>>;
 }
 
@@ -47,11 +46,11 @@ export class OpenedSecrets implements ProxySecrets {
   }
 
   #open(name: string): Buffer | undefined {
-    for (const { directory, secrets } of [...this.#passed.values()].toReversed()) {
+    for (const { source, secrets } of [...this.#passed.values()].toReversed()) {
       const sealed = secrets[name];
       if (sealed === undefined) continue;
       try {
-        const credentials = new CredentialFile(directory).current;
+        const credentials = credentialsFrom(source);
         if (credentials !== undefined) return openSecret(name, sealed, credentials.box);
       } catch (error) {
         this.#log({ secret: name, error: messageOf(error) }, 'a secret cannot be opened');

@@ -11,10 +11,11 @@ import { proxyLimits } from '../lib/limits.ts';
 import { systemClock } from '../lib/clock.ts';
 import { Prng } from '../lib/prng.ts';
 import { version as release } from '../protocol/version.ts';
-import type { FromProxy, ToProxy } from '../protocol/proxy-link.ts';
+import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/proxy-link.ts';
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
 import { Connections } from './connections.ts';
+import { credentialSourceOf } from './credentials.ts';
 import { DemandTracker } from './demand.ts';
 import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
@@ -26,7 +27,7 @@ import { LinkServer } from './link-server.ts';
 import { type Attachment, LocalNodes } from './local-nodes.ts';
 import { OpenedSecrets } from './opened-secrets.ts';
 import { PublishedPorts } from './published-ports.ts';
-import { chooseRelayPort } from './relay-port.ts';
+import { chooseRelayPort, freeRelayPort } from './relay-port.ts';
 import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
 import { type Estate, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
@@ -59,6 +60,7 @@ export class Proxy implements Heir {
   readonly #waitingRooms: WaitingRoom[] = [];
   readonly #tcp = tcpPorts(() => this.#tellListening());
   readonly #udp = udpPorts(() => this.#tellListening());
+  readonly #datagrams: UdpClients;
   readonly #published: PublishedPorts;
   readonly #relay: Relay;
   readonly #http: HttpFront;
@@ -94,7 +96,12 @@ export class Proxy implements Heir {
       clock: systemClock,
       random,
     });
-    const accessLog = new AccessLog({ directory: () => this.#local.attachments[0]?.directory, log });
+    const accessLog = new AccessLog({
+      directory: () => local.attachments[0]?.directory,
+      sender: () =>
+        local.attachments[0]?.isolated && ((service, lines) => this.#sendAccessLog(service, lines)),
+      log,
+    });
     this.#http = new HttpFront({
       table,
       backends,
@@ -116,7 +123,7 @@ export class Proxy implements Heir {
       traffic: this.#traffic,
       http: this.#http,
     });
-    const datagrams = new UdpClients({ backends, waiting: this.#waitingRoom(), traffic: this.#traffic });
+    this.#datagrams = new UdpClients({ backends, waiting: this.#waitingRoom(), traffic: this.#traffic });
     this.#published = new PublishedPorts({
       table,
       claim: {
@@ -130,7 +137,7 @@ export class Proxy implements Heir {
           this.#udp.claim({
             ...place,
             owner: `service ${target.service}`,
-            take: (datagram, client) => datagrams.take(datagram, client, target),
+            take: (datagram, client) => this.#datagrams.take(datagram, client, target),
           }),
       },
     });
@@ -217,13 +224,14 @@ export class Proxy implements Heir {
     this.#links.close();
     this.#tcp.close();
     this.#udp.close();
+    this.#datagrams.close();
     this.#http.close();
     this.#names.close();
     this.#relay.close();
   }
 
   #hear(attachment: Attachment, message: ToProxy): void {
-    const { node, directory } = attachment;
+    const { node } = attachment;
     if (message.type !== 'rows') {
       const told = this.#told.get(node) ?? new Map<string, Told>();
       this.#told.set(node, told.set(message.type, { attachment, message }));
@@ -238,7 +246,7 @@ export class Proxy implements Heir {
         this.#table.update(node, message);
         break;
       case 'secrets':
-        this.#secrets.set(node, { directory, secrets: message.secrets });
+        this.#secrets.set(node, { source: credentialSourceOf(attachment), secrets: message.secrets });
         break;
       case 'replicas':
         this.#local.setReplicas(node, message.replicas);
@@ -252,9 +260,10 @@ export class Proxy implements Heir {
   }
 
   /** L3 of proxy-link.ts. */
-  async #maybeReplace({ version, program }: Attachment): Promise<void> {
-    const { path, log } = this.#options;
-    const own = buildOf(release);
+  async #maybeReplace({ version, program, socket }: Attachment): Promise<void> {
+    const { log } = this.#options;
+    const path = socket ?? this.#options.path;
+    const own = linkVersionOf(buildOf(release));
     const isWanted = version !== own && version !== this.#startedFor;
     if (!isWanted || this.#links.links.some(({ attachment }) => attachment.version === own)) return;
     this.#startedFor = version;
@@ -295,11 +304,12 @@ export class Proxy implements Heir {
       : [...ofNodes, { attachment: first, message: rows }];
   }
 
-  /** What agents change without a word: their credentials, and their directories. */
+  /** What agents change without a word: their credentials, their directories, and the files of the sockets. */
   #look(): void {
     for (const node of this.#local.withoutDirectory()) this.#detach(node);
+    for (const { socket } of this.#local.attachments) if (socket !== undefined) void this.#links.keep(socket);
     try {
-      this.#security.look(this.#local.attachments.map(({ directory }) => directory));
+      this.#security.look(this.#local.attachments.map(credentialSourceOf));
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
     }
@@ -344,7 +354,9 @@ export class Proxy implements Heir {
   async #openRelay(): Promise<void> {
     const [first] = this.#local.attachments;
     if (first === undefined) return;
-    this.#relayPort ??= await chooseRelayPort(first.directory);
+    this.#relayPort ??= await (first.isolated
+      ? freeRelayPort(first.isolated.relayPort)
+      : chooseRelayPort(first.directory));
     if (this.#relayPort === undefined) return;
     this.#closeRelay?.();
     this.#closeRelay = this.#tcp.claim({
@@ -368,6 +380,8 @@ export class Proxy implements Heir {
     const dns = this.#names.address;
     return {
       type: 'listening',
+      build: buildOf(release),
+      pid: process.pid,
       ...(this.#relayPort !== undefined && { port: this.#relayPort }),
       ...(dns !== undefined && { dns }),
       problems: [
@@ -396,6 +410,14 @@ export class Proxy implements Heir {
 
   #tellAll(message: FromProxy): void {
     for (const link of this.#links.links) link.tell(message);
+  }
+
+  #sendAccessLog(service: string, lines: string): boolean {
+    const node = this.#local.attachments[0]?.node;
+    const link = this.#links.links.find(({ attachment }) => attachment.node === node);
+    if (link?.isDrained !== true) return false;
+    link.tell({ type: 'access', service, lines });
+    return true;
   }
 
   /** To one agent: the leader adds up what all of them report. */

@@ -4,13 +4,12 @@
 //     count for new connections.
 // C2. While the cluster is being locked, not all agents have credentials yet: for a while after the first ones, plain text is spoken, too.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
-import { CredentialFile, type Credentials, fileNameOfCredentials } from '../security/credentials.ts';
+import type { Credentials } from '../security/credentials.ts';
 import { presentedBy } from '../security/presented.ts';
 import { Trust } from '../security/trust.ts';
+import { type CredentialSource, credentialsFrom, credentialTextFrom } from './credentials.ts';
 
 export interface DiallingSecurity {
   readonly context: SecureContext;
@@ -46,13 +45,13 @@ export class RelaySecurity {
     return () => this.#listeners.delete(listener);
   }
 
-  /** C1. `directories`: those of the agents. Throws CONFIG_INVALID for a damaged file. */
-  look(directories: readonly string[]): void {
-    for (const directory of directories) {
-      const text = readOr(join(directory, fileNameOfCredentials));
+  /** C1. Throws CONFIG_INVALID for a damaged file. */
+  look(sources: readonly CredentialSource[]): void {
+    for (const source of sources) {
+      const text = credentialTextFrom(source);
       if (text === '') continue;
       if (text === this.#text) return;
-      const { current } = new CredentialFile(directory);
+      const current = credentialsFrom(source);
       if (current === undefined) continue;
       if (this.#wasOpen) this.#convertingUntilMs = performance.now() + proxyLimits.conversionMs;
       this.#wasOpen = false;
@@ -62,7 +61,7 @@ export class RelaySecurity {
       for (const listener of this.#listeners) listener();
       return;
     }
-    this.#wasOpen = directories.length > 0 && this.#current === undefined;
+    this.#wasOpen = sources.length > 0 && this.#current === undefined;
   }
 }
 
@@ -81,12 +80,4 @@ function diallingWith({ certificates, privateKey, authorities }: Credentials): D
         : `it has the certificate of ${role} ${name}`;
     },
   };
-}
-
-function readOr(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -42,7 +42,7 @@ export interface Sockets {
 /** The last argument of a process that is started for this. */
 export const successorWord = 'successor';
 
-type FromSuccessor = 'warm' | 'ready';
+export type FromSuccessor = 'warm' | 'ready';
 
 interface Predecessor {
   readonly sockets: () => Sockets;

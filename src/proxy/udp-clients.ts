@@ -42,6 +42,11 @@ export class UdpClients {
     else if (session.waiting.length < proxyLimits.udpWaitingMax) session.waiting.push(datagram);
   }
 
+  /** The ports are closed, so no reply could reach a client. */
+  close(): void {
+    for (const [key, session] of this.#sessions) this.#end(key, session);
+  }
+
   #begin(key: string, client: DatagramClient, target: Target): Session {
     const [longest] = this.#sessions;
     if (this.#sessions.size >= proxyLimits.udpClientsMax && longest !== undefined) this.#end(...longest); // U1

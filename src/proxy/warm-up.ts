@@ -73,6 +73,7 @@ export async function warmUp(): Promise<void> {
 async function listen(take: (socket: Socket) => void): Promise<Server> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     socket.on('error', () => undefined);
+    socket.once('end', () => socket.destroy()); // Half open, it would keep this process after the next handover.
     take(socket);
   });
   server.listen(0, '127.0.0.1');

@@ -47,6 +47,15 @@ test.each([
   if (versions.includes(null)) expect(stdout).toContain('unknown');
 });
 
+test('version shows the build of each proxy, and warns of one that was not replaced', async () => {
+  const agent = { cpu: 0, memory: 0, atMs: 0, version: own, level: 3 };
+  const nodes = { new: { ...agent, proxy: own }, old: { ...agent, proxy: null }, idle: agent };
+  const canned = { 'GET /api/cluster': peers(own), 'GET /api/cluster/stats': { body: { nodes } } };
+  const { stdout, stderr } = await against(canned, 'version');
+  expect(stdout).toContain(`PROXY  VERSION\nnew    ${own}\nold    unknown\n`);
+  expect(stderr).toContain('the proxy runs another version than the agent on old:');
+});
+
 test('version names the peers that hold the level back, those that are off among them', async () => {
   const levels = [2, 1, null];
   const peers = levels.map((level, i) => ({ id: `pi-${i}`, api: '', version: own, level }));

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type * as build from '../../src/lib/build.ts';
 import { readLines } from '../../src/lib/lines.ts';
 import { soleSocketOf } from '../../src/lib/sole-socket.ts';
-import type { FromProxy, ToProxy } from '../../src/protocol/proxy-link.ts';
+import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/proxy-link.ts';
 import { version } from '../../src/protocol/version.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -43,7 +43,7 @@ test('connections are accepted all the time, open ones stay, and waiting ones ar
       directory,
       isExposed: false,
       ports,
-      version: build,
+      version: linkVersionOf(build),
       program,
     };
     agent.write(`${JSON.stringify(message)}\n`);

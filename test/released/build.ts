@@ -9,11 +9,26 @@ import type * as client from '../../src/client/index.ts';
 import { withAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
 
-/** The newest release, from which this build takes over. A new release moves it, and adds what it stores (make.ts). */
-export const releasedCommit = '1aadf2bb886c695f57804683141ff4fb2972f60b';
+/** By version. A new release adds its line, and what it stores (make.ts). 0.2.0 reports itself as 0.1.0. */
+export const releasedCommits = {
+  '0.1.0': '1aadf2bb886c695f57804683141ff4fb2972f60b',
+  '0.2.0': 'a25ab301adbbd37448a1ea687ad8678ec36a779f',
+} as const;
+
+/** The first release. */
+export const releasedCommit = releasedCommits['0.1.0'];
 
 /** What the build needs of a commit; its tests and documents stay out. */
-const parts = ['src', 'raft', 'agent', 'tui', 'package.json', 'package-lock.json', 'tsconfig.json'];
+const parts = [
+  'src',
+  'raft',
+  'agent',
+  'tui',
+  'examples',
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+];
 
 export interface Build {
   /** The built `orion`. */
@@ -54,6 +69,8 @@ export async function buildOf(commit: string): Promise<Build> {
     if (!hasSamePackages) await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: unfinished, env });
     const compiler = join(hasSamePackages ? projectRoot : unfinished, 'node_modules/typescript/bin/tsc');
     await run(process.execPath, [compiler, '-p', 'tsconfig.json', '--noCheck'], { cwd: unfinished });
+    const stamp = join(unfinished, 'dist/src/stamp.js');
+    if (existsSync(stamp)) await run(process.execPath, [stamp]);
     if (!existsSync(folder)) renameSync(unfinished, folder); // else another process was faster
   } finally {
     rmSync(unfinished, { recursive: true, force: true });

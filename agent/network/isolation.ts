@@ -1,0 +1,55 @@
+// The keys of a proxy that runs as another user than its agent (protocol/proxy-link.ts, L5). The agent's box key also opens the secrets of
+// replicas, so the proxy gets a key of its own, and its secrets sealed to that one.
+
+import { readRelayPort } from '../../src/lib/relay-port-file.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent.ts';
+import type { ToProxy } from '../../src/protocol/proxy-link.ts';
+import type { CredentialFile } from '../../src/security/credentials.ts';
+import { newBoxKeys } from '../../src/security/sealing.ts';
+import { passOnKey } from '../../src/security/secrets.ts';
+
+type Secrets = Readonly<Record<string, DeliveredSecret>>;
+
+export class Isolation {
+  readonly #directory: string;
+  readonly #credentials: CredentialFile;
+  readonly #box = newBoxKeys();
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, credentials: CredentialFile) {
+    this.#directory = directory;
+    this.#credentials = credentials;
+  }
+
+  /** For the attachment. */
+  get facts(): Extract<ToProxy, { type: 'attach' }>['isolated'] {
+    const { current } = this.#credentials;
+    return {
+      relayPort: readRelayPort(this.#directory),
+      credentials: current && {
+        certificates: current.certificates,
+        privateKey: current.privateKey,
+        authorities: current.authorities,
+        box: this.#box,
+      },
+    };
+  }
+
+  reseal(secrets: Secrets): Secrets {
+    const { current } = this.#credentials;
+    if (current === undefined) return {};
+    const entries = Object.entries(secrets).flatMap(([name, secret]) => {
+      try {
+        return [
+          [
+            name,
+            { ...secret, key: passOnKey({ name, ...secret }, current.box, this.#box.publicKey) },
+          ] as const,
+        ];
+      } catch {
+        return []; // It is sealed to an earlier key of this agent. The leader sends it again.
+      }
+    });
+    return Object.fromEntries(entries);
+  }
+}

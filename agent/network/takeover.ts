@@ -1,0 +1,52 @@
+// Asks a proxy of another user for its listening sockets (src/proxy/courier-main.ts). That user may also run services, so this proxy gets
+// neither keys nor secrets.
+
+import type { Socket } from 'node:net';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { randomHex } from '../../src/lib/hash.ts';
+import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
+import { soleSocketOf } from '../../src/lib/sole-socket.ts';
+import { courierSocketOf, type ToProxy } from '../../src/protocol/proxy-link.ts';
+import { connectTo } from './proxy-socket.ts';
+
+/** For the courier, in milliseconds. The old proxy first serves its waiting requests. */
+const courierMs = 30_000;
+/** For the old proxy to close its copies of the sockets, in milliseconds. */
+const releaseMs = 10_000;
+const pollMs = 20;
+
+/** `start` starts the new proxy with the courier's connection as its channel, and resolves when it listens. Throws why it failed. */
+export async function takeOver(
+  { path, uid }: ProxyProcess,
+  [attachment]: readonly ToProxy[],
+  start: (channel: Socket) => Promise<unknown>,
+): Promise<void> {
+  const link = await connectTo(soleSocketOf(path), uid);
+  if (link === undefined || attachment?.type !== 'attach') throw new Error('it does not answer');
+  try {
+    const released = new Promise((resolve) => link.resume().once('close', resolve));
+    const { type, node, clusterId, isExposed, ports, program } = attachment;
+    const request: ToProxy = {
+      type,
+      node,
+      clusterId,
+      isExposed,
+      ports,
+      directory: '/', // It would end at once if it could not see the agent's.
+      version: `takeover-${randomHex(4)}`,
+      program: join(dirname(program), 'courier-main.js'),
+    };
+    link.write(`${JSON.stringify(request)}\n`);
+    let channel: Socket | undefined;
+    for (let waitedMs = 0; channel === undefined; waitedMs += pollMs) {
+      if (link.destroyed || waitedMs > courierMs) throw new Error('it did not hand over its sockets');
+      await sleep(pollMs, undefined, { ref: false });
+      channel = await connectTo(courierSocketOf(path), uid);
+    }
+    await start(channel);
+    await Promise.race([released, sleep(releaseMs, undefined, { ref: false })]);
+  } finally {
+    link.destroy();
+  }
+}

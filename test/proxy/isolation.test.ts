@@ -1,0 +1,60 @@
+// A proxy that runs as another user than its agent. test/e2e/proxy-takeover.test.ts starts one as such.
+
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { connectTo, ownUid } from '../../agent/network/proxy-socket.ts';
+import { Isolation } from '../../agent/network/isolation.ts';
+import { present } from '../../src/lib/assert.ts';
+import { AccessLog } from '../../src/proxy/access-log.ts';
+import type { Answered } from '../../src/proxy/observer.ts';
+import { OpenedSecrets } from '../../src/proxy/opened-secrets.ts';
+import { CredentialFile } from '../../src/security/credentials.ts';
+import { newBoxKeys } from '../../src/security/sealing.ts';
+import { openSecret, sealSecretFor } from '../../src/security/secrets.ts';
+import { until } from '../e2e/until.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+
+test('the key of the proxy opens its own secrets, and none of a replica', async () => {
+  const directory = await tempDirectory();
+  const credentials = new CredentialFile(directory);
+  const box = newBoxKeys();
+  credentials.replace({ certificates: [], privateKey: '', authorities: [], box });
+  const sealed = (name: string) =>
+    sealSecretFor({ generation: 1, publicKey: box.publicKey }, name, Buffer.from(`of ${name}`));
+  const isolation = new Isolation(directory, credentials);
+  const source = present(isolation.facts?.credentials, 'the cluster is secure');
+  const opened = new OpenedSecrets(() => undefined);
+  opened.set('pi-1', { source, secrets: isolation.reseal({ route: sealed('route') }) });
+  expect(String(opened.get('route'))).toBe('of route');
+  expect(() => openSecret('database', sealed('database'), source.box)).toThrow('does not open');
+});
+
+test('lines of an access log wait until the agent takes them', async () => {
+  const offered: string[] = [];
+  const log = new AccessLog({
+    directory: () => undefined,
+    sender: () => (_, lines) => offered.push(lines) > 1,
+    log: () => undefined,
+  });
+  const request = (url: string) =>
+    ({ service: 'web', atMs: 0, durationMs: 0, method: 'GET', url }) as Answered;
+  log.add(request('/first'));
+  await until('the agent has refused them', () => offered.length === 1);
+  log.add(request('/second'));
+  expect(await until('the agent has taken them', () => offered[1])).toMatch(/^.*\/first.*\n.*\/second.*\n$/);
+});
+
+test('the agent connects only to a socket of the expected user, and follows no link', async () => {
+  const directory = await tempDirectory();
+  const [socket, link] = [join(directory, 'socket'), join(directory, 'link')];
+  const server = createServer().listen(socket);
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  fs.symlinkSync(socket, link);
+  expect(await connectTo(link, ownUid)).toBeUndefined();
+  expect(await connectTo(socket, ownUid + 1)).toBeUndefined();
+  present(await connectTo(socket, ownUid), 'it connects').destroy();
+});
