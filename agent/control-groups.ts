@@ -6,12 +6,16 @@
 //     beside that of the agent. A limit that somebody gave to the agent's own group is meant for its replicas, too: then they stay in it.
 // C3. Where the agent may not make groups, a start has none. The memory of its replicas is observed instead (process-runtime.ts).
 // C4. A group goes when its processes have gone. Those that an agent left behind are removed by the next one on this machine.
+//
+// Under systemd, version 2 cgroups belong in a delegated unit of their own, which ORION_CGROUP names. Why not in the agent's unit: systemd starts
+// a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for replicas that still run.
 
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { makeDirectories } from '../src/lib/directories.ts';
 import { limits } from '../src/lib/limits.ts';
 import type { ResourceLimits } from '../src/protocol/resource-limits.ts';
+import { isWritable } from './files.ts';
 
 type Controller = 'cpu' | 'memory';
 const controllers: readonly Controller[] = ['memory', 'cpu'];
@@ -20,13 +24,17 @@ const controllers: readonly Controller[] = ['memory', 'cpu'];
 export interface KernelView {
   readonly groups: string;
   readonly mounts: string;
+  /** ORION_CGROUP: a version 2 cgroup without processes that is delegated to agents, as a path within the hierarchy. */
+  readonly delegated?: string | undefined;
 }
 
 interface Hierarchy {
   readonly version: 1 | 2;
   /** Where the groups of agents stand. */
   readonly base: string;
+  /** Controllers are enabled from here down to `base`. */
   readonly root: string;
+  readonly mountPoint: string;
   readonly controllers: readonly Controller[];
 }
 
@@ -54,13 +62,30 @@ export class ControlGroups {
     this.#hierarchies = hierarchiesOf(view);
   }
 
+  get isUsable(): boolean {
+    return this.#hierarchies.some(({ base }) => isWritable(base));
+  }
+
+  /** Where the memory cgroup that a run file names is now, which `moveReplicaGroups` may have changed. Never a path outside the hierarchies. */
+  locate(recorded: string | undefined): string | undefined {
+    if (recorded === undefined) return undefined;
+    return this.#hierarchies
+      .flatMap(({ base, mountPoint }) => [
+        ...(resolve(recorded).startsWith(`${mountPoint}/`) ? [resolve(recorded)] : []),
+        join(base, this.#folder, basename(recorded)),
+      ])
+      .find((path) =>
+        ['memory.max', 'memory.limit_in_bytes'].some((file) => fs.existsSync(join(path, file))),
+      );
+  }
+
   /** C1. Never throws: what cannot be limited is missing in the answer (C3). */
   make(assignmentId: string, most: ResourceLimits): readonly ControlGroup[] {
     this.remove(assignmentId);
     const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
     return this.#hierarchies.flatMap((hierarchy) => {
       const wanted = hierarchy.controllers.filter((controller) => most[controller] !== undefined);
-      if (wanted.length === 0) return [];
+      if (wanted.length === 0 || !fs.existsSync(hierarchy.base)) return [];
       const folder = join(hierarchy.base, this.#folder);
       const path = join(folder, name);
       try {
@@ -104,6 +129,48 @@ export class ControlGroups {
       }
     }
   }
+}
+
+/**
+ * Moves running replicas with their limits from one version 2 cgroup to another, and disables the controllers of the first, so that systemd
+ * can start a process there. Both are paths within the hierarchy. Memory that a replica already uses stays charged to `from`.
+ */
+export function moveReplicaGroups(
+  paths: { readonly from: string; readonly to: string },
+  { mounts }: Pick<KernelView, 'mounts'> = kernelView(),
+): void {
+  const mount = mounts
+    .split('\n')
+    .flatMap(parseMount)
+    .find(({ type }) => type === 'cgroup2');
+  if (mount === undefined) return;
+  const [from, to] = [pathIn(mount, paths.from), pathIn(mount, paths.to)];
+  for (const folder of namesIn(from).filter((name) => name.startsWith(prefix))) {
+    const [source, target] = [join(from, folder), join(to, folder)];
+    makeDirectories(target);
+    for (const path of [to, target]) enable(path, enabledIn(source));
+    for (const name of namesIn(source)) moveGroup(join(source, name), join(target, name));
+    disableAll(source);
+    removeGroup(source);
+  }
+  disableAll(from);
+}
+
+/** Passes over a cgroup whose processes fork while they are moved. */
+const movePassesMax = 50;
+
+function moveGroup(source: string, target: string): void {
+  makeDirectories(target);
+  for (const [file] of controllers.flatMap((controller) => settingsOf(2, controller, {}))) {
+    const value = read(join(source, file));
+    if (value !== undefined) write(join(target, file), value);
+  }
+  for (let pass = 0; pass < movePassesMax; pass += 1) {
+    const pids = wordsIn(join(source, 'cgroup.procs'));
+    if (pids.length === 0) break;
+    for (const pid of pids) write(join(target, 'cgroup.procs'), pid);
+  }
+  removeGroup(source);
 }
 
 /** Whether the kernel killed processes of a group for memory. */
@@ -159,18 +226,24 @@ function set(path: string, settings: readonly Setting[]): boolean {
 }
 
 /** Lets groups below `folder` have limits (version 2). */
-function enable(folder: string, wanted: readonly Controller[]): void {
-  const file = join(folder, 'cgroup.subtree_control');
-  const enabled = (read(file) ?? '').trim().split(' ');
-  for (const one of wanted) if (!enabled.includes(one)) write(file, `+${one}`);
+function enable(folder: string, wanted: readonly string[]): void {
+  const enabled = enabledIn(folder);
+  for (const one of wanted)
+    if (!enabled.includes(one)) write(join(folder, 'cgroup.subtree_control'), `+${one}`);
 }
+
+function disableAll(folder: string): void {
+  for (const one of enabledIn(folder)) write(join(folder, 'cgroup.subtree_control'), `-${one}`);
+}
+
+const enabledIn = (folder: string): readonly string[] => wordsIn(join(folder, 'cgroup.subtree_control'));
 
 function enableBelow(root: string, base: string, wanted: readonly Controller[]): void {
   if (base !== root) enableBelow(root, dirname(base), wanted);
   enable(base, wanted);
 }
 
-function hierarchiesOf({ groups, mounts }: KernelView): readonly Hierarchy[] {
+function hierarchiesOf({ groups, mounts, delegated }: KernelView): readonly Hierarchy[] {
   const own = groups.split('\n').flatMap((line) => {
     const [, names, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     return names === undefined || path === undefined ? [] : [{ names: names.split(','), path }];
@@ -187,13 +260,14 @@ function hierarchiesOf({ groups, mounts }: KernelView): readonly Hierarchy[] {
     const path = pathIn(mount, group.path);
     if (!isSecond) {
       const its = controllers.filter((one) => mount.options.includes(one));
-      found.push({ version: 1, base: path, root: mount.point, controllers: its });
+      found.push({ version: 1, base: path, root: mount.point, mountPoint: mount.point, controllers: its });
       continue;
     }
     const offered = (read(join(mount.point, 'cgroup.controllers')) ?? '').trim().split(' ');
     const its = controllers.filter((one) => offered.includes(one) && !isBounded(path, one));
-    const base = path === mount.point ? path : dirname(path);
-    found.push({ version: 2, base, root: mount.point, controllers: its });
+    const root = delegated === undefined ? mount.point : pathIn(mount, resolve('/', delegated));
+    const base = delegated !== undefined || path === root ? root : dirname(path);
+    found.push({ version: 2, base, root, mountPoint: mount.point, controllers: its });
   }
   return found.filter((one) => one.controllers.length > 0);
 }
@@ -228,6 +302,7 @@ function pathIn({ point, root }: Mount, group: string): string {
 const kernelView = (): KernelView => ({
   groups: read('/proc/self/cgroup') ?? '',
   mounts: read('/proc/self/mountinfo') ?? '',
+  delegated: process.env['ORION_CGROUP'] || undefined,
 });
 
 function namesIn(folder: string): readonly string[] {
@@ -255,6 +330,8 @@ function read(path: string): string | undefined {
     return undefined;
   }
 }
+
+const wordsIn = (path: string): readonly string[] => (read(path) ?? '').split(/\s+/).filter(Boolean);
 
 function write(path: string, text: string): boolean {
   try {

@@ -26,6 +26,8 @@ import {
 import { isErrno, makeDirectory, readWhole, writeWhole } from './files.ts';
 import { readLock } from './lock.ts';
 import { identify, isAlive } from './process-table.ts';
+import { splitDirectory } from './split-directory.ts';
+import type { SystemUser } from './users.ts';
 
 export interface AgentDirectory {
   readonly path: string;
@@ -36,9 +38,19 @@ export interface AgentDirectory {
 
 /**
  * Creates or opens it and takes its lock. Throws CONFIG_INVALID, DISK_FULL, or DIRECTORY_LOCKED while another agent lives
- * in it.
+ * in it. `user`: that of `--run-as`.
  */
-export function openDirectory(path: string): AgentDirectory {
+export function openDirectory(path: string, user?: SystemUser): AgentDirectory {
+  if (user !== undefined) {
+    // Before the lock is taken, since its file is not safe to write yet.
+    const lock = join(path, 'LOCK');
+    const holder =
+      fs.existsSync(path) && fs.lstatSync(lock, { throwIfNoEntry: false })?.isFile()
+        ? readLock(lock)
+        : undefined;
+    if (holder !== undefined && isAlive(holder)) throw locked(path, holder);
+    splitDirectory(path, user);
+  }
   for (const name of ['', 'replicas', 'logs']) makeDirectory(join(path, name));
   try {
     return openMade(path);

@@ -9,13 +9,13 @@ import * as fs from 'node:fs';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Assigned } from '../src/protocol/agent.ts';
+import { readBeginning } from './files.ts';
+import { createFileFor } from './ownership.ts';
+import type { SystemUser } from './users.ts';
 
 const recorder = fileURLToPath(
   new URL(extname(import.meta.url) === '.ts' ? './lag-recorder.cts' : './lag-recorder.cjs', import.meta.url),
 );
-
-/** L1. */
-const memory = '/dev/shm';
 
 /** The variable with which a service does without it. */
 const optOut = 'ORION_EVENT_LOOP';
@@ -28,10 +28,21 @@ export interface NodeOptions {
 export class EventLoops {
   readonly #prefix: string;
   readonly #copy: string;
+  readonly #memory: string;
+  readonly #user: SystemUser | undefined;
   #isCopied = false;
 
-  /** `directory`: the agent's. */
-  constructor(agentId: string, directory: string) {
+  /** `directory`: the agent's. `memory`: the directory of the files (L1). `user`: that of workloads. */
+  constructor(
+    agentId: string,
+    directory: string,
+    {
+      memory = '/dev/shm',
+      user,
+    }: { readonly memory?: string | undefined; readonly user?: SystemUser | undefined } = {},
+  ) {
+    this.#memory = memory;
+    this.#user = user;
     this.#prefix = `orion-lag-${agentId}-`;
     // L2: a user's files in /dev/shm may go when that user logs out; only root's programs can change their user.
     this.#copy =
@@ -43,10 +54,9 @@ export class EventLoops {
     if (!isMeasured(assigned)) return undefined;
     const file = this.#fileOf(assigned.assignmentId);
     try {
-      if (!fs.existsSync(memory)) return undefined;
+      if (!fs.existsSync(this.#memory)) return undefined;
       if (!this.#isCopied) this.#install();
-      fs.rmSync(file, { force: true });
-      fs.writeFileSync(file, '', { mode: 0o600, flag: 'wx' });
+      createFileFor(this.#user, file, '');
     } catch {
       return undefined; // L3
     }
@@ -55,16 +65,13 @@ export class EventLoops {
 
   /** In milliseconds; undefined while it is not known. */
   lagOf(assignmentId: string): number | undefined {
-    try {
-      const lag = Number.parseInt(fs.readFileSync(this.#fileOf(assignmentId), 'latin1'), 10);
-      return Number.isNaN(lag) ? undefined : lag;
-    } catch {
-      return undefined;
-    }
+    const lag = Number.parseInt(readBeginning(this.#fileOf(assignmentId)), 10);
+    return Number.isNaN(lag) ? undefined : lag;
   }
 
   /** Removes what is left of assignments that are no more, and of agents that did not return. */
   prune(isAssigned: (assignmentId: string) => boolean): void {
+    const memory = this.#memory;
     try {
       for (const name of fs.readdirSync(memory)) {
         const isOwn = name.startsWith(this.#prefix);
@@ -83,7 +90,7 @@ export class EventLoops {
   }
 
   #fileOf(assignmentId: string): string {
-    return join(memory, `${this.#prefix}${encodeURIComponent(assignmentId)}`);
+    return join(this.#memory, `${this.#prefix}${encodeURIComponent(assignmentId)}`);
   }
 
   #install(): void {

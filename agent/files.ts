@@ -5,6 +5,8 @@ import { makeDirectories } from '../src/lib/directories.ts';
 import { writeDurably } from '../src/lib/durable-file.ts';
 import { OrionError, messageOf } from '../src/lib/errors.ts';
 
+const beginning = Buffer.allocUnsafeSlow(64 * 1024);
+
 /** Makes a directory and its missing parents; one that exists is fine. Throws CONFIG_INVALID. */
 export function makeDirectory(path: string): void {
   try {
@@ -45,6 +47,29 @@ export function readWhole<T>(path: string, schema: Schema<T>): T | undefined {
     'CONFIG_INVALID',
     `${path} is damaged or from a later version: ${messageOf(parsed.error)}; restore it, or delete it to begin anew`,
   );
+}
+
+/** The beginning of a file that a service can write, and so make large. Empty if it cannot be read. */
+export function readBeginning(path: string): string {
+  try {
+    const file = fs.openSync(path, 'r');
+    try {
+      return beginning.toString('latin1', 0, fs.readSync(file, beginning));
+    } finally {
+      fs.closeSync(file);
+    }
+  } catch {
+    return '';
+  }
+}
+
+export function isWritable(path: string): boolean {
+  try {
+    fs.accessSync(path, fs.constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 export function isErrno(error: unknown, ...codes: readonly string[]): boolean {

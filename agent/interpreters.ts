@@ -13,6 +13,7 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { compareVersions, isVersion } from '../src/protocol/runtime-versions.ts';
 import type { RuntimeVersion } from '../src/protocol/machine-facts.ts';
 import type { Workload } from '../src/protocol/objects.ts';
+import { commandAs, type SystemUser } from './users.ts';
 
 const names = ['node', 'bun', 'deno'] as const;
 export type InterpreterName = (typeof names)[number];
@@ -37,12 +38,15 @@ export interface InterpretersOptions {
   readonly linksDirectory: string;
   readonly environment?: Environment;
   readonly home?: string;
+  /** Runs the programs that are found; undefined: the agent's user. */
+  readonly user?: SystemUser | undefined;
 }
 
 export class Interpreters {
   readonly #linksDirectory: string;
   readonly #environment: Environment;
   readonly #home: string;
+  readonly #user: SystemUser | undefined;
   readonly #own: Found = {
     name: 'node',
     version: process.versions.node,
@@ -54,10 +58,16 @@ export class Interpreters {
   #versions = new Map<string, string>();
   #search: Promise<void> | undefined;
 
-  constructor({ linksDirectory, environment = process.env, home = homedir() }: InterpretersOptions) {
+  constructor({
+    linksDirectory,
+    environment = process.env,
+    user,
+    home = user?.home ?? homedir(),
+  }: InterpretersOptions) {
     this.#linksDirectory = linksDirectory;
     this.#environment = environment;
     this.#home = home;
+    this.#user = user;
   }
 
   /** What each runtime takes by itself comes first, then the newest. */
@@ -101,6 +111,7 @@ export class Interpreters {
       fs.unlinkSync(link);
     } catch {
       fs.mkdirSync(folder, { recursive: true });
+      fs.chmodSync(folder, 0o755); // Whatever the umask.
     }
     fs.symlinkSync(program, link);
     return folder;
@@ -139,7 +150,9 @@ export class Interpreters {
     if (stat?.isFile() !== true) return undefined;
     const key = [name, file, stat.mtimeMs, stat.size].join(' ');
     const told = /\/v?(\d+\.\d+\.\d+)\/(installation\/)?(bin\/)?\w+$/.exec(program)?.[1];
-    const version = told ?? this.#versions.get(key) ?? (await askVersion(program));
+    // Another user may be unable to run what the agent finds, so only a run proves the version.
+    const known = (this.#user === undefined ? told : undefined) ?? this.#versions.get(key);
+    const version = known ?? (await askVersion(program, this.#user));
     if (version !== undefined) versions.set(key, version);
     return version;
   }
@@ -224,9 +237,12 @@ async function expand(pattern: string): Promise<readonly string[]> {
 const namesIn = async (folder: string): Promise<readonly string[]> =>
   fs.promises.readdir(folder).catch(() => []);
 
-const askVersion = (program: string): Promise<string | undefined> =>
+/** The version becomes part of a directory's name, so it has no slash. */
+const askVersion = (program: string, user: SystemUser | undefined): Promise<string | undefined> =>
   new Promise((settle) => {
-    execFile(program, ['--version'], { cwd: '/', timeout: probeMs }, (error, output) =>
-      settle(error === null ? /\d+\.\d+\.\d+\S*/.exec(output)?.[0].slice(0, 64) : undefined),
+    const [file = '', ...args] = commandAs(user, [program, '--version']);
+    const env = user === undefined ? process.env : { PATH: process.env['PATH'], HOME: user.home };
+    execFile(file, args, { cwd: '/', env, timeout: probeMs, killSignal: 'SIGKILL' }, (error, output) =>
+      settle(error === null ? /\d+\.\d+\.\d+[\w.+-]*/.exec(output)?.[0].slice(0, 64) : undefined),
     );
   });

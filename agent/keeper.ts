@@ -16,13 +16,17 @@
 //     process cannot join a group, it runs without.
 // K6. Secrets are opened in the process that becomes the program, so that the keeper never has them, and before it joins a control group:
 //     what opens them needs memory of its own.
+//
+// With `--run-as`, keeper and relay are root, and only root can write the run file. The process reports to a second file, `userFileOf`.
 
-import * as fs from 'node:fs';
+import { replaceFile } from '../src/lib/durable-file.ts';
 import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
 import { shellNames } from '../src/protocol/manifest-rules.ts';
 import type { ControlGroup } from './control-groups.ts';
+import { readBeginning } from './files.ts';
 import { bootId, identityOf } from './process-table.ts';
 import { unopenedWord } from './secrets/opening.ts';
+import { quote, shellVariablesOf } from './unprivileged.ts';
 
 export interface KeeperOptions {
   /** Program and arguments. */
@@ -62,6 +66,8 @@ export const keeperReadyDescriptor = 3;
 /** Where the pipe of the output stands until the keeper has opened it. */
 export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
 
+export const userFileOf = (runFile: string): string => `${runFile}.user`;
+
 /** The script of one start. The whole of it is one compound command: a shell that reads only a part runs nothing. */
 export function keeperScript({
   argv,
@@ -73,14 +79,8 @@ export function keeperScript({
   groups,
   opening,
 }: KeeperOptions): string {
-  const variables = Object.entries(environment);
-  const exported = variables.filter(([name]) => !shellNames.test(name));
-  // These are not secret, and so may appear for a moment among the arguments of `env`.
-  const passed = variables.filter(([name]) => shellNames.test(name));
-  const program = [
-    ...(passed.length === 0 ? [] : ['/usr/bin/env', ...passed.map(([name, value]) => `${name}=${value}`)]),
-    ...argv,
-  ];
+  const exported = Object.entries(environment).filter(([name]) => !shellNames.test(name));
+  const program = [...shellVariablesOf(environment), ...argv];
   const pipe = quote(pipePathOf(logFile));
   return `{
 __run=${quote(runFile)}
@@ -145,17 +145,13 @@ function joining({ path, limited }: ControlGroup): string {
  * that none was started, unless the machine has lost its power since.
  */
 export function beginRun(runFile: string): void {
-  fs.writeFileSync(runFile, `boot ${bootId}\n`, { mode: 0o600 });
+  replaceFile(runFile, `boot ${bootId}\n`);
 }
 
 /** What stands in a run file; undefined when there is none. */
 export function readRun(runFile: string): Run | undefined {
-  let text: string;
-  try {
-    text = fs.readFileSync(runFile, 'latin1');
-  } catch {
-    return undefined;
-  }
+  const text = readBeginning(runFile);
+  if (text === '') return undefined;
   // A line without its end is still being written.
   const lines = text.split('\n').slice(0, -1);
   const rest = (word: string): string | undefined =>
@@ -165,9 +161,10 @@ export function readRun(runFile: string): Run | undefined {
     const stat = rest(word);
     return stat === undefined ? undefined : identityOf(stat, boot);
   };
-  const notExecuted = rest('notExecuted');
   const unopened = rest(unopenedWord);
   const exited = rest('exited');
+  const notExecuted =
+    rest('notExecuted') ?? (exited === undefined ? undefined : reportedFailure(runFile, exited));
   return {
     boot,
     keeper: identity('keeper'),
@@ -185,5 +182,6 @@ export function readRun(runFile: string): Run | undefined {
   };
 }
 
-/** A word that the shell takes byte for byte. */
-const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+/** `status`, if the process reported that it could not load the program. */
+const reportedFailure = (runFile: string, status: string): string | undefined =>
+  readBeginning(userFileOf(runFile)).startsWith(`notExecuted ${status}\n`) ? status : undefined;

@@ -19,7 +19,7 @@ import type { AgentTiming } from './timing.ts';
 export const bootSeconds = (): number => uptime();
 
 /** In memory where that is possible: it is written with each heartbeat. */
-const directory = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+const sharedDirectory = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 export class Lease {
   /** Holds when guards kill, in hundredths of a second since boot. */
@@ -30,7 +30,7 @@ export class Lease {
   #isPublished = false;
   #hasFailed = false;
 
-  constructor(agentId: string, timing: AgentTiming['lease'], log: AgentLog) {
+  constructor(agentId: string, timing: AgentTiming['lease'], log: AgentLog, directory = sharedDirectory) {
     this.#timing = timing;
     this.#log = log;
     this.file = join(directory, `orion-lease-${agentId}`);

@@ -1,5 +1,6 @@
 // What the agent finds on its machine for workloads: versions of runtimes, graphics processors, disks.
 
+import { delimiter, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { GpuUsage, MachineFacts } from '../src/protocol/machine-facts.ts';
@@ -7,19 +8,23 @@ import type { Workload } from '../src/protocol/objects.ts';
 import { findDisks } from './hardware/disks.ts';
 import { Gpus, gpuVariables } from './hardware/gpus.ts';
 import { Interpreters } from './interpreters.ts';
+import type { SystemUser } from './users.ts';
 
 const listMax = 64;
 /** How long a look waits for the driver of a graphics processor, in milliseconds: a later answer counts with the next look. */
 const driverMs = 2_000;
 
 export class Machine {
+  /** The user of workloads; undefined: the agent's. */
+  readonly user: SystemUser | undefined;
   readonly interpreters: Interpreters;
   readonly #gpus = new Gpus();
   #disks: MachineFacts['disks'] = [];
 
   /** `linksDirectory`: of the agent, for links to programs. */
-  constructor(linksDirectory: string) {
-    this.interpreters = new Interpreters({ linksDirectory });
+  constructor(linksDirectory: string, user?: SystemUser) {
+    this.user = user;
+    this.interpreters = new Interpreters({ linksDirectory, user });
   }
 
   get facts(): MachineFacts {
@@ -44,10 +49,13 @@ export class Machine {
     return this.#gpus.all.slice(0, listMax).map(({ usage }) => usage);
   }
 
-  /** `PATH` of a workload that asks for a version of its runtime, so that what it starts has the same one. */
-  pathFor(workload: Workload, path: string | undefined): string | undefined {
-    const folder = this.interpreters.folderFor(workload);
-    return folder === undefined ? path : [folder, path].filter(Boolean).join(':');
+  /** The `PATH` of a workload: first the version of the runtime that it asks for, then the agent's `path`. It always has `node` and `npm`. */
+  pathFor(workload: Workload, path = '/usr/local/bin:/usr/bin:/bin'): string {
+    const directories = path.split(delimiter);
+    const node = dirname(process.execPath);
+    if (!directories.includes(node)) directories[workload.runtime === 'node' ? 'unshift' : 'push'](node);
+    const chosen = this.interpreters.folderFor(workload);
+    return [...(chosen === undefined ? [] : [chosen]), ...directories].join(delimiter);
   }
 
   /** Variables that show a replica the graphics processors that it has for itself. */

@@ -34,6 +34,7 @@ import type { AgentLog } from './log.ts';
 import { LogStreams } from './log-streams.ts';
 import { Logs } from './logs.ts';
 import { Machine } from './machine.ts';
+import { endOldGuards, openMemoryDirectory } from './memory-directory.ts';
 import { Network } from './network/network.ts';
 import { chooseProxyPorts, type ProxyPorts } from './network/ports.ts';
 import { addressOf, capacityOf, createLoadMeter } from './node-facts.ts';
@@ -46,12 +47,13 @@ import { createRuntimes } from './runtimes.ts';
 import { SecretOpening } from './secrets/opening.ts';
 import { Session } from './session.ts';
 import { Sources } from './sources/sources.ts';
+import { withEnvironment } from './split-directory.ts';
 import { createSequence, type Status, withoutReadiness } from './status.ts';
 import { Supervisor } from './supervisor.ts';
 import { defaultTiming, type AgentTiming } from './timing.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
 import { UsageMeter } from './usage/meter.ts';
-import { resolveUsers, type Users } from './users.ts';
+import { lacksWithoutRoot, resolveUsers, type Users } from './users.ts';
 
 export interface AgentOptions {
   /** URLs of peers; one that answers is enough, it names the others. */
@@ -99,7 +101,7 @@ export interface Agent {
 export async function startAgent(options: AgentOptions): Promise<Agent> {
   checkNames(options);
   const users = resolveUsers(options);
-  const directory = openDirectory(resolve(options.dataDir));
+  const directory = openDirectory(resolve(options.dataDir), users.workloads);
   try {
     return await compose(options, directory, users);
   } catch (error) {
@@ -129,11 +131,15 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   const fileBytesMax = options.logFileBytesMax ?? limits.logFileBytesMax;
   const logs = new Logs({ directory: directory.path, fileBytesMax, pollMs: timing.logPollMs, log });
   const records = new Records(directory.path, log);
-  const lease = new Lease(agentId, timing.lease, log);
+  const user = users.workloads && withEnvironment(users.workloads, directory.path);
+  const memory = user && openMemoryDirectory(agentId, user);
+  const lease = new Lease(agentId, timing.lease, log, memory);
   const controlGroups = new ControlGroups(agentId);
-  const eventLoops = new EventLoops(agentId, directory.path);
-  const secrets = new SecretOpening(agentId, directory.path);
-  const machine = new Machine(join(directory.path, 'programs'));
+  if (process.getuid?.() !== 0)
+    log({ lacks: lacksWithoutRoot(controlGroups.isUsable) }, 'the agent is not root');
+  const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
+  const secrets = new SecretOpening(agentId, directory.path, user);
+  const machine = new Machine(join(directory.path, 'programs'), user);
   const runtimes = createRuntimes({
     agentId,
     nodeId,
@@ -326,6 +332,8 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     report: log,
   });
   await supervisor.start(desired.set);
+  if (user !== undefined) endOldGuards(agentId);
+  secrets.protect(supervisor.assigned);
   controlGroups.prune();
   eventLoops.prune(isAssigned);
   secrets.prune(isAssigned);

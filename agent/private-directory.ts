@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { isErrno } from './files.ts';
 
-/** Makes directories for their user alone. Throws if somebody else has made them. */
+/** Makes directories for their user alone. Throws if another user owns one or can write it. */
 export function makePrivate(...directories: readonly string[]): void {
   for (const path of directories) {
     try {
@@ -12,7 +12,7 @@ export function makePrivate(...directories: readonly string[]): void {
       if (!isErrno(error, 'EEXIST')) throw error;
     }
     const found = fs.lstatSync(path);
-    const isOwn = found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
+    const isOwn = found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o027) === 0;
     if (!isOwn) throw new Error(`${path} belongs to somebody else: remove it`);
   }
 }

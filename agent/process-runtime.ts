@@ -11,8 +11,9 @@ import type { ResourceLimits } from '../src/protocol/resource-limits.ts';
 import { memoryKillsIn } from './control-groups.ts';
 import { type Entries, programs } from './entries.ts';
 import { endGuard, startGuard } from './guard.ts';
-import { beginRun, pipePathOf, readRun, type Run } from './keeper.ts';
-import { endOfRun, environmentOf, inputFileOf, launch } from './process.ts';
+import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './keeper.ts';
+import { createFileFor } from './ownership.ts';
+import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
 import {
   bootId,
   type Family,
@@ -42,9 +43,11 @@ import type {
   StartOptions,
 } from './runtime.ts';
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
-import { isFolder, readFiles, writeFiles } from './tunnels/folder-files.ts';
 import { attachProgram } from './tunnels/program.ts';
 import { attachTerminal } from './tunnels/terminal.ts';
+import { invocationAs } from './unprivileged.ts';
+import { performAs, resultAs } from './user-files.ts';
+import type { SystemUser } from './users.ts';
 
 /** Between two looks at a relay that writes the last output of a process, in milliseconds. */
 const flushPollMs = 2;
@@ -52,6 +55,7 @@ const flushPollMs = 2;
 export class ProcessRuntime implements Runtime {
   readonly #options: RuntimeOptions;
   readonly #entries: Entries;
+  readonly #user: SystemUser | undefined;
   /** Ids of the assignments whose process this agent saw alive (T4 of process-table.ts). */
   readonly #seen = new Set<string>();
   /** Of each assignment, what was killed last, until it is over. */
@@ -60,14 +64,23 @@ export class ProcessRuntime implements Runtime {
   constructor(options: RuntimeOptions, entries: Entries = programs) {
     this.#options = options;
     this.#entries = entries;
+    this.#user = options.machine.user;
   }
 
   isInstalled(): Promise<boolean> {
     return Promise.resolve(this.#entries.isInstalled());
   }
 
+  async writeFiles({ assignmentId, workload: { path, files = [] } }: Assigned): Promise<string | undefined> {
+    if (files.length === 0) return undefined;
+    const operation = { kind: 'writeSettings', files: { assignmentId, workload: { path, files } } } as const;
+    return (await resultAs(this.#user, operation)) || undefined;
+  }
+
   prepare(assigned: Assigned): void {
     const runFile = this.#options.runFileOf(assigned.assignmentId);
+    if (this.#user === undefined) fs.rmSync(userFileOf(runFile), { force: true });
+    else createFileFor(this.#user, userFileOf(runFile), '');
     beginRun(runFile);
     if (isRecorded(assigned)) beginRecording(runFile);
   }
@@ -78,7 +91,8 @@ export class ProcessRuntime implements Runtime {
     const obstacle = this.#entries.obstacle(workload);
     if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
     const runFile = runFileOf(assignmentId);
-    const recorded = isRecorded(options.assigned) ? recording(runFile) : undefined;
+    const sentFile = this.#user === undefined ? runFile : userFileOf(runFile);
+    const recorded = isRecorded(options.assigned) ? recording(sentFile) : undefined;
     const measured = this.#options.eventLoops.begin(options.assigned);
     const limits = this.#limitsOf(workload);
     const started = await launch({
@@ -131,8 +145,8 @@ export class ProcessRuntime implements Runtime {
   outOfMemory({ assignmentId, workload }: Assigned, memory: number): string | undefined {
     const limit = this.#limitsOf(workload)?.memory;
     if (limit === undefined) return undefined;
-    const run = this.#runOf(assignmentId);
-    if (run?.memoryGroup !== undefined) return killedIn(run, limit);
+    const group = this.#options.controlGroups.locate(this.#runOf(assignmentId)?.memoryGroup);
+    if (group !== undefined) return killedIn(group, limit);
     if (memory <= limit) return undefined;
     const exact = exactMemoryOf(markOf(this.#options.agentId, assignmentId)) ?? memory;
     if (exact <= limit) return undefined;
@@ -156,7 +170,10 @@ export class ProcessRuntime implements Runtime {
   endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
     const run = this.#runOf(assignmentId);
     const end = endOfRun(run, workload, this.#argvOf(workload));
-    const outOfMemory = killedIn(run, this.#limitsOf(workload)?.memory);
+    const outOfMemory = killedIn(
+      this.#options.controlGroups.locate(run?.memoryGroup),
+      this.#limitsOf(workload)?.memory,
+    );
     return end?.kind !== 'exited' || outOfMemory === undefined ? end : { ...end, outOfMemory };
   }
 
@@ -166,7 +183,7 @@ export class ProcessRuntime implements Runtime {
   }
 
   repeatBeside(options: BesideOptions): Repeated {
-    return new RepeatedProgram(this.#besideOf(options));
+    return new RepeatedProgram({ ...this.#besideOf(options), cwd: options.assigned.workload.path });
   }
 
   async attach(options: AttachOptions): Promise<Attached> {
@@ -177,23 +194,28 @@ export class ProcessRuntime implements Runtime {
       : attachTerminal(program, options.terminal);
   }
 
-  isFolder({ workload }: Assigned, path: string): Promise<boolean> {
-    return isFolder(workload.path, path);
+  async isFolder({ workload }: Assigned, path: string): Promise<boolean> {
+    return (await resultAs(this.#user, { kind: 'isFolder', folder: workload.path, path })) === 'true';
   }
 
   readPath({ workload }: Assigned, path: string): Promise<Readable> {
-    return readFiles(workload.path, path);
+    return performAs(this.#user, { kind: 'copyOut', folder: workload.path, path });
   }
 
-  writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
-    return writeFiles(workload.path, path, tar);
+  async writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
+    await resultAs(this.#user, { kind: 'copyIn', folder: workload.path, path }, tar);
   }
 
   #besideOf(options: BesideOptions): RepeatedProgramOptions {
-    const { agentId, nodeId, machine } = this.#options;
-    const environment = environmentOf({ ...options, agentId, nodeId, machine });
-    const opening = this.#options.secrets.prefix(options.assigned, 'again');
-    return { argv: options.argv, opening, cwd: options.assigned.workload.path, environment };
+    const { agentId, nodeId, machine, secrets } = this.#options;
+    const { workload } = options.assigned;
+    const { prefix, cwd, environment } = invocationAs(this.#user, {
+      cwd: workload.path,
+      environment: environmentOf({ ...options, agentId, nodeId, machine }),
+      secretNames: secretNamesOf(workload),
+    });
+    const opening = [...secrets.prefix(options.assigned, 'again'), ...prefix];
+    return { argv: options.argv, opening, cwd, environment };
   }
 
   sentBy({ assignmentId }: Assigned): readonly string[] | undefined {
@@ -224,7 +246,7 @@ export class ProcessRuntime implements Runtime {
     this.#seen.delete(assignmentId);
     this.#killed.delete(assignmentId);
     const runFile = this.#options.runFileOf(assignmentId);
-    for (const file of [inputFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
+    for (const file of [inputFileOf(runFile), userFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
   }
 
   #limitsOf({ resources: { limits } }: Workload): ResourceLimits | undefined {
@@ -244,7 +266,8 @@ export class ProcessRuntime implements Runtime {
 
   #familyOf(assignmentId: string, leader: Handle): Family {
     const run = this.#runOf(assignmentId);
-    const isMarked = run?.isMarked === true;
+    // A service can write the run file of an unprivileged keeper: it must not name a session for root to kill.
+    const isMarked = run?.isMarked === true || this.#user !== undefined;
     return {
       agentId: this.#options.agentId,
       assignmentId,
@@ -258,8 +281,8 @@ export class ProcessRuntime implements Runtime {
 }
 
 /** In words, whether the kernel killed processes of a start for memory. */
-function killedIn(run: Run | undefined, limit: number | undefined): string | undefined {
-  const kills = run?.memoryGroup === undefined ? undefined : memoryKillsIn(run.memoryGroup);
+function killedIn(group: string | undefined, limit: number | undefined): string | undefined {
+  const kills = group === undefined ? undefined : memoryKillsIn(group);
   if (kills === undefined || limit === undefined) return undefined;
   return kills.wasAtLimit
     ? `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`

@@ -17,9 +17,11 @@ import { inputOf } from './attempt.ts';
 import type { ControlGroup } from './control-groups.ts';
 import { isErrno } from './files.ts';
 import type { Machine } from './machine.ts';
-import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run } from './keeper.ts';
+import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run, userFileOf } from './keeper.ts';
+import { createFileFor } from './ownership.ts';
 import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
 import type { RunEnd, Started, StartOptions } from './runtime.ts';
+import { invocationAs, noDirectoryStatus } from './unprivileged.ts';
 
 const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'TMPDIR'];
 
@@ -30,7 +32,7 @@ export interface LaunchOptions extends StartOptions {
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
   readonly nodeId: string;
-  readonly machine: Pick<Machine, 'pathFor' | 'gpuVariables'>;
+  readonly machine: Pick<Machine, 'user' | 'pathFor' | 'gpuVariables'>;
   readonly logFile: string;
   /** Where the keeper records what becomes of the process; `beginRun` made it. */
   readonly runFile: string;
@@ -45,6 +47,7 @@ export const inputFileOf = (runFile: string): string => `${runFile}.in`;
 export async function launch(options: LaunchOptions): Promise<Started> {
   const { workload, assignmentId } = options.assigned;
   const { argv, agentId, logFile, runFile } = options;
+  const { user } = options.machine;
   const words = [...argv, ...Object.values(workload.env)];
   if (words.some((word) => word.includes('\0'))) {
     return {
@@ -57,10 +60,16 @@ export async function launch(options: LaunchOptions): Promise<Started> {
     fs.rmSync(pipePathOf(logFile), { force: true });
     fs.closeSync(fs.openSync(logFile, 'a', 0o600));
     const input = inputOf(workload);
-    if (input !== undefined) fs.writeFileSync(inputFileOf(runFile), input, { mode: 0o600 });
-    const script = keeperScript({
-      argv,
+    if (input !== undefined) createFileFor(user, inputFileOf(runFile), input);
+    const { prefix, cwd, environment } = invocationAs(user, {
+      cwd: workload.path,
       environment: { ...environmentOf(options), ...options.variables },
+      secretNames: secretNamesOf(workload),
+      reportFile: userFileOf(runFile),
+    });
+    const script = keeperScript({
+      argv: [...prefix, ...argv],
+      environment,
       runFile,
       logFile,
       inputFile: input && inputFileOf(runFile),
@@ -68,7 +77,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       groups: options.groups,
       opening: options.opening,
     });
-    keeper = spawnKeeper(script, `${runFile}.sh`, workload.path);
+    keeper = spawnKeeper(script, `${runFile}.sh`, cwd);
   } catch (error) {
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
@@ -139,6 +148,9 @@ export function endOfRun(
   if (run?.end === undefined) return undefined;
   const { kind, code } = run.end;
   if (run.unopened !== undefined) return { kind: 'notExecuted', message: run.unopened };
+  if (kind === 'notExecuted' && code === noDirectoryStatus && fs.existsSync(workload.path)) {
+    return { kind, message: `the user of services may not enter the working directory ${workload.path}` };
+  }
   if (kind === 'notExecuted') {
     const errno = code === 127 ? 'ENOENT' : 'EACCES';
     return { kind, message: explain(Object.assign(new Error(errno), { code: errno }), workload, argv) };
@@ -154,10 +166,19 @@ export function endOfRun(
 type OwnOptions = Pick<LaunchOptions, 'assigned' | 'ports' | 'agentId' | 'nodeId' | 'machine'>;
 
 export function environmentOf(options: OwnOptions): Record<string, string> {
-  const inherited = inheritedEnvironment();
-  const path = options.machine.pathFor(options.assigned.workload, inherited['PATH']);
-  return variablesOf(options, { ...inherited, ...(path !== undefined && { PATH: path }) });
+  const { machine, assigned } = options;
+  const { user } = machine;
+  const own = { ...inheritedEnvironment(), ...user?.variables };
+  return variablesOf(options, {
+    ...own,
+    ...(user !== undefined && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
+    PATH: machine.pathFor(assigned.workload, own['PATH']),
+  });
 }
+
+/** The variables that hold secrets. */
+export const secretNamesOf = ({ usedSecrets }: Workload): readonly string[] =>
+  Object.keys(usedSecrets?.env ?? {});
 
 /** Without the variables that hold secrets. `PORT` is the first port of the workload, `PORT_<NAME>` each by its name. */
 export function variablesOf(
@@ -165,7 +186,7 @@ export function variablesOf(
   inherited: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const environment: Record<string, string> = { ...inherited, ...assigned.workload.env };
-  for (const name of Object.keys(assigned.workload.usedSecrets?.env ?? {})) delete environment[name];
+  for (const name of secretNamesOf(assigned.workload)) delete environment[name];
   for (const [i, { name }] of assigned.workload.ports.entries()) {
     const port = String(present(ports[name], 'every port of the workload was chosen'));
     if (i === 0) environment['PORT'] = port;

@@ -150,6 +150,8 @@ export interface Runtime {
   isInstalled(): Promise<boolean>;
   /** Brings what a start needs to this node, unless `isWanted` says no meanwhile. Answers why it cannot. Absent: it needs nothing. */
   obtain?(assigned: Assigned, isWanted: () => boolean, onProgress?: () => void): Promise<string | undefined>;
+  /** Writes `workload.files`, and returns the reason of a failure. Absent: `start` provides them. */
+  writeFiles?(assigned: Assigned): Promise<string | undefined>;
   /** Called before the record says that a start is under way, so that `find` can tell whether there was one. Makes `runFileOf`. May throw. */
   prepare(assigned: Assigned): void;
   start(options: StartOptions): Promise<Started>;

@@ -1,9 +1,11 @@
 // What a Node service passes to `process.send`: sent-recorder.cts writes it to the run file of the replica, from which each agent reads.
 
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Assigned } from '../src/protocol/agent.ts';
+import { readBeginning } from './files.ts';
+import { userFileOf } from './keeper.ts';
 
 const recorder = fileURLToPath(
   new URL(
@@ -30,15 +32,13 @@ export const recording = (
   variables: { ORION_RUN_FILE: runFile },
 });
 
+const linesOf = (file: string): string[] => readBeginning(file).split('\n').slice(0, -1);
+
 /** The texts that the program has sent; undefined if its start did not record them. */
 export function readSent(runFile: string): readonly string[] | undefined {
-  let lines: string[];
-  try {
-    lines = readFileSync(runFile, 'latin1').split('\n').slice(0, -1);
-  } catch {
-    return undefined;
-  }
+  const lines = linesOf(runFile);
   if (!lines.includes(recordedLine)) return undefined;
+  lines.push(...linesOf(userFileOf(runFile)));
   return lines.flatMap((line) =>
     line.startsWith('sent ') ? [Buffer.from(line.slice(5), 'base64').toString()] : [],
   );

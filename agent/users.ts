@@ -14,6 +14,8 @@ export interface SystemUser {
   /** Supplementary groups, without those that give control of the machine. */
   readonly groups: readonly number[];
   readonly home: string;
+  /** Replace inherited variables whose values are of no use to this user. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** Undefined: the agent's own user. */
@@ -47,20 +49,34 @@ export function resolveUsers(flags: { readonly runAs?: string; readonly proxyAs?
   return { workloads, proxy };
 }
 
-/** The command that runs `argv` as `user`, in the same process. The program may open ports below 1024, and has no other capability. */
-export function commandAs(user: SystemUser | undefined, argv: readonly string[]): readonly string[] {
+/**
+ * The command that runs `argv` as `user`, in the same process. The program may open ports below 1024, and can gain no other privilege:
+ * a container could leave a setuid program in a mount.
+ */
+export function commandAs(
+  user: Pick<SystemUser, 'uid' | 'gid' | 'groups'> | undefined,
+  argv: readonly string[],
+): readonly string[] {
   if (user === undefined) return argv;
   return [
     setpriv ?? 'setpriv',
     `--reuid=${user.uid}`,
     `--regid=${user.gid}`,
     user.groups.length === 0 ? '--clear-groups' : `--groups=${user.groups.join(',')}`,
+    '--no-new-privs',
     '--inh-caps=-all,+net_bind_service',
     '--ambient-caps=-all,+net_bind_service',
     '--',
     ...argv,
   ];
 }
+
+/** The features that an agent without root cannot offer. */
+export const lacksWithoutRoot = (hasCgroups: boolean): readonly string[] => [
+  "separate users: services can read this node's keys",
+  ...(hasCgroups ? [] : ['cgroups: CPU limits have no effect, and memory limits are only polled']),
+  'containers, unless its user has access to an engine',
+];
 
 function resolveUser(flag: string, wanted: string): SystemUser | undefined {
   const entry = passwdEntry(wanted);

@@ -1,6 +1,6 @@
 // Settings as files: written before each start of a replica.
 //
-// F1. A file appears whole: it is written beside its place, readable by the agent's user alone (0600), and renamed.
+// F1. A file appears whole: it is written beside its place, readable by the user of services alone (0600), and renamed.
 // F2. A relative path stays below the workload's own, wherever symbolic links lead; no directory is made.
 // F3. What a file holds stands in no message.
 //
@@ -13,11 +13,16 @@
 import * as fs from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { messageOf } from '../src/lib/errors.ts';
-import type { Assigned } from '../src/protocol/agent.ts';
+import type { Workload } from '../src/protocol/objects.ts';
 import { isErrno } from './files.ts';
 
-/** Writes what `assigned` asks for. Answers why it cannot, in a sentence, or undefined. */
-export function writeFiles({ assignmentId, workload }: Assigned): string | undefined {
+export interface SettingFiles {
+  readonly assignmentId: string;
+  readonly workload: Pick<Workload, 'path' | 'files'>;
+}
+
+/** Writes the files of a workload. Returns the reason of a failure, as a sentence. */
+export function writeFiles({ assignmentId, workload }: SettingFiles): string | undefined {
   for (const { setting, path, data } of workload.files ?? []) {
     const place = placeOfFile(workload.path, path);
     const cannot = (why: string): string =>

@@ -12,9 +12,10 @@ import type { AgentLog } from '../log.ts';
 import type { Logs } from '../logs.ts';
 import { assignmentVariable } from '../process-table.ts';
 import type { Machine } from '../machine.ts';
-import { environmentOf } from '../process.ts';
+import { environmentOf, secretNamesOf } from '../process.ts';
 import type { Runtimes } from '../runtimes.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
+import { invocationAs } from '../unprivileged.ts';
 import { type Ended, runActions } from './actions.ts';
 import { runCommand } from './command.ts';
 import { HookMemory } from './hook-memory.ts';
@@ -159,11 +160,12 @@ export class Hooks {
           return runtime.runHook(hook, limit);
         }
         const opening = secrets.prefix(assigned, occasion.hook === 'beforeStart' ? 'start' : 'again');
-        return runCommand(
-          [...opening, ...(command ?? [])],
-          { cwd: workload.path, environment: variables, logFile },
-          limit,
-        );
+        const { prefix, ...surroundings } = invocationAs(this.#options.machine.user, {
+          cwd: workload.path,
+          environment: variables,
+          secretNames: secretNamesOf(workload),
+        });
+        return runCommand([...opening, ...prefix, ...(command ?? [])], { ...surroundings, logFile }, limit);
       },
       signal: unwanted === undefined ? signal : AbortSignal.any([signal, unwanted]),
       fraction,

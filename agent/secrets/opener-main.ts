@@ -3,6 +3,7 @@
 
 import { writeSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
+import { carriedName } from '../unprivileged.ts';
 import { placeOfFile } from '../workload-files.ts';
 import { openAll, openVariables, readRequest } from './opened.ts';
 import type { OpeningMode, OpeningRequest } from './opening.ts';
@@ -19,8 +20,14 @@ try {
 }
 
 function open(request: OpeningRequest, wanted: OpeningMode): Uint8Array[] {
-  const { used, path, directory } = request;
+  const { used, path, directory, user } = request;
   const secretOf = openAll(request);
+  if (user !== undefined) {
+    // Only the effective ids change: the user cannot signal or trace this process, which has read the node's key.
+    process.setgroups?.(user.groups);
+    process.setegid?.(user.gid);
+    process.seteuid?.(user.uid);
+  }
   if (wanted === 'start') {
     for (const file of used.files) {
       const place = placeOfFile(path, file.path);
@@ -30,7 +37,9 @@ function open(request: OpeningRequest, wanted: OpeningMode): Uint8Array[] {
       putSecretFile(directory, place.path, secretOf(file.secret));
     }
   }
-  return openVariables(request, secretOf).map(([name, value]) => assignment(name, value));
+  return openVariables(request, secretOf).map(([name, value]) =>
+    assignment(user === undefined ? name : carriedName(name), value),
+  );
 }
 
 /** In quotes that the shell takes byte for byte. */

@@ -11,7 +11,11 @@ import { fileURLToPath } from 'node:url';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { fileNameOfCredentials } from '../../src/security/credentials.ts';
-import { makeSecretDirectory, pruneSecretFiles, removeSecretFiles, secretDirectory } from './secret-files.ts';
+import { giveDirectory, removeTree, takeTree } from '../ownership.ts';
+import { makePrivate } from '../private-directory.ts';
+import { performNowAs } from '../user-files.ts';
+import type { SystemUser } from '../users.ts';
+import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';
 
 const opener = fileURLToPath(
   new URL(
@@ -31,6 +35,8 @@ export interface OpeningRequest {
   readonly directory: string;
   readonly used: NonNullable<Workload['usedSecrets']>;
   readonly secrets: NonNullable<Assigned['secrets']>;
+  /** That of `--run-as`. */
+  readonly user?: SystemUser | undefined;
 }
 
 /** `start`: variables and files; `again`: variables for a program beside a replica that has its files. */
@@ -50,11 +56,14 @@ export class SecretOpening {
   readonly #directory: string;
   /** Where files of replicas are kept. */
   readonly #files: string;
+  readonly #user: SystemUser | undefined;
 
-  /** `directory`: the agent's. */
-  constructor(agentId: string, directory: string) {
+  /** `directory`: the agent's. `user`: that of `--run-as`. */
+  constructor(agentId: string, directory: string, user?: SystemUser) {
+    this.#user = user;
     this.#directory = directory;
     this.#files = secretDirectory(agentId, directory);
+    if (user !== undefined) makeSecretDirectory(this.#files, directory, user);
   }
 
   /** What the shell that starts a replica runs before its program; empty without secrets. May throw. */
@@ -79,8 +88,21 @@ export class SecretOpening {
   /** The replica has ended: its files go. */
   release({ assignmentId, workload }: Assigned): void {
     if (workload.usedSecrets === undefined) return;
-    const { path, usedSecrets } = workload;
-    removeSecretFiles(this.filesOf(assignmentId), { path, files: usedSecrets.files });
+    const directory = this.filesOf(assignmentId);
+    const files = { path: workload.path, files: workload.usedSecrets.files };
+    if (this.#user === undefined) unlinkSecretFiles(directory, files);
+    else if (workload.image === undefined && fs.existsSync(directory)) {
+      performNowAs(this.#user, { kind: 'unlinkSecrets', directory, files });
+    }
+    removeTree(directory);
+  }
+
+  /** Takes the files of running containers away from the user of `--run-as`, who owned them before a conversion. */
+  protect(replicas: readonly Assigned[]): void {
+    if (this.#user === undefined) return;
+    for (const { assignmentId, workload } of replicas) {
+      if (workload.image !== undefined) takeTree(this.filesOf(assignmentId));
+    }
   }
 
   /** Removes what is left of replicas that are no more, and of agents that did not return. */
@@ -97,14 +119,22 @@ export class SecretOpening {
   writeRequest({ assignmentId, workload, secrets = {} }: Assigned): string | undefined {
     const { usedSecrets, path } = workload;
     if (usedSecrets === undefined) return undefined;
-    if (usedSecrets.files.length > 0) makeSecretDirectory(this.#files, this.#directory);
+    const user = this.#user;
+    const directory = this.filesOf(assignmentId);
+    if (usedSecrets.files.length > 0) {
+      makeSecretDirectory(this.#files, this.#directory, user);
+      if (user === undefined) makePrivate(directory);
+      else if (workload.image === undefined) giveDirectory(directory, user, 0o700);
+      else takeTree(directory);
+    }
     const request: OpeningRequest = {
       credentials: join(this.#directory, fileNameOfCredentials),
       assignmentId,
       path,
-      directory: this.filesOf(assignmentId),
+      directory,
       used: usedSecrets,
       secrets,
+      user,
     };
     const file = this.#requestOf(assignmentId);
     const beside = `${file}.new`;

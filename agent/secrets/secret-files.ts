@@ -1,6 +1,6 @@
 // Secrets as files: each is kept in memory, and a symbolic link leads to it from where the service wants it.
 //
-// F1. They are readable by the agent's user alone, under which its replicas run, and go with the replica. Where the system has no
+// F1. They are readable by the user of services alone, and go with the replica. Where the system has no
 //     /dev/shm, they stand in the agent's directory.
 // F2. Replicas of one service on a node have links of the same path. A link leads to the replica that started last, and when that one
 //     goes, to another one that is left.
@@ -10,14 +10,16 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { replaceFile } from '../../src/lib/durable-file.ts';
+import { removeTree, takeDirectory } from '../ownership.ts';
 import { makePrivate } from '../private-directory.ts';
+import type { SystemUser } from '../users.ts';
 
 const memory = '/dev/shm';
 const prefix = 'orion-secrets-';
 /** Beside the directories of replicas: a link to that of the agent (F3). */
 const ownerName = '.agent';
 
-interface Wanted {
+export interface SecretFiles {
   /** Of the workload. */
   readonly path: string;
   readonly files: readonly { readonly secret: string; readonly path: string }[];
@@ -31,8 +33,13 @@ export const secretDirectory = (agentId: string, agentDirectory: string): string
 const nameOf = (place: string): string => createHash('sha256').update(place).digest('hex').slice(0, 32);
 
 /** Makes the directory of an agent's files. Throws if somebody else has made it. */
-export function makeSecretDirectory(directory: string, agentDirectory: string): void {
-  makePrivate(directory);
+export function makeSecretDirectory(
+  directory: string,
+  agentDirectory: string,
+  user: SystemUser | undefined,
+): void {
+  if (user === undefined) makePrivate(directory);
+  else takeDirectory(directory, { mode: 0o750, gid: user.gid });
   const owner = join(directory, ownerName);
   if (fs.lstatSync(owner, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(agentDirectory, owner);
 }
@@ -40,12 +47,13 @@ export function makeSecretDirectory(directory: string, agentDirectory: string): 
 /** F3. Also removes what is left of replicas that are no more. */
 export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string) => boolean): void {
   for (const name of namesIn(own)) {
-    if (name !== ownerName && !isAssigned(decodeURIComponent(name))) remove(join(own, name));
+    if (name !== ownerName && !isAssigned(decodeURIComponent(name))) removeTree(join(own, name));
   }
   for (const name of namesIn(memory).filter((one) => one.startsWith(prefix))) {
     const directory = join(memory, name);
+    if (fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.getuid?.()) continue;
     const isEmpty = namesIn(directory).length === 0;
-    if (directory !== own && !isEmpty && !fs.existsSync(join(directory, ownerName))) remove(directory);
+    if (directory !== own && !isEmpty && !fs.existsSync(join(directory, ownerName))) removeTree(directory);
   }
 }
 
@@ -58,11 +66,8 @@ function namesIn(directory: string): readonly string[] {
   }
 }
 
-const remove = (directory: string): void => fs.rmSync(directory, { recursive: true, force: true });
-
 /** Keeps `data` in `directory` for the file at `place`, whose directory exists, and links to it from there. */
 export function putSecretFile(directory: string, place: string, data: Uint8Array): void {
-  makePrivate(dirname(directory), directory);
   const file = join(directory, nameOf(place));
   replaceFile(file, data);
   link(file, place);
@@ -76,8 +81,8 @@ function link(file: string, place: string): void {
   fs.renameSync(temporary, place);
 }
 
-/** `directory`: that of the replica. Throws nothing. */
-export function removeSecretFiles(directory: string, { path, files }: Wanted): void {
+/** Removes the files in a replica's `directory`, and their links (F2). */
+export function unlinkSecretFiles(directory: string, { path, files }: SecretFiles): void {
   for (const wanted of files) {
     const place = resolve(path, wanted.path);
     const own = join(directory, nameOf(place));
@@ -97,7 +102,6 @@ export function removeSecretFiles(directory: string, { path, files }: Wanted): v
       // Something else stands there, or nothing.
     }
   }
-  remove(directory);
 }
 
 /** The file of another replica for the same place. */

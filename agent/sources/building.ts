@@ -3,17 +3,23 @@
 // B1. It has the environment of that replica, without ports and secrets: the result serves other replicas, too.
 // B2. Nothing of it outlives it, wherever its processes went. The next agent ends the processes that a killed one left.
 
-import { dirname } from 'node:path';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
 import { sourceLimits } from '../../src/lib/limits.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import { installText, runtimeText } from '../../src/protocol/runtime-versions.ts';
+import { isWritable } from '../files.ts';
 import { runCommand } from '../hooks/command.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import { assignmentVariable } from '../process-table.ts';
 import { environmentOf } from '../process.ts';
 import type { Machine } from '../machine.ts';
+import { invocationAs } from '../unprivileged.ts';
+import { isShared } from './build-variables.ts';
 
 export interface BuildOptions {
+  /** The agent's directory. */
+  readonly directory: string;
   readonly agentId: string;
   readonly nodeId: string;
   readonly machine: Machine;
@@ -26,6 +32,13 @@ export interface BuildOptions {
   readonly signal: AbortSignal;
 }
 
+/**
+ * Runs its arguments at low CPU and I/O priority. Where the kernel schedules sessions as groups (sched(7), "autogroup"), only the niceness of the
+ * session counts; a build has a session of its own.
+ */
+const lowPriorityScript = `{ echo 10 > /proc/self/autogroup; renice -n 10 -p $$; ionice -c 2 -n 7 -p $$; } > /dev/null 2>&1
+exec "$@"`;
+
 /** Why it has failed, with the last lines that it wrote; undefined if it has not. */
 export async function runBuild(options: BuildOptions): Promise<string | undefined> {
   const { agentId, machine, build, key, folder, logFile, signal } = options;
@@ -34,10 +47,13 @@ export async function runBuild(options: BuildOptions): Promise<string | undefine
     return `this node has no ${runtimeText(workload)}: ${installText(workload)}`;
   }
   const limit = AbortSignal.timeout(sourceLimits.buildMs);
-  const environment = variablesOf(options);
+  const { prefix, cwd, environment } = invocationAs(machine.user, {
+    cwd: folder,
+    environment: variablesOf(options),
+  });
   const { hasPassed, words, output } = await runCommand(
-    ['/bin/sh', '-c', build],
-    { cwd: folder, environment, logFile },
+    ['/bin/sh', '-c', lowPriorityScript, 'orion', ...prefix, '/bin/sh', '-c', build],
+    { cwd, environment, logFile },
     AbortSignal.any([signal, limit]),
   );
   endLeft(agentId, `${buildVariable}=${key}`); // B2
@@ -48,7 +64,14 @@ export async function runBuild(options: BuildOptions): Promise<string | undefine
 }
 
 // B1
-function variablesOf({ assigned, agentId, nodeId, machine, key }: BuildOptions): Record<string, string> {
+function variablesOf({
+  directory,
+  assigned,
+  agentId,
+  nodeId,
+  machine,
+  key,
+}: BuildOptions): Record<string, string> {
   const { workload } = assigned;
   const { [assignmentVariable]: _assignment, ...environment } = environmentOf({
     assigned: { ...assigned, workload: { ...workload, ports: [] } },
@@ -60,5 +83,20 @@ function variablesOf({ assigned, agentId, nodeId, machine, key }: BuildOptions):
   // Modules are built for the Node that runs them, and its npm is beside it.
   const isOwnNode = workload.runtime === 'node' && workload.runtimeVersion === undefined;
   const path = [...(isOwnNode ? [dirname(process.execPath)] : []), environment['PATH'] ?? '/usr/bin:/bin'];
-  return { ...environment, PATH: path.join(':'), [buildVariable]: key };
+  const variables = Object.entries(environment).filter(
+    ([name]) => workload.level === undefined || isShared(name),
+  );
+  // Package managers keep their cache in HOME. With `--run-as`, it is always writable.
+  const needsHome =
+    machine.user === undefined &&
+    workload.env['HOME'] === undefined &&
+    !isWritable(environment['HOME'] ?? '');
+  const home = join(directory, 'home');
+  if (needsHome) fs.mkdirSync(home, { recursive: true, mode: 0o700 });
+  return {
+    ...Object.fromEntries(variables),
+    ...(needsHome && { HOME: home }),
+    PATH: path.join(':'),
+    [buildVariable]: key,
+  };
 }

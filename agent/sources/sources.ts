@@ -11,17 +11,18 @@ import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { sourceLimits } from '../../src/lib/limits.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
-import { unpackArchive } from '../../src/packing/tar.ts';
 import { isErrno } from '../files.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { AgentLog } from '../log.ts';
 import type { Logs } from '../logs.ts';
 import type { Machine } from '../machine.ts';
+import { giveDirectory } from '../ownership.ts';
+import { resultAs } from '../user-files.ts';
 import { runBuild } from './building.ts';
 import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
 import { noRoom, roomIn, withinRoom } from './room.ts';
-import { type Version, versionOf, Versions } from './versions.ts';
+import { type Version, Versions } from './versions.ts';
 
 export interface SourcesOptions {
   /** The agent's directory. */
@@ -87,7 +88,7 @@ export class Sources {
     isWanted: () => boolean,
     onProgress = (): void => {},
   ): Promise<string | undefined> {
-    const version = versionOf(assigned.workload);
+    const version = this.#versions.of(assigned);
     if (version === undefined) return undefined;
     while (isWanted()) {
       if (this.#versions.isComplete(version)) {
@@ -183,9 +184,11 @@ export class Sources {
     const note = (text: string): void => logs.note(assigned.assignmentId, text);
     note(`fetches its files (${Math.ceil(source.bytes / 1024)}Ki)`);
     await fetchArchive(source, archive, { archives, signal });
-    mkdirSync(folder, { mode: 0o755 });
+    const { user } = this.#options.machine;
+    if (user === undefined) mkdirSync(folder, { mode: 0o755 });
+    else giveDirectory(folder, user, 0o755);
     const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
-    await unpackArchive(createReadStream(archive, { signal }), folder, limits);
+    await resultAs(user, { kind: 'unpack', folder, limits }, createReadStream(archive, { signal }));
     if (build === undefined) return undefined;
     note(`builds: ${build}`);
     const startMs = performance.now();
@@ -209,7 +212,7 @@ export class Sources {
 
   /** Versions of replicas that are here, or wait for them. */
   get #needed(): readonly Version[] {
-    const ofReplicas = this.#options.assigned().flatMap(({ workload }) => versionOf(workload) ?? []);
+    const ofReplicas = this.#options.assigned().flatMap((assigned) => this.#versions.of(assigned) ?? []);
     return [...ofReplicas, ...[...this.#jobs.values()].map(({ version }) => version)];
   }
 

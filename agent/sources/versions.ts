@@ -7,23 +7,24 @@
 //
 // D1. A folder without its record is as if it were not there: it is made again from nothing.
 // D2. A record also counts after a loss of power only if the files were synced. That happens in the background, so that no start waits for it.
-// D3. Other parts find the folder by a function of the workload alone, whether or not it is there.
+// D3. A replica gets its path when it is assigned, whether or not the folder is there, and keeps it.
 
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm, rmdir } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent-directory.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
 import type { Source } from '../../src/protocol/source-schema.ts';
 import { pathWithin } from '../../src/protocol/workload-rules.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
 import type { AgentLog } from '../log.ts';
 import { bootId } from '../process-table.ts';
+import { commandAs } from '../users.ts';
+import { buildVariablesOf } from './build-variables.ts';
 
 /** What a folder is made from. */
 export interface Version {
@@ -32,12 +33,17 @@ export interface Version {
   readonly build: string | undefined;
 }
 
-/** Undefined for a workload whose files the cluster does not distribute. */
-export function versionOf({ source, build, runtimeVersion }: Workload): Version | undefined {
-  if (source === undefined) return undefined;
+/** Revisions from before level 3 keep their key, so that an upgrade neither rebuilds nor moves their files. */
+function keyOf(assigned: Assigned, source: Source): string {
+  const { build, runtimeVersion, level, files = [], usedSecrets } = assigned.workload;
   // Files that are not built are the same for each version of a runtime.
-  const made = build === undefined ? [] : [build, runtimeVersion ?? null];
-  return { key: hash128(JSON.stringify([source.digest, ...made])), source, build };
+  const inputs: unknown[] = build === undefined ? [] : [build, runtimeVersion ?? null];
+  if (level !== undefined && build !== undefined) {
+    inputs.push(assigned.workload.runtime === 'node', buildVariablesOf(assigned));
+  } else if (level !== undefined && files.length + (usedSecrets?.files.length ?? 0) > 0) {
+    inputs.push(assigned.service); // Its files would overwrite those of another service.
+  }
+  return hash128(JSON.stringify([source.digest, ...inputs]));
 }
 
 const directoryOf = (agentDirectory: string): string => join(agentDirectory, 'sources');
@@ -45,9 +51,8 @@ const directoryOf = (agentDirectory: string): string => join(agentDirectory, 'so
 /** D3. `assigned` with the path that its files have on this node. */
 export function placed(agentDirectory: string, assigned: Assigned): Assigned {
   const { workload } = assigned;
-  const version = versionOf(workload);
-  if (version === undefined) return assigned;
-  const path = join(directoryOf(agentDirectory), version.key, pathWithin(workload.path));
+  if (workload.source === undefined) return assigned;
+  const path = join(directoryOf(agentDirectory), keyOf(assigned, workload.source), pathWithin(workload.path));
   return { ...assigned, workload: { ...workload, path } };
 }
 
@@ -72,6 +77,14 @@ export class Versions {
     this.directory = directoryOf(agentDirectory);
     this.#log = log;
     makeDirectory(this.directory);
+  }
+
+  /** The version in the path of a `placed` replica (D3). Undefined for a workload whose files the cluster does not distribute. */
+  of(assigned: Assigned): Version | undefined {
+    const { source, build, path } = assigned.workload;
+    if (source === undefined) return undefined;
+    const key = /^[0-9a-f]{32}(?=\/|$)/.exec(relative(this.directory, path))?.[0];
+    return { key: key ?? keyOf(assigned, source), source, build };
   }
 
   folderOf({ key }: Pick<Version, 'key'>): string {
@@ -145,7 +158,7 @@ export class Versions {
       fs.renameSync(path, aside);
       return [aside];
     });
-    for (const path of gone) await rm(path, { recursive: true, force: true });
+    for (const path of gone) await removeAsOwner(path);
   }
 
   /** D2: those that the last agent had not synced. */
@@ -184,3 +197,21 @@ export class Versions {
 
 // D2
 const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;
+
+/** Root leaves the content of a directory to its owner: a service could swap a part of it for a link during the removal. */
+async function removeAsOwner(path: string): Promise<void> {
+  const entry = fs.lstatSync(path, { throwIfNoEntry: false });
+  if (process.getuid?.() !== 0 || entry?.isDirectory() !== true || entry.uid === 0) {
+    return rm(path, { recursive: true, force: true });
+  }
+  // Go and others make their directories read-only.
+  const script = 'chmod -R u+rwX .; find . -mindepth 1 -delete';
+  const [program = '', ...args] = commandAs({ uid: entry.uid, gid: entry.gid, groups: [] }, [
+    '/bin/sh',
+    '-c',
+    script,
+  ]);
+  fs.chmodSync(path, 0o700);
+  await run(program, args, { cwd: path, env: { PATH: process.env['PATH'] } });
+  await rmdir(path);
+}

@@ -1,9 +1,9 @@
 // Control groups of replicas: version 2 in folders that play the kernel's, and what this machine offers.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ControlGroups, memoryKillsIn } from '../../agent/control-groups.ts';
+import { ControlGroups, memoryKillsIn, moveReplicaGroups } from '../../agent/control-groups.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
@@ -12,7 +12,11 @@ const most = { cpu: 0.5, memory: 64 * 2 ** 20 };
 const own = '/system.slice/orion-agent.service';
 
 /** A machine with version 2 and an agent in the group `own`. */
-function second(files: Readonly<Record<string, string>> = {}): {
+function second(
+  files: Readonly<Record<string, string>> = {},
+  delegated?: string,
+): {
+  readonly mounts: string;
   readonly root: string;
   readonly groups: ControlGroups;
 } {
@@ -25,7 +29,7 @@ function second(files: Readonly<Record<string, string>> = {}): {
     writeFileSync(join(root, file), text);
   }
   const mounts = `24 30 0:22 / /proc rw - proc proc rw\n35 24 0:30 / ${root} rw,nosuid - cgroup2 cgroup2 rw\n`;
-  return { root, groups: new ControlGroups('me', { groups: `0::${own}\n`, mounts }) };
+  return { root, mounts, groups: new ControlGroups('me', { groups: `0::${own}\n`, mounts, delegated }) };
 }
 
 test('version 2: a start has a group beside that of the agent, with its limits', () => {
@@ -42,6 +46,37 @@ test('version 2: a start has a group beside that of the agent, with its limits',
   expect(read(root, 'cgroup.subtree_control')).toBe('+cpu'); // `memory` is there.
   expect(existsSync(join(root, 'system.slice/orion-replicas-me/cgroup.subtree_control'))).toBe(true);
   expect(existsSync(join(root, own, 'cgroup.subtree_control'))).toBe(false);
+});
+
+const unit = '/system.slice/orion-replicas.service';
+
+test('version 2: with a delegated unit, nothing outside it changes, and it is never created', () => {
+  const { root, groups } = second({}, unit);
+  expect(groups.make('a', most)).toEqual([]);
+  mkdirSync(join(root, unit));
+  const { path } = present(groups.make('a', most)[0], 'there is a group');
+  expect(dirname(path)).toBe(join(root, unit, 'orion-replicas-me'));
+  const changed = ['', 'system.slice', unit].filter((one) =>
+    existsSync(join(root, one, 'cgroup.subtree_control')),
+  );
+  expect(changed).toEqual([unit]);
+});
+
+test("version 2: replicas move out of the agent's unit with their limits, and are found under their old path", () => {
+  const { root, mounts, groups } = second({ [`${own}/cgroup.subtree_control`]: 'memory\n' }, unit);
+  const [old = '', moved = ''] = [own, unit].map((one) => join(root, one, 'orion-replicas-me/a.1'));
+  mkdirSync(old, { recursive: true });
+  writeFileSync(join(old, 'memory.max'), '4096\n');
+  writeFileSync(join(old, 'cgroup.procs'), '42\n');
+  expect(groups.locate(old)).toBe(old);
+  moveReplicaGroups({ from: own, to: unit }, { mounts });
+  expect(['memory.max', 'cgroup.procs'].map((file) => readFileSync(join(moved, file), 'utf8'))).toEqual([
+    '4096\n',
+    '42',
+  ]);
+  expect(readFileSync(join(root, own, 'cgroup.subtree_control'), 'utf8')).toBe('-memory');
+  rmSync(old, { recursive: true }); // The kernel removes a cgroup with its files.
+  expect(groups.locate(old)).toBe(moved);
 });
 
 test('version 2: the limit of the unit of the agent stays that of its replicas', () => {

@@ -3,6 +3,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { placed } from '../../agent/sources/versions.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { canMountTmpfs, mountTmpfs, roomAt } from '../e2e/mounts.ts';
 import { until } from '../e2e/until.ts';
@@ -57,6 +59,55 @@ test('files are fetched from where a peer broke off, and built once for all repl
   const outputs = ['a', 'b'].filter((id) => logOf(agent.dataDir, id).includes('building first'));
   expect(outputs).toHaveLength(1);
   expect(versionsIn(agent.dataDir)).toHaveLength(1);
+});
+
+test('a build is shared only by replicas with the same variables, and runs at low priority', async () => {
+  const { leader, peer, agent } = await rig();
+  const source = await peer.take({
+    'main.js': `console.log(require('fs').readFileSync('made', 'utf8'));${forever}`,
+  });
+  const build = 'echo "made $ORION_SERVICE_NAME $API [$ORION_REPLICA_INDEX] $(nice)" > made';
+  const site = (id: string, service: string, API: string, index = 0): Assigned => ({
+    ...assigned(id, program({ source, build, env: { API }, level: 3 }), index),
+    service,
+  });
+  const replicas = [
+    site('a', 'web', 'one'),
+    site('b', 'web', 'one', 1),
+    site('c', 'web', 'two', 2),
+    site('d', 'shop', 'one'),
+  ];
+  leader.desire(...replicas);
+  const made = replicas.map(({ assignmentId }) =>
+    until('it ran', () => /^made (.*) (\d+)$/m.exec(logOf(agent.dataDir, assignmentId)) ?? undefined),
+  );
+  const lines = await Promise.all(made);
+  expect(lines.map(([, text]) => text)).toEqual(['web one []', 'web one []', 'web two []', 'shop one []']);
+  for (const [, , niceness] of lines) expect(Number(niceness)).toBeGreaterThanOrEqual(10);
+  expect(versionsIn(agent.dataDir)).toHaveLength(3);
+});
+
+const pathOf = (workload: Partial<Workload>, rest: Partial<Assigned> = {}): string =>
+  placed('/agent', {
+    ...assigned(
+      'a',
+      program({ source: { digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }, build: 'make', ...workload }),
+    ),
+    ...rest,
+  }).workload.path;
+
+test('a revision from before level 3 keeps the directory that released agents gave it', () => {
+  expect(pathOf({ env: { API: 'one' } })).toBe('/agent/sources/cc692a36f8520a77f00682eea4ffd44d/');
+});
+
+test('the key of a build leaves out secrets, the order of variables, and what differs between runs of a job', () => {
+  const path = pathOf({ level: 3, env: { A: '1', B: '2' } });
+  expect(pathOf({ level: 3, env: { B: '2', A: '1', ORION_RUN_NAME: 'job-7' } }, { fence: 9 })).toBe(path);
+  const usedSecrets = { env: { TOKEN: [{ secret: 't' }] }, files: [], versions: {}, bytes: 0 };
+  expect(pathOf({ level: 3, env: { A: '1', B: '2', TOKEN: '${secrets.t}' }, usedSecrets })).toBe(path);
+  expect(pathOf({ level: 3, env: { A: '1', B: '2' } }, { urls: { api: 'http://127.0.0.2:1' } })).not.toBe(
+    path,
+  );
 });
 
 test('an earlier version starts again without a build, also while no peer has it', async () => {

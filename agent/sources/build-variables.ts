@@ -1,0 +1,35 @@
+// The variables of a replica that its build gets. From feature level 3 they are part of the key of the build (versions.ts), so they leave out
+// what differs between replicas of one service, or between runs of one job. A build never gets secrets or ports.
+
+import type { Assigned } from '../../src/protocol/agent.ts';
+import { urlVariableOf } from '../../src/protocol/service-address.ts';
+
+const ofOneReplica = new Set([
+  'ORION_REPLICA_ID',
+  'ORION_REPLICA_INDEX',
+  'ORION_FENCE',
+  'ORION_RUN_NAME',
+  'ORION_ATTEMPT',
+  'ORION_TASKS',
+  'ORION_TICK',
+]);
+
+/** Whether the build of a revision from level 3 on gets this variable. */
+export const isShared = (name: string): boolean => !ofOneReplica.has(name);
+
+/** Those that the cluster decides, sorted by name. The others are the same for all builds on a node. */
+export function buildVariablesOf({
+  service,
+  workload,
+  urls = {},
+}: Assigned): readonly (readonly [string, string])[] {
+  const secrets = workload.usedSecrets?.env ?? {};
+  const variables = {
+    ...workload.env,
+    ...Object.fromEntries(Object.entries(urls).map(([name, url]) => [urlVariableOf(name), url])),
+    ORION_SERVICE_NAME: service,
+  };
+  return Object.entries(variables)
+    .filter(([name]) => isShared(name) && !Object.hasOwn(secrets, name))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+}
