@@ -77,7 +77,7 @@ export function createPeerSecurity(options: {
       sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
       tokenSigner: () => (security.secrets.length === 0 ? undefined : signToken),
     },
-    registrar: new Registrar({ controlPlane: peer, security, wallMs }),
+    registrar: new Registrar({ controlPlane: peer, security, wallMs, renewOwn: () => renewal.look() }),
     renewal,
     locking,
     conversion: new Conversion({
@@ -118,7 +118,9 @@ function tokensOf(security: ClusterSecurity): {
   readonly verifyToken: CallerFacts['verifyToken'];
 } {
   let secrets = security.secrets;
-  const tokens = new AccessTokens(() => security.secrets.map(({ keys }) => keys.token));
+  const tokens = new AccessTokens(() =>
+    security.secrets.map(({ keys, generation }) => ({ ...keys.token, generation })),
+  );
   return {
     signToken: async ({ metadata: { name, uid }, spec: { role, expiresAt } }) => {
       const expiresMs = expiresAt === undefined ? undefined : Date.parse(expiresAt);

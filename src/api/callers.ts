@@ -173,9 +173,10 @@ export class Callers {
     return { kind: 'person', name: token.name, role, token };
   }
 
-  /** Undefined for a token that has expired or was revoked, and for a session that has ended. */
-  #roleOf({ name, uid, session }: TokenSubject): Role | undefined {
+  /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
+  #roleOf({ name, uid, session, generation = Infinity }: TokenSubject): Role | undefined {
     const { view } = this.#controlPlane;
+    if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
     if (session !== undefined) {
       const isOver = session.endsMs <= this.#clock.wallMs();
       if (isOver || hasEnded(session, view.security.endedSessions(name))) return undefined;

@@ -2,11 +2,14 @@
 // which the leader decides, whoever is asked.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { ReadyAnswer } from '../protocol/api.ts';
+import { OrionError } from '../lib/errors.ts';
+import type { MembersAnswer, ReadyAnswer } from '../protocol/api.ts';
+import { holdsLastAdminToken } from '../protocol/machine-tokens.ts';
 import type { Bodies } from './bodies.ts';
 import { type ApiContext, sendJson } from './context.ts';
 import { bodyTextOf, invalid, optionalBodyOf, queryOf } from './request.ts';
 import { keylessOrigin, memberOrigin } from './submit.ts';
+import { sparing } from './token-connections.ts';
 
 export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane } = context;
@@ -32,7 +35,9 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
     const origin = memberOrigin(request);
     queryOf(request, []);
     const { id } = request.params;
-    return sendJson(reply, 200, await controlPlane.changeMembers({ kind: 'remove', id }, origin));
+    await assertAdminRemains(context, id);
+    const remove = (): Promise<MembersAnswer> => controlPlane.changeMembers({ kind: 'remove', id }, origin);
+    return sendJson(reply, 200, await sparing(request.raw.socket, remove));
   });
 
   app.post<{ Params: { id: string } }>('/api/cluster/peers/:id/promote', async (request, reply) => {
@@ -61,6 +66,19 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
       return sendJson(reply, reasons.length === 0 ? 200 : 503, answer);
     });
   }
+}
+
+/** Throws CONFLICT if removing the peer `id` would revoke the last admin token. */
+async function assertAdminRemains({ controlPlane }: ApiContext, id: string): Promise<void> {
+  const isLast = (): boolean =>
+    holdsLastAdminToken(controlPlane.view.table('token').values(), id, Date.now());
+  if (!isLast()) return;
+  await controlPlane.readBarrier(); // Another token may be just a moment old.
+  if (!isLast()) return;
+  throw new OrionError(
+    'CONFLICT',
+    `Removing ${id} would revoke the last admin token. Create another one with \`orion token create --role admin\`, keep it, and try again.`,
+  );
 }
 
 /** `to` of a transfer; a request without a body names nobody. */

@@ -22,6 +22,7 @@ import { type ApiContext, sendJson } from './context.ts';
 import { bodyTextOf, optionalBodyOf, queryOf } from './request.ts';
 import { allowAnswer } from './serving.ts';
 import { keylessOrigin } from './submit.ts';
+import { sparing } from './token-connections.ts';
 
 /** Who admits machines (security/registrar.ts). */
 export interface Registrar {
@@ -78,9 +79,11 @@ export function securityRoutes(
     const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['finish'] });
     const asked = parseFields(rotateBodySchema, fields);
     allowAnswer(request, limits.rotateMs);
-    const answer = await registrar.rotate(asked, origin);
-    const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
-    const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
-    return sendJson(reply, 200, { ...answer, ...(token !== undefined && { token }) });
+    return sparing(request.raw.socket, async () => {
+      const answer = await registrar.rotate(asked, origin);
+      const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
+      const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
+      return sendJson(reply, 200, { ...answer, ...(token !== undefined && { token }) });
+    });
   });
 }

@@ -9,6 +9,8 @@ import { cut } from './cuts.ts';
 export interface TokenSubject {
   readonly name: string;
   readonly uid: string;
+  /** Of the cluster secret that signed it. Absent in sessions of earlier releases. */
+  readonly generation?: number;
   /** The session of the dashboard that acts for the token. */
   readonly session?: Session;
 }
@@ -16,6 +18,18 @@ export interface TokenSubject {
 interface Socket {
   once(event: 'close', listener: () => void): unknown;
   destroy(): unknown;
+}
+
+const spared = new WeakSet<object>();
+
+/** Keeps a connection open during a request that may end the caller's own token, so that the caller gets the response. */
+export async function sparing<T>(socket: object, request: () => Promise<T>): Promise<T> {
+  spared.add(socket);
+  try {
+    return await request();
+  } finally {
+    spared.delete(socket);
+  }
 }
 
 export class TokenConnections {
@@ -41,7 +55,7 @@ export class TokenConnections {
   }
 
   #look(): void {
-    for (const [socket, token] of this.#tokens) if (!this.#isValid(token)) cut(socket);
+    for (const [socket, token] of this.#tokens) if (!this.#isValid(token) && !spared.has(socket)) cut(socket);
     this.#cancelLook =
       this.#tokens.size === 0 ? undefined : this.#clock.after(limits.tokenLookMs, () => this.#look());
   }

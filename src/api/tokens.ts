@@ -34,7 +34,13 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
       const remedy = 'Lock it first: orion cluster lock.';
       throw new OrionError('CONFLICT', `This cluster is open, and tokens have no effect. ${remedy}`);
     }
-    const { result } = await submit(context, request, { kind: 'token.create', ...asked });
+    const machine = context.access.machineOf(request.raw.socket);
+    const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
+    const { result } = await submit(context, request, {
+      kind: 'token.create',
+      ...asked,
+      ...(isForMachine && { machine: machine.name }),
+    });
     const answer = accepted(result);
     if (answer.kind !== 'object') throw new Error(`a token was made, and the answer is ${answer.kind}`);
     const object = answer.object as Token;

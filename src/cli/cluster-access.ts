@@ -5,7 +5,9 @@
 
 import type { OrionClient } from '../client/index.ts';
 import { isOrionError, messageOf } from '../lib/errors.ts';
+import { unknownAuthority } from '../protocol/security.ts';
 import { readContexts, writeContexts } from './context-file.ts';
+import { claimIn, replaceToken } from './credentials.ts';
 import { findPeers, type Found, type Wanted } from './find-peers.ts';
 import { openClient } from './open-client.ts';
 
@@ -31,10 +33,23 @@ export class ClusterAccess {
     return this.#found.credentials.token !== undefined;
   }
 
+  /** The name in the token in use. */
+  get tokenName(): string | undefined {
+    return claimIn(this.#found.credentials.token, 'sub');
+  }
+
+  /** Stores the successor of the token in use. Returns the contexts that have it now. Throws CONFIG_INVALID. */
+  replaceToken(after: string): readonly string[] {
+    const { token: before } = this.#found.credentials;
+    return before === undefined ? [] : replaceToken({ before, after }, this.#env);
+  }
+
   /** What to do if no peer of a context, or of an `orion dev`, answers. */
   advise(error: unknown): string | undefined {
     const { context, devFolder } = this.#found;
     if (!isOrionError(error, 'UNREACHABLE')) return undefined;
+    if (messageOf(error).includes(unknownAuthority))
+      return 'The token is for another cluster, or `orion cert rotate --finish` has ended it: log in with a new one (orion login URL)';
     if (devFolder !== undefined)
       return `This is the cluster of orion dev in ${devFolder}: start it again, or name another one with --context`;
     if (context === undefined) return undefined;

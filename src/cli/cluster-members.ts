@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
 import type { ClusterView, MembersAnswer } from '../protocol/api.ts';
+import { tokensOfMachine } from '../protocol/machine-tokens.ts';
 import { confirm } from './confirm.ts';
 import { objectName } from './kinds.ts';
 import { OutputCommand } from './orion-command.ts';
@@ -18,8 +19,14 @@ abstract class MembersCommand extends OutputCommand {
   /** What has happened, for people. */
   protected abstract outcome(): string;
 
+  /** Further consequences, printed before the question. */
+  protected async notes(): Promise<readonly string[]> {
+    return [];
+  }
+
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
+    for (const note of await this.notes()) this.say(note);
     if (!this.yes) await this.#ask(await this.client().cluster());
     const answer = await this.change();
     await this.show(format, answer, {
@@ -80,6 +87,7 @@ export class ClusterRemoveCommand extends MembersCommand {
   static override usage = {
     category: 'Cluster',
     description: 'Remove a peer for good. Its disk cannot join again.',
+    details: 'This also revokes the admin tokens that `orion cluster init` or `join` stored on its machine.',
     examples: [['One of four', '$0 cluster remove pi-4']] as [string, string][],
   };
 
@@ -87,6 +95,17 @@ export class ClusterRemoveCommand extends MembersCommand {
 
   protected override difference(view: ClusterView): number {
     return memberOf(view, this.id).voter ? -1 : 0;
+  }
+
+  protected override async notes(): Promise<readonly string[]> {
+    const own = this.access().tokenName;
+    if (own === undefined) return [];
+    const { items } = await this.client().listAll('tokens', { consistency: 'stale' });
+    return tokensOfMachine(items, this.id).map(({ metadata: { name } }) =>
+      name === own
+        ? `this revokes your own token ${name}: afterwards, use another machine or log in with another token`
+        : `this revokes the token ${name}`,
+    );
   }
 
   protected override change(): Promise<MembersAnswer> {

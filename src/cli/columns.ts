@@ -3,6 +3,7 @@
 import type { PeerView } from '../protocol/api.ts';
 import { byCreation } from '../protocol/job-text.ts';
 import { shownNodeState } from '../protocol/node.ts';
+import { machineOfToken } from '../protocol/machine-tokens.ts';
 import type {
   Assignment,
   Certificate,
@@ -177,6 +178,7 @@ const tokenColumns = (nowMs: () => number): readonly Column<Token>[] => [
     tone: ({ spec }) => (Date.parse(spec.expiresAt ?? '') <= nowMs() ? 'bad' : undefined),
   },
   { title: 'AGE', cell: (one) => ageOf(one.metadata.createdAt, nowMs()), leaves: 1 },
+  { title: 'MACHINE', cell: (one) => machineOfToken(one) ?? '-' },
 ];
 
 const certificateColumns = (nowMs: () => number): readonly Column<Certificate>[] => [

@@ -46,12 +46,27 @@ export function keepCredentials(
   }
 }
 
+/** Replaces a token, and the CA stored with it, in every context that has it. Returns their names. Throws CONFIG_INVALID. */
+export function replaceToken(
+  { before, after }: { readonly before: string; readonly after: string },
+  env: Environment,
+): readonly string[] {
+  const contexts = Object.entries(readAll(env)).flatMap(([name, { token }]) =>
+    token === before ? [name] : [],
+  );
+  for (const context of contexts) keepCredentials(context, { token: after }, env);
+  return contexts;
+}
+
 /** SHA-256 of the authority that `token` names. */
-export function authorityIn(token: string | undefined): string | undefined {
+export const authorityIn = (token: string | undefined): string | undefined => claimIn(token, 'ca');
+
+/** Reads a claim without verifying the token. */
+export function claimIn(token: string | undefined, claim: 'ca' | 'sub'): string | undefined {
   try {
     const claims: unknown = JSON.parse(Buffer.from(token?.split('.')[1] ?? '', 'base64url').toString());
-    const { ca } = claims as { readonly ca?: unknown };
-    return typeof ca === 'string' ? ca : undefined;
+    const value = (claims as Readonly<Record<string, unknown>>)[claim];
+    return typeof value === 'string' ? value : undefined;
   } catch {
     return undefined;
   }

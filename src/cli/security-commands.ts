@@ -53,9 +53,9 @@ export class CertRotateCommand extends OutputCommand {
   static override paths = [['cert', 'rotate']];
   static override usage = {
     category: 'Cluster',
-    description: 'Replace the authority and the keys that peers share, without interruption.',
+    description: 'Replace the CA and the keys that peers share, without interruption.',
     details:
-      'The earlier authority is forgotten once every machine has another certificate, which takes about a minute. Access tokens stay valid. With --finish, the cluster forgets all earlier keys at once, and access tokens from before end.',
+      'Machines get new certificates within about a minute. Tokens, contexts and invitations stay valid. After a leak, follow it with --finish: that drops all earlier keys at once, and ends open invitations and every token from before the last rotation. Your own token is replaced, and stored in your context.',
     examples: [
       ['Begin', '$0 cert rotate'],
       ['After a peer was stolen, or for machines that are off', '$0 cert rotate --finish'],
@@ -63,13 +63,19 @@ export class CertRotateCommand extends OutputCommand {
   };
 
   isFinal = Option.Boolean('--finish', false, {
-    description: 'Forget the earlier authority and keys now',
+    description: 'Drop the earlier CAs and keys now, and end their tokens',
   });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     const answer = await this.client().rotateAuthority({ finish: this.isFinal });
-    await this.show(format, answer, { table: renderSecurity, names: namesIn });
+    try {
+      const contexts = answer.token === undefined ? [] : this.access().replaceToken(answer.token);
+      for (const context of contexts) this.say(`context ${context} has your new token`);
+    } finally {
+      // The old token has ended, so the new one is printed even if it cannot be stored.
+      await this.show(format, answer, { table: renderSecurity, names: namesIn });
+    }
   }
 }
 

@@ -7,9 +7,9 @@ import { MachineCommand } from './machine-command.ts';
 import { isPeerHere } from './neighbours.ts';
 import type { Runner } from './runner.ts';
 import { assertUsable, Services } from './services.ts';
-import { authoritiesOf, firstToken, type Site, untilReady } from './set-up.ts';
+import { authoritiesOf, firstToken, isAccepted, type Site, untilReady } from './set-up.ts';
 import { Terminal } from './terminal.ts';
-import { addContext, callerOf, hasContext } from './user.ts';
+import { addContext, callerOf, tokensOf } from './user.ts';
 
 export abstract class BoxCommand extends MachineCommand {
   address = Option.String('--address', {
@@ -67,10 +67,12 @@ export abstract class BoxCommand extends MachineCommand {
     await this.stay();
   }
 
-  /** Gives the caller a context with a token. Throws what {@link firstToken} throws. */
+  /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */
   protected async openAccess(site: Site, box: Box): Promise<void> {
     const caller = callerOf(this.context.env, this.system);
-    if (hasContext(caller, authoritiesOf(site.folder))) return;
+    for (const known of tokensOf(caller, authoritiesOf(site.folder))) {
+      if (await isAccepted(site, box, known)) return;
+    }
     const token = await firstToken(site, box, caller.name);
     try {
       const name = addContext(caller, { cluster: box.cluster, peers: box.peers, token });

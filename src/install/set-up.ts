@@ -5,6 +5,8 @@
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { authorityIn } from '../cli/credentials.ts';
+import { openClient } from '../cli/open-client.ts';
 import { formatAddress } from '../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { randomHex } from '../lib/hash.ts';
@@ -154,10 +156,21 @@ export async function joinBox(
   return joined;
 }
 
-/** SHA-256 of those that the box in `folder` trusts. */
+/** SHA-256 of the certificates by which tokens and invitations may name the cluster of the machine in `folder`. */
 export function authoritiesOf(folder: string): readonly string[] {
-  const { authorities = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
-  return authorities.map((one) => fingerprintOf(new X509Certificate(one)));
+  const { authorities = [], certificates = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
+  return [...authorities, ...certificates.slice(1)].map((one) => fingerprintOf(new X509Certificate(one)));
+}
+
+/** Whether the peer of this machine accepts `token`. Throws what {@link untilTakesPart} throws. */
+export async function isAccepted(site: Site, box: Box, token: string): Promise<boolean> {
+  await untilReady(site, box);
+  return openClient(box.peers.slice(0, 1), { token, ca: authorityIn(token) })
+    .whoami()
+    .then(
+      () => true,
+      () => false,
+    );
 }
 
 /** An access token for `user` from the peer of this box. Throws what {@link untilTakesPart} throws. */

@@ -49,13 +49,12 @@ export interface Access {
   readonly token: string;
 }
 
-/** Whether the caller has a token of the cluster with one of these authorities. */
-export function hasContext({ env }: Caller, authorities: readonly string[]): boolean {
+/** The caller's tokens of the cluster with one of these CAs. They may have been revoked. */
+export function tokensOf({ env }: Caller, authorities: readonly string[]): readonly string[] {
   const { HOME, XDG_CONFIG_HOME } = env; // without tokens for scripts
-  return [...readContexts(env).peers.keys()].some((name) => {
-    const authority = authorityIn(credentialsFor(name, { HOME, XDG_CONFIG_HOME }).token);
-    return authority !== undefined && authorities.includes(authority);
-  });
+  return [...readContexts(env).peers.keys()]
+    .flatMap((name) => credentialsFor(name, { HOME, XDG_CONFIG_HOME }).token ?? [])
+    .filter((token) => authorities.includes(authorityIn(token) ?? ''));
 }
 
 /** Commands of the caller use the cluster from now on, as after `orion login`. Answers the name of the new context. */

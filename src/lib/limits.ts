@@ -428,7 +428,7 @@ export const limits = {
   revisionsMax: 10,
   /** Invitations to join the cluster that are open at once. */
   invitesMax: 100,
-  /** Secrets of a cluster that are kept: after so many replacements, access tokens from before end. */
+  /** Generations of the cluster secret that are kept: a token outlives one rotation fewer than that. */
   clusterSecretsMax: 8,
   /** How long an invitation is valid, in seconds. */
   inviteSeconds: 900,
@@ -444,7 +444,7 @@ export const limits = {
   renewalAskMs: 30_000,
   /** IP addresses in one certificate. */
   certificateAddressesMax: 16,
-  /** Certificates that lead from earlier authorities to the current one: each connection sends them. */
+  /** Cross-signed CA certificates that are kept at level 2. From level 3 on, there is one for each rotation that a token outlives. */
   crossCertificatesMax: 4,
   /** Between two looks at the load of services that scale with it, in milliseconds. */
   scaleEveryMs: 10_000,

@@ -181,6 +181,8 @@ export type CommandBody =
       readonly name: string;
       readonly role: Role;
       readonly ttlSeconds?: number | undefined;
+      /** The peer that asked for it with its certificate (machine-tokens.ts). */
+      readonly machine?: string | undefined;
     }
   | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)

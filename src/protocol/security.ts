@@ -26,6 +26,8 @@ export interface SecretRecord {
   readonly generation: number;
   /** The secret, sealed for each that may open it: `recovery` and `peer/NAME`. */
   readonly sealed: Readonly<Record<string, Sealed>>;
+  /** Log index of the rotation that made it, from level 3 on: later tokens are signed with it. */
+  readonly index?: number;
 }
 
 /** The one record of this kind; an open cluster has none. */
@@ -37,6 +39,11 @@ export interface SecurityRow {
   readonly domain: string;
   /** Those that are trusted, the current one last. */
   readonly authorities: readonly AuthorityRecord[];
+  /**
+   * PEM of the CAs before these, oldest first, from level 3 on. The cluster no longer trusts them, but peers still present them: a token
+   * names its CA by hash alone, so a client needs the certificate to follow `crosses`.
+   */
+  readonly formerAuthorities?: readonly string[];
   /** Private key of the current authority, sealed with the key for that of the current secret. */
   readonly authorityKey: Sealed;
   /**
@@ -135,3 +142,6 @@ export const recipientOf = (peer: string): string => `peer/${peer}`;
 /** Why a cluster that is not locked refuses a secret. */
 export const keepsNoSecrets = (mode: 'open' | 'converting'): string =>
   `Only a locked cluster keeps secrets: lock it first, with \`orion cluster lock${mode === 'open' ? '' : ' --finish'}\`.`;
+
+/** Why a server is not trusted. The command line recognises it, and adds a hint. */
+export const unknownAuthority = 'its certificate is not signed by the authority of this cluster';

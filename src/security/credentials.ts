@@ -30,14 +30,27 @@ export const fileNameOfCredentials = 'credentials.json';
 /** What machines trust, and send along: PEM of each. */
 export interface ClusterTrust {
   readonly authorities: readonly string[];
-  /** Authorities that earlier ones signed (trust.ts, T2). */
+  /** CA certificates that lead from earlier CAs to the current one (trust.ts, T2). */
   readonly crosses: readonly string[];
 }
 
-export const trustOf = ({ authorities, crosses }: SecurityRow): ClusterTrust => ({
-  authorities: authorities.map(({ certificate }) => certificate),
-  crosses,
-});
+export function trustOf({ authorities, formerAuthorities = [], crosses }: SecurityRow): ClusterTrust {
+  const trusted = authorities.map(({ certificate }) => certificate);
+  return { authorities: trusted, crosses: chainOf([...formerAuthorities, ...trusted], crosses) };
+}
+
+/**
+ * Newest CA first, because clients of earlier releases read only eight certificates. The cross-signed certificate of each CA precedes its
+ * self-signed one, because OpenSSL follows the first match.
+ */
+function chainOf(roots: readonly string[], crosses: readonly string[]): readonly string[] {
+  if (crosses.length === 0) return [];
+  const steps = Array.from({ length: crosses.length + 1 }, (_, age) => [
+    crosses.at(-1 - age),
+    roots.at(-1 - age),
+  ]);
+  return steps.flat().filter((pem) => pem !== undefined);
+}
 
 /** Of a machine that has a certificate for its keys now. */
 export const newCredentials = (

@@ -54,15 +54,22 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
   const deadlineMs = performance.now() + limits.joinMs;
   for (let turn = 0; ; turn += 1) {
     const text = peers[turn % peers.length] ?? '';
+    let isTrusted = true;
     try {
       const address = parseAddress(text);
       if (address === undefined) throw new OrionError('USAGE', `The token names no address, but "${text}".`);
-      const refusalOf = (presented: Presented): string | undefined => refusalBy(authority, presented);
+      const refusalOf = (presented: Presented): string | undefined => {
+        const refusal = refusalBy(authority, presented);
+        isTrusted = refusal === undefined;
+        return refusal;
+      };
       const answer = await callPeer({ address, path: '/api/join', body, refusalOf });
       if (answer.status === 200) return answer;
       throw problemError(answer.status, answer.body);
     } catch (error) {
-      const mayPass = isOrionError(error, 'UNREACHABLE', ...passingCodes);
+      // Just after a rotation, some peers do not present the new CA yet.
+      const hasOthers = !isTrusted && turn + 1 < peers.length;
+      const mayPass = hasOthers || isOrionError(error, 'UNREACHABLE', ...passingCodes);
       if (!mayPass || performance.now() > deadlineMs) throw error;
     }
     if ((turn + 1) % peers.length === 0) {

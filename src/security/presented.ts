@@ -2,10 +2,11 @@
 
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
+import { limits } from '../lib/limits.ts';
 import type { Presented } from './trust.ts';
 
-/** Certificates of authorities that are looked at; others are passed over. */
-const authoritiesMax = 8;
+/** CA certificates that are read: a self-signed and a cross-signed one for each generation. */
+const authoritiesMax = 2 * limits.clusterSecretsMax;
 
 /** Undefined: no certificate. */
 export function presentedBy(socket: TLSSocket): Presented | undefined {

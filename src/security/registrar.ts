@@ -58,6 +58,8 @@ export interface RegistrarOptions {
   >;
   readonly security: ClusterSecurity;
   readonly wallMs: () => number;
+  /** Brings this peer's own certificate up to date. Never rejects. */
+  readonly renewOwn: () => Promise<void>;
   /** Default: in a process of its own. */
   readonly issue?: Issue;
 }
@@ -190,14 +192,20 @@ export class Registrar {
 
   /** Another authority and secret. With `finish`, those before are forgotten, though machines have not renewed their certificates. */
   async rotate({ finish }: { readonly finish: boolean }, origin: Origin): Promise<SecurityAnswer> {
-    const { controlPlane, wallMs, issue } = this.#options;
+    const { controlPlane, wallMs, issue, renewOwn } = this.#options;
     const signer = this.#signer();
     const { cluster } = controlPlane.view.security;
     const isUnderWay = cluster !== undefined && cluster.authorities.length > 1;
     await this.#resealSecrets(origin); // an earlier replacement may have left some
     if (finish) {
       await this.#propose({ kind: 'security.forget' }, origin);
+      await renewOwn(); // The caller's new token names the current CA alone.
       return this.status();
+    }
+    if (controlPlane.view.level < 3) {
+      const message =
+        'Below feature level 3, a rotation would lock out every client: upgrade all peers first, or remove those that will not return.';
+      throw new OrionError('LEVEL_TOO_LOW', message);
     }
     if (cluster === undefined || isUnderWay) {
       const late = this.status().machines.filter(({ renewed }) => !renewed);
@@ -232,7 +240,9 @@ export class Registrar {
       origin,
     );
     await this.#resealSecrets(origin);
-    return this.status();
+    const status = this.status();
+    await renewOwn(); // New tokens and invitations name the new CA, so this peer has to present it.
+    return status;
   }
 
   /** M4. */

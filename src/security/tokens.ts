@@ -10,6 +10,8 @@ import { hash128 } from '../lib/hash.ts';
 export interface TokenKeys {
   readonly privateKey: KeyObject;
   readonly publicKey: KeyObject;
+  /** Of the cluster secret that they derive from. */
+  readonly generation: number;
 }
 
 /** What names the object of a token. */
@@ -18,6 +20,8 @@ export interface TokenSubject {
   readonly uid: string;
 }
 
+type Verified = TokenSubject & Pick<TokenKeys, 'generation'>;
+
 const algorithm = 'EdDSA';
 /** Verified tokens that are remembered: a signature costs more than everything else that a small request needs. */
 const knownMax = 1_024;
@@ -25,7 +29,7 @@ const knownMax = 1_024;
 export class AccessTokens {
   readonly #keys: () => readonly TokenKeys[];
   /** By a digest of the token. */
-  #known = new Map<string, TokenSubject>();
+  #known = new Map<string, Verified>();
 
   /** `keys`: the ones that count now; the last one signs. */
   constructor(keys: () => readonly TokenKeys[]) {
@@ -52,14 +56,15 @@ export class AccessTokens {
   }
 
   /** Whose token it is; undefined for one that this cluster did not make. Its object says whether it has expired. */
-  async verify(token: string): Promise<TokenSubject | undefined> {
+  async verify(token: string): Promise<Verified | undefined> {
     const digest = hash128(token);
     const known = this.#known; // what is verified with these keys is not remembered beyond them
     const before = known.get(digest);
     if (before !== undefined) return before;
-    for (const { publicKey } of this.#keys().toReversed()) {
-      const subject = await verified(token, publicKey);
-      if (subject === undefined) continue;
+    for (const { publicKey, generation } of this.#keys().toReversed()) {
+      const named = await verified(token, publicKey);
+      if (named === undefined) continue;
+      const subject = { ...named, generation };
       if (known.size >= knownMax) known.clear();
       known.set(digest, subject);
       return subject;

@@ -7,6 +7,7 @@
 // T3. Dates are reported, not judged: a box that was off for long, or whose clock is wrong, must be able to renew its certificate.
 
 import { X509Certificate } from 'node:crypto';
+import { unknownAuthority } from '../protocol/security.ts';
 import { type Identity, identityOf } from './identity.ts';
 import { keyHashOf } from './public-key.ts';
 
@@ -40,15 +41,12 @@ export class Trust {
 
   /** T2. Those of `presented` to which a trusted one leads. */
   #followed(presented: readonly X509Certificate[]): readonly X509Certificate[] {
-    const followed: X509Certificate[] = [];
-    for (;;) {
-      const known = [...this.#authorities, ...followed];
-      const next = presented.find(
-        (one) => one.ca && !followed.includes(one) && known.some((trusted) => isSignedBy(one, trusted)),
-      );
-      if (next === undefined) return followed;
-      followed.push(next);
+    const known = [...this.#authorities];
+    // The loop also visits what it appends.
+    for (const issuer of known) {
+      known.push(...presented.filter((one) => one.ca && !known.includes(one) && isSignedBy(one, issuer)));
     }
+    return known.slice(this.#authorities.length);
   }
 
   judge({ leaf, authorities }: Presented): Judgement {
@@ -56,7 +54,7 @@ export class Trust {
       this.#authorities.find((one) => isSignedBy(leaf, one)) ??
       this.#followed(authorities).find((one) => isSignedBy(leaf, one));
     if (authority === undefined) {
-      return { kind: 'refused', reason: 'its certificate is not signed by the authority of this cluster' };
+      return { kind: 'refused', reason: unknownAuthority };
     }
     const domain = domainOf(authority);
     const identities = namesOf(leaf).flatMap((name) => identityOf(name, domain) ?? []);

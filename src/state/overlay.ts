@@ -9,8 +9,18 @@
 
 import { assert } from '../lib/assert.ts';
 import { firstWhere } from '../lib/first-where.ts';
-import type { Assignment, Event, Job, Metadata, Node, Route, Run, Service } from '../protocol/objects.ts';
-import type { RevisionRow } from '../protocol/records.ts';
+import type {
+  Assignment,
+  Event,
+  Job,
+  Metadata,
+  Node,
+  Route,
+  Run,
+  Service,
+  Token,
+} from '../protocol/objects.ts';
+import type { OperationRow, RevisionRow } from '../protocol/records.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../protocol/kinds.ts';
 import { byRunNumber } from '../protocol/jobs.ts';
 import { settingsOf } from '../protocol/references.ts';
@@ -69,7 +79,7 @@ export class Overlay {
   #raisedLevel: number | undefined;
   readonly #clusterId: string;
   readonly #tables: Tables;
-  readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues'>;
+  readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues' | 'operations'>;
   readonly #writes: Writes = {};
   /** Its keys. */
   readonly #written: TableName[] = [];
@@ -84,7 +94,7 @@ export class Overlay {
   #placed = 0;
 
   constructor(
-    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security' | 'queues'>,
+    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security' | 'queues' | 'operations'>,
     entry: RunningEntry,
     origin: Origin,
   ) {
@@ -128,6 +138,15 @@ export class Overlay {
 
   jobs(): readonly Job[] {
     return merged(this.#tables.job.values(), this.#writes.job, () => true);
+  }
+
+  tokens(): readonly Token[] {
+    return merged(this.#tables.token.values(), this.#writes.token, () => true);
+  }
+
+  /** The audit record of an earlier entry, while it is kept. */
+  operationAt(index: number): OperationRow | undefined {
+    return this.#base.operations.before(index + 1, 1).find((row) => row.index === index);
   }
 
   /** Oldest first. */

@@ -25,6 +25,7 @@ import type { LevelRow, OperationRow, RevisionRow } from '../protocol/records.ts
 import { refused } from './apply/judge.ts';
 import { answerWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
 import { runCommand } from './apply/run.ts';
+import { revokeTokensOfRemoved } from './apply/token.ts';
 import type { Bundles } from './bundles.ts';
 import { atOnce, type Contents, contentsInSteps, contentsOf, rowsOf } from './contents.ts';
 import { Overlay, type Sealed } from './overlay.ts';
@@ -195,8 +196,7 @@ export class State implements View {
         this.#clusterId = payload.clusterId;
         return { result: undefined, changes: [] };
       case 'members':
-        remember(this.#contents.operations, payload.origin, entry, payload.outcome);
-        return { result: undefined, changes: [] };
+        return this.#applyMembers(payload, entry);
       case 'command':
         return this.#applyCommand(payload.command, entry);
       default:
@@ -237,6 +237,15 @@ export class State implements View {
   hash(): string {
     for (const bundles of this.#bundles) this.#hash.add(bundles.takeDelta());
     return this.#hash.value();
+  }
+
+  #applyMembers({ origin, outcome }: MembersChanged, entry: Applicable): ApplyOutcome {
+    const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor: origin.actor });
+    if (outcome.members !== undefined) revokeTokensOfRemoved(overlay, outcome.members);
+    const sealed = overlay.seal();
+    this.#keep(entry, sealed);
+    remember(this.#contents.operations, origin, entry, outcome);
+    return { result: undefined, changes: sealed.changes };
   }
 
   /** S5. */

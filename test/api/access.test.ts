@@ -19,7 +19,7 @@ import { FakeControlPlane } from './fake-control-plane.ts';
 import { stubParts } from './stub-parts.ts';
 
 const machines = { '10.0.0.7': 'agent', '10.0.0.8': 'peer' } as const;
-const keys = [clusterKeysOf(randomBytes(32)).token];
+const keys = [{ ...clusterKeysOf(randomBytes(32)).token, generation: 1 }];
 const accessTokens = new AccessTokens(() => keys);
 
 let peer: FakeControlPlane;
@@ -132,7 +132,7 @@ test('a token that is altered, unsigned, foreign, expired or revoked is refused'
   const [header = '', payload = '', signature = ''] = good.slice('Bearer '.length).split('.');
   const encoded = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
   const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as object;
-  const foreign = new AccessTokens(() => [clusterKeysOf(randomBytes(32)).token]);
+  const foreign = new AccessTokens(() => [{ ...clusterKeysOf(randomBytes(32)).token, generation: 1 }]);
   const subject = { name: 'a-admin', uid: 'uid-a-admin', role: 'admin', expiresMs: undefined };
   const bad = {
     altered: `Bearer ${header}.${encoded({ ...claims, sub: 'root' })}.${signature}`,
@@ -238,7 +238,11 @@ test('a new token is answered once, and the cluster keeps what it may do', async
   const create = (payload: object) => app.inject({ method: 'POST', url: '/api/tokens', headers, payload });
   const answer = await create({ name: 'ci', role: 'developer', ttlSeconds: 60 });
   expect(answer.statusCode).toBe(201);
-  expect(await accessTokens.verify(answer.json().token)).toEqual({ name: 'ci', uid: 'uid-ci' });
+  expect(await accessTokens.verify(answer.json().token)).toEqual({
+    name: 'ci',
+    uid: 'uid-ci',
+    generation: 1,
+  });
   expect(peer.proposed).toEqual([{ kind: 'token.create', name: 'ci', role: 'developer', ttlSeconds: 60 }]);
   for (const wrong of [{ name: 'ci' }, { name: 'C I', role: 'admin' }, { name: 'ci', role: 'root' }]) {
     expect((await create(wrong)).statusCode).toBeGreaterThanOrEqual(400);

@@ -79,10 +79,9 @@ test('strangers, machines of other clusters and worthless tokens are refused on 
   const said = Buffer.from(claims, 'base64url').toString();
   const altered = Buffer.from(said.replace('ann', 'eve')).toString('base64url');
   const { jti: uid } = JSON.parse(said) as { readonly jti: string };
-  const foreign = await new AccessTokens(() => [clusterKeysOf(randomBytes(32)).token]).sign(
-    { name: 'ann', uid, role: 'admin', expiresMs: undefined },
-    undefined,
-  );
+  const foreign = await new AccessTokens(() => [
+    { ...clusterKeysOf(randomBytes(32)).token, generation: 1 },
+  ]).sign({ name: 'ann', uid, role: 'admin', expiresMs: undefined }, undefined);
   const withToken = (text = ''): Caller => ({ security: nobody, token: text });
   const callers: Readonly<Record<string, Caller>> = {
     'no certificate': { security: nobody },

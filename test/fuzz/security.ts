@@ -102,7 +102,7 @@ async function parsersIn(directory: string): Promise<readonly Parser[]> {
     { role: 'agent', name: 'pi-1', addresses: ['10.0.0.7'] },
     newMachineKeys(),
   );
-  const tokens = new AccessTokens(() => [clusterKeysOf(key).token]);
+  const tokens = new AccessTokens(() => [{ ...clusterKeysOf(key).token, generation: 1 }]);
   const subject = { name: 'ann', uid: 'u-1', role: 'admin', expiresMs: undefined };
   const token = (await tokens.sign(subject, 'aa'.repeat(32))) ?? '';
   const credentials = await (await testCluster()).credentialsOf({ role: 'peer', name: 'pi-1' });

@@ -56,7 +56,7 @@ export async function labCluster(): Promise<LabCluster> {
     issue: issueHere,
   });
   const lab = new Lab();
-  lab.raiseLevel(2);
+  lab.raiseLevel(3);
   lab.run(JSON.parse(readFileSync(join(directories.peer, 'first-command.json'), 'utf8')) as CommandBody);
   const url = `http://127.0.0.1:${port}`;
   const controlPlane = Object.assign(new FakeControlPlane(), {
@@ -70,6 +70,7 @@ export async function labCluster(): Promise<LabCluster> {
     controlPlane,
     security,
     wallMs: () => cluster.wallMs,
+    renewOwn: async () => {},
     issue: issueHere,
   });
   const cluster: LabCluster = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody, Origin } from '../../src/protocol/command.ts';
 import type { JoinedMachine } from '../../src/protocol/security.ts';
 import { State } from '../../src/state/state.ts';
 import { hashOfRows, Lab, rowsOf } from './lab.ts';
@@ -54,9 +54,9 @@ const renewing = (role: 'peer' | 'agent', name: string, authority: string): Comm
   return { kind: 'machine.renew', role, name, key, authority, expires };
 };
 
-function founded(): Lab {
+function founded(level = 2): Lab {
   const lab = new Lab();
-  lab.raiseLevel(2);
+  lab.raiseLevel(level);
   expect(lab.run(founding)).toEqual({ kind: 'done' });
   return lab;
 }
@@ -210,4 +210,111 @@ test('while an open cluster is being locked, its machines get credentials until 
   expect(lab.refusal(admitting(machine('agent', 'pi-2', waiting), {} as { 1: string }))).toBeUndefined();
   lab.run({ kind: 'security.lock' });
   expect(lab.refusal(admitting(machine('agent', 'pi-3', waiting)))).toBe('CONFLICT');
+});
+
+const by = (actor: string, operation: string): Origin => ({
+  actor,
+  operation,
+  agent: '',
+  from: '',
+  method: 'POST',
+  path: '/',
+});
+
+const tokensIn = (lab: Lab): readonly string[] =>
+  [...lab.state.table('token').values()].map(({ metadata }) => metadata.name);
+
+function rotate(lab: Lab, generation: number): string | undefined {
+  const refusal = lab.refusal(rotating(generation, ['pi-1']));
+  if (refusal === undefined)
+    for (const role of ['peer', 'agent'] as const) lab.run(renewing(role, 'pi-1', `a${generation}`));
+  return refusal;
+}
+
+test('a rotation that would end a valid token is refused', () => {
+  const lab = founded(3);
+  lab.run({ kind: 'token.create', name: 'old', role: 'readonly' });
+  lab.run({ kind: 'token.create', name: 'expired', role: 'readonly', ttlSeconds: 1 });
+  lab.time += 1_000;
+  expect(rotate(lab, 2)).toBeUndefined();
+  lab.run({ kind: 'token.create', name: 'new', role: 'admin' });
+  for (let generation = 3; generation <= 8; generation += 1) expect(rotate(lab, generation)).toBeUndefined();
+  expect(lab.run(rotating(9, ['pi-1']))).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringMatching(/: old\.$/),
+  });
+  lab.run({ kind: 'token.delete', name: 'old' });
+  expect(rotate(lab, 9)).toBeUndefined();
+  expect(lab.state.security.cluster?.formerAuthorities).toHaveLength(7);
+});
+
+test('finishing a rotation drops former CAs, invitations, and earlier tokens except that of the caller', () => {
+  const lab = founded(3);
+  for (const name of ['ann', 'ci']) lab.run({ kind: 'token.create', name, role: 'admin' });
+  rotate(lab, 2);
+  lab.run({ kind: 'token.create', name: 'bob', role: 'admin' });
+  expect(lab.state.security.cluster?.formerAuthorities).toEqual(['PEM 1']);
+  lab.entry({ kind: 'security.forget' }, by('ann', '1'));
+  expect(lab.state.security.cluster?.formerAuthorities).toBeUndefined();
+  expect(lab.state.security.invite('i1')).toBeUndefined();
+  expect(tokensIn(lab)).toEqual(['ann', 'bob']);
+  lab.entry({ kind: 'security.forget' }, by('bob', '2'));
+  expect(tokensIn(lab)).toEqual(['ann', 'bob']);
+});
+
+function removeMember(lab: Lab, name: string): void {
+  const after = { voters: ['pi-1'], learners: [] };
+  const members = { before: { ...after, learners: [name] }, after };
+  const index = lab.state.appliedIndex + 1;
+  const outcome = { code: 'OK', status: 200, members } as const;
+  const payload = { kind: 'members', origin: by('ann', String(index)), outcome } as const;
+  lab.state.apply({ index, term: 1, time: lab.time, payload });
+}
+
+test('the tokens of a machine end when its peer is removed or replaced, but not when a restore drops it', () => {
+  const lab = founded(3);
+  for (const name of ['pi-1', 'pi-2', 'pi-3'])
+    lab.run({ kind: 'token.create', name: `root-${name}`, role: 'admin', machine: name });
+  lab.run({ kind: 'token.create', name: 'laptop-pi-2', role: 'admin' });
+  removeMember(lab, 'pi-2');
+  expect(tokensIn(lab)).toEqual(['laptop-pi-2', 'root-pi-1', 'root-pi-3']);
+  const replacement = machine('peer', 'pi-1', { key: 'new key', replaces: 'key of peer pi-1' });
+  const next = { id: 'i2', role: 'peer', seconds: 60 } as const;
+  lab.run(joining('i1', [replacement], { next }));
+  expect(tokensIn(lab)).toEqual(['laptop-pi-2', 'root-pi-3']);
+  lab.run(joining('i2', [machine('peer', 'pi-3')]));
+  lab.run(joining('i2', [machine('peer', 'pi-3')]));
+  expect(lab.run({ kind: 'machine.remove', role: 'peer', name: 'pi-3' })).toEqual({ kind: 'done' });
+  expect(tokensIn(lab)).toEqual(['laptop-pi-2', 'root-pi-3']);
+  expect(lab.state.hash()).toBe(hashOfRows(rowsOf(lab.state)));
+});
+
+test('level 3 finds the machine tokens of level 2, and leaves those of people alone', () => {
+  const lab = founded();
+  const long = 'x'.repeat(60);
+  lab.run(joining('i1', [machine('peer', '1'), machine('peer', long)]));
+  const create = (name: string, actor: string | undefined, more = {}): unknown =>
+    lab.entry(
+      { kind: 'token.create', name, role: 'admin', ...more },
+      actor === undefined ? undefined : by(actor, name),
+    );
+  const cut = `root-${long}`.slice(0, 58);
+  for (const name of ['root-pi-1', 'root-pi-1-0a1b', 'ann-lee-1', cut]) create(name, name);
+  create('audit-forgot-pi-1', undefined);
+  create('by-hand-pi-1', 'root-pi-1');
+  create('expiring-pi-1', undefined, { ttlSeconds: 60 });
+  create('developer-pi-1', undefined, { role: 'developer' });
+  create('early', 'early', { machine: 'pi-1' });
+  removeMember(lab, '1');
+  lab.raiseLevel(3);
+  const labelled = [...lab.state.table('token').values()].flatMap(({ metadata: { name, labels } }) =>
+    labels['machine'] === undefined ? [] : [[name, labels['machine']]],
+  );
+  expect(Object.fromEntries(labelled)).toEqual({
+    'root-pi-1': 'pi-1',
+    'root-pi-1-0a1b': 'pi-1',
+    'audit-forgot-pi-1': 'pi-1',
+    'ann-lee-1': '1',
+    [cut]: long,
+  });
 });

@@ -28,8 +28,10 @@ export interface Seal {
   open(sealed: string, purpose: string): string | undefined;
 }
 
+type SessionSubject = TokenSubject & Required<Pick<TokenSubject, 'session'>>;
+
 interface Content {
-  readonly subject: Required<TokenSubject>;
+  readonly subject: SessionSubject;
   readonly expiresMs: number;
 }
 
@@ -71,13 +73,13 @@ export class SessionCredentials {
     return expiresMs > this.#clock.wallMs() ? subject : undefined;
   }
 
-  issue(form: CredentialForm, subject: Required<TokenSubject>): string {
+  issue(form: CredentialForm, subject: SessionSubject): string {
     const content: Content = { subject, expiresMs: this.#clock.wallMs() + limits.sessionIdleMs };
     return present(this.#seal, 'a locked cluster seals sessions').seal(JSON.stringify(content), form);
   }
 
   /** For Set-Cookie. Without a subject, it removes the cookie. */
-  cookie(subject: Required<TokenSubject> | undefined): string {
+  cookie(subject: SessionSubject | undefined): string {
     const [value, ms] =
       subject === undefined ? ['', 0] : [this.issue('cookie', subject), limits.sessionIdleMs];
     return `${this.#cookieName}=${value}; Max-Age=${ms / 1_000}; Path=/; Secure; HttpOnly; SameSite=Strict`;

@@ -40,8 +40,9 @@ const members: readonly Route[] = [
     access: 'admin',
     tag: 'cluster',
     summary: 'Remove a peer, for good',
+    description: 'Revokes the tokens of its machine. Refused if no admin token would remain.',
     answers: { 200: jsonAnswer('MembersAnswer', 'it is removed') },
-    errors: ['NOT_FOUND', 'LAST_VOTER', 'QUORUM_AT_RISK', 'CHANGE_IN_PROGRESS', ...writing],
+    errors: ['NOT_FOUND', 'CONFLICT', 'LAST_VOTER', 'QUORUM_AT_RISK', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
     method: 'post',

@@ -7,6 +7,7 @@
 // Y5. It is kept as long as a secret of a service is sealed with it.
 // Y6. An invitation leads to one other, however often its machines ask: the one that they did not hear of is forgotten. So there are never
 //     more open ones than were made.
+// Y7. From level 3 on, an ordinary rotation ends no token. Forgetting on request ends all that the earlier keys could vouch for.
 
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult } from '../../protocol/command.ts';
@@ -22,8 +23,12 @@ import {
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { type CommandOf, refused, stale } from './judge.ts';
+import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 
 const done: CommandResult = { kind: 'done' };
+
+/** Rotations that a token outlives. */
+const rotationsMax = limits.clusterSecretsMax - 1;
 
 export function foundSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
   const { security } = overlay;
@@ -97,6 +102,8 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     if (before !== undefined && before.key !== machine.key && before.key !== machine.replaces) {
       return stale(`another ${machine.role} "${machine.name}" has joined`);
     }
+    const isReplaced = before !== undefined && before.key !== machine.key;
+    if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
     security.put(credentialOf(overlay, machine, before));
   }
   sealFor(
@@ -157,7 +164,7 @@ function sealFor(
   const secrets = cluster.secrets.map((secret) => {
     const added = peers.map((name) => [recipientOf(name), sealed[secret.generation] ?? '']);
     const all = { ...secret.sealed, ...(Object.fromEntries(added) as Record<string, string>) };
-    return { generation: secret.generation, sealed: all };
+    return { ...secret, sealed: all };
   });
   security.put({ ...cluster, secrets });
 }
@@ -199,9 +206,9 @@ export function expelMachine(overlay: Overlay, role: MachineRole, name: string):
   security.delete(before);
   const { cluster } = security;
   if (role === 'peer' && cluster !== undefined) {
-    const secrets = cluster.secrets.map(({ generation, sealed }) => {
-      const { [recipientOf(name)]: _gone, ...others } = sealed;
-      return { generation, sealed: others };
+    const secrets = cluster.secrets.map((secret) => {
+      const { [recipientOf(name)]: _gone, ...others } = secret.sealed;
+      return { ...secret, sealed: others };
     });
     security.put({ ...cluster, secrets });
   }
@@ -220,22 +227,46 @@ export function replaceAuthority(overlay: Overlay, command: CommandOf<'security.
     return stale('the peers or the secret of the cluster have changed'); // Y2
   }
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
+  const refusal = refusalForOldTokens(overlay, cluster);
+  if (refusal !== undefined) return refusal;
+  const secret = { generation, sealed, ...(overlay.level >= 3 && { index: overlay.index }) };
+  const crossesMax = overlay.level >= 3 ? rotationsMax : limits.crossCertificatesMax;
   security.put({
     ...cluster,
     authorities: [...cluster.authorities, authority],
     authorityKey,
-    crosses: [...cluster.crosses, cross].slice(-limits.crossCertificatesMax),
-    secrets: [...cluster.secrets, { generation, sealed }].slice(-limits.clusterSecretsMax),
+    crosses: [...cluster.crosses, cross].slice(-crossesMax),
+    secrets: [...cluster.secrets, secret].slice(-limits.clusterSecretsMax),
   });
   return done;
 }
 
-/** Y3, Y4. */
+/** Y7. Refuses a rotation that would drop a secret with which a valid token is signed. */
+function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): CommandResult | undefined {
+  if (secrets.length < limits.clusterSecretsMax) return undefined;
+  const names = tokensBefore(overlay, secrets[1])
+    .filter(({ spec }) => spec.expiresAt === undefined || Date.parse(spec.expiresAt) > overlay.timeMs)
+    .map(({ metadata }) => metadata.name);
+  if (names.length === 0) return undefined;
+  return refused(
+    'CONFLICT',
+    `A token outlives at most ${rotationsMax} rotations. Replace and revoke these first, or end all earlier tokens with \`orion cert rotate --finish\`: ${names.join(', ')}.`,
+  );
+}
+
+/** Y3, Y4, Y7. */
 export function forgetAuthorities(overlay: Overlay): CommandResult {
   const { security } = overlay;
-  const { cluster } = security;
-  if (cluster === undefined) return isOpen();
+  if (security.cluster === undefined) return isOpen();
+  const { formerAuthorities: _former, ...cluster } = security.cluster;
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
+  if (overlay.level >= 3 && cluster.secrets.length > 1) {
+    for (const invite of security.invites()) security.delete(invite);
+    for (const token of tokensBefore(overlay, cluster.secrets.at(-1))) {
+      // The API signs the caller's token again.
+      if (token.metadata.name !== overlay.actor) revokeToken(overlay, token);
+    }
+  }
   security.put({
     ...cluster,
     authorities: cluster.authorities.slice(-1),
@@ -256,7 +287,13 @@ function maybeForget(overlay: Overlay): void {
   if (cluster === undefined || cluster.authorities.length === 1) return;
   const current = cluster.authorities.at(-1)?.fingerprint;
   if (!overlay.security.credentials().every(({ authority }) => authority === current)) return;
-  overlay.security.put({ ...cluster, authorities: cluster.authorities.slice(-1) });
+  const retired = cluster.authorities.slice(0, -1).map(({ certificate }) => certificate);
+  const formerAuthorities = [...(cluster.formerAuthorities ?? []), ...retired].slice(-rotationsMax);
+  overlay.security.put({
+    ...cluster,
+    authorities: cluster.authorities.slice(-1),
+    ...(overlay.level >= 3 && { formerAuthorities }), // Y7
+  });
 }
 
 const generationOf = ({ secrets }: SecurityRow): number => secrets.at(-1)?.generation ?? 0;
