@@ -14,14 +14,18 @@ interface RecordedLog {
   readonly hashes: readonly string[];
 }
 
-test.each([1])('logs of level %i give the states that its release made of them', (level) => {
+test.each([
+  [1, 40],
+  [2, 308],
+])('logs of level %i give the states that its release made of them', (level, count) => {
   const file = join(import.meta.dirname, `level-${level}.json.gz`);
   const logs = JSON.parse(gunzipSync(readFileSync(file)).toString()) as readonly RecordedLog[];
-  expect(logs).toHaveLength(40);
+  expect(logs).toHaveLength(count);
   for (const { entries, hashes } of logs) {
     const state = newState();
     for (const [at, entry] of entries.entries()) {
       const { result } = state.apply(entry);
+      if (state.hash().startsWith(hashes[at] ?? '-')) continue;
       // Entry and answer stand in the comparison, so that a failure shows them.
       expect({ entry, result, hash: state.hash().slice(0, 8) }).toEqual({ entry, result, hash: hashes[at] });
     }

@@ -1,16 +1,22 @@
-// Records what a release makes of random logs: entries, and the state's hash behind every one. To be run in a checkout of that release
-// (`npx tsx test/released/record-log.ts level-1.json.gz`), with this file copied there. `apply-log.test.ts` holds later builds against it.
+// Records what a release makes of random logs and those of its tests: entries, and the state's hash after each. Copy this file into a
+// checkout of that release, follow record-tests.ts, and run `npx tsx test/released/record-log.ts level-N.json.gz` there.
+// apply-log.test.ts compares later builds with the result.
 
 import * as fc from 'fast-check';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
+import { supportedLevel } from '../../src/protocol/level.ts';
 import type { Applicable } from '../../src/state/state.ts';
 import { newState } from '../state/lab.ts';
 import { life, live } from '../state/lives.ts';
 
+/** Leaves out the tests of size limits. */
+const logCharsMax = 100_000;
+
 /** Users' commands as users send them: what became of each is remembered in the state, the words of a refusal included. */
 function asAsked(entry: Applicable): Applicable {
   if (entry.payload.kind !== 'command' || 'fence' in entry.payload.command) return entry;
+  if (entry.payload.command.origin !== undefined) return entry;
   const { requestId, ...command } = entry.payload.command;
   const origin = {
     actor: 'anonymous',
@@ -23,15 +29,38 @@ function asAsked(entry: Applicable): Applicable {
   return { ...entry, payload: { kind: 'command', command: { ...command, origin } } };
 }
 
+/** Makes two of the services containers with data on their node. */
+function withData(step: Step): Step {
+  if (step.kind !== 'apply' || step.service === 'web') return step;
+  const mounts = [
+    { source: '/srv/data', target: '/data', ...(step.service !== 'api' && { readOnly: true as const }) },
+  ];
+  return { ...step, spec: { ...step.spec, runtime: 'container', image: 'postgres:17', mounts } };
+}
+
+type Step = Parameters<typeof live>[0][number];
+
 /** A life is a few steps long; in a long one more comes together. */
 const lives = fc.sample(life, { numRuns: 1_200, seed: 1 });
-const logs = Array.from({ length: 40 }, (_, at) => {
-  const entries = live(lives.slice(at * 30, at * 30 + 30).flat()).log.map(asAsked);
+const random = Array.from({ length: 40 }, (_, at) => {
+  const steps = lives.slice(at * 30, at * 30 + 30).flat();
+  return live([{ kind: 'raiseLevel' }, ...steps.map(withData)]).log;
+});
+const tested = [...new Set(readFileSync('tested-logs.jsonl', 'utf8').trimEnd().split('\n'))]
+  .filter((line) => line.length < logCharsMax && line.includes(`"level":${supportedLevel}`))
+  .map((line) => JSON.parse(line) as Applicable[]);
+
+const logs = [...random, ...tested].flatMap((log) => {
+  const entries = JSON.parse(JSON.stringify(log.map(asAsked))) as Applicable[];
   const state = newState();
-  const hashes = entries.map((entry) => {
-    state.apply(entry);
-    return state.hash().slice(0, 8);
-  });
-  return { entries, hashes };
+  try {
+    const hashes = entries.map((entry) => {
+      state.apply(entry);
+      return state.hash().slice(0, 8);
+    });
+    return [{ entries, hashes }];
+  } catch {
+    return []; // Of a test that breaks an assertion on purpose.
+  }
 });
 writeFileSync(process.argv[2] ?? 'log.json.gz', gzipSync(JSON.stringify(logs), { level: 9 }));

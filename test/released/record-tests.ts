@@ -1,0 +1,24 @@
+// Collects the logs that a release's own tests apply, for record-log.ts: they have every kind of command, with its refusals. In a checkout of
+// that release, add this file to `setupFiles` in test/vitest.config.ts, and run test/state and test/control. It writes tested-logs.jsonl.
+
+import { appendFileSync } from 'node:fs';
+import { afterEach, beforeEach, vi } from 'vitest';
+import { State } from '../../src/state/state.ts';
+
+const entriesMax = 150;
+
+beforeEach(() => void vi.spyOn(State.prototype, 'apply'));
+
+afterEach(() => {
+  const spy = vi.spyOn(State.prototype, 'apply');
+  const logs = new Map<unknown, unknown[]>();
+  for (const [call, [entry]] of spy.mock.calls.entries()) {
+    const state = spy.mock.contexts[call];
+    if (entry.index === 1) logs.set(state, []);
+    if (entry.index <= entriesMax) logs.get(state)?.push(entry);
+  }
+  spy.mockRestore();
+  // A property test makes hundreds.
+  for (const log of [...logs.values()].slice(0, 5))
+    appendFileSync('tested-logs.jsonl', `${JSON.stringify(log)}\n`);
+});
