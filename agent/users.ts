@@ -64,8 +64,8 @@ export function commandAs(
     `--regid=${user.gid}`,
     user.groups.length === 0 ? '--clear-groups' : `--groups=${user.groups.join(',')}`,
     '--no-new-privs',
-    '--inh-caps=-all,+net_bind_service',
-    '--ambient-caps=-all,+net_bind_service',
+    '--inh-caps=+net_bind_service',
+    '--ambient-caps=+net_bind_service',
     '--',
     ...argv,
   ];
@@ -120,7 +120,8 @@ function privilegedGroupIds(): ReadonlySet<number> {
     .filter(Boolean);
   const socket = engineSocket();
   const engine = socket === undefined ? undefined : fs.statSync(socket, { throwIfNoEntry: false });
-  return new Set([0, engine?.gid ?? 0, ...entries.map((entry) => Number(entry.split(':')[2]))]);
+  const engineGroup = engine?.uid === 0 ? engine.gid : 0; // A rootless engine gives no more than its user has.
+  return new Set([0, engineGroup, ...entries.map((entry) => Number(entry.split(':')[2]))]);
 }
 
 /** The fields of passwd(5) for a name or a uid. */
