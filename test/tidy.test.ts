@@ -167,6 +167,7 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/protocol/',
       'src/state/view.ts',
+      'src/state/authorization.ts',
       'src/peer/control-plane.ts',
       'src/tunnels/',
       'src/api/',

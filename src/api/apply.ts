@@ -7,10 +7,11 @@ import { limits } from '../lib/limits.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import type { ApplyAnswer } from '../protocol/api.ts';
 import type { ArchiveName } from '../protocol/archives.ts';
-import type { CommandBody, CommandResult } from '../protocol/command.ts';
+import type { CommandBody, CommandResult, Origin } from '../protocol/command.ts';
 import { programsIn } from '../protocol/jobs.ts';
 import { mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
 import type { Bodies } from './bodies.ts';
+import { restrictedRoleOf } from './callers.ts';
 import { type ApiContext, accepted, sendJson } from './context.ts';
 import { diffOf } from './diff.ts';
 import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from './request.ts';
@@ -27,7 +28,8 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     const body = bodyTextOf(request);
     const manifests = await context.bodies.manifests(body);
     const command: ApplyCommand = { kind: 'manifest.apply', manifests, prune, ...preconditions };
-    if (dryRun) return sendJson(reply, 200, await tried(context, command, body));
+    if (dryRun)
+      return sendJson(reply, 200, await tried(context, command, body, restrictedRoleOf(request.raw)));
     await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
     const { index, result } = await submit(context, request, command);
     const located = await withLines(context.bodies, body, result);
@@ -62,8 +64,9 @@ async function tried(
   { controlPlane, bodies, planner, turns }: ApiContext,
   command: ApplyCommand,
   body: BodyText,
+  role: Origin['role'],
 ): Promise<ApplyAnswer> {
-  const { result, changes } = await controlPlane.dryRun(command, leftMs(body));
+  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), role);
   const located = await withLines(bodies, body, result);
   const answer = answerOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));

@@ -65,6 +65,10 @@ type Admitted = RequestHead & { [callerKey]?: Caller };
 /** Whose request it is. */
 export const callerOf = (request: Admitted): Caller => request[callerKey] ?? anonymous;
 
+/** The role by which apply restricts the caller's commands (state/authorization.ts). */
+export const restrictedRoleOf = (request: Admitted): 'developer' | undefined =>
+  callerOf(request).role === 'developer' ? 'developer' : undefined;
+
 /** For a caller that is identified. Throws FORBIDDEN. */
 export function admitAs(request: Admitted, caller: Caller, access: Access): void {
   request[callerKey] = caller;

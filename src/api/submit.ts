@@ -10,7 +10,7 @@ import { hash128, randomId } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../protocol/command.ts';
-import { callerOf } from './callers.ts';
+import { callerOf, restrictedRoleOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import type { ApiRequest } from './exchange.ts';
 import { type BodyText, leftMs, queryTextOf } from './request.ts';
@@ -20,7 +20,8 @@ type Submitted = ApiRequest & { [operationKey]?: string };
 
 /** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
 export function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
-  const origin = originOf(request);
+  const role = restrictedRoleOf(request.raw);
+  const origin = role === undefined ? originOf(request) : { ...originOf(request), role };
   request[operationKey] = origin.operation;
   const sent = request.body as BodyText | undefined | null;
   const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, leftMs(sent));

@@ -9,8 +9,9 @@ import { limits } from '../lib/limits.ts';
 import { openWebSocket } from '../lib/sockets.ts';
 import { problemSchema } from '../protocol/problem-schema.ts';
 import type { TunnelTarget } from '../protocol/tunnel.ts';
+import { protectionOf } from '../state/authorization.ts';
 import { join } from '../tunnels/joining.ts';
-import { callerHeaders, callerOf } from './callers.ts';
+import { callerHeaders, callerOf, restrictedRoleOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { forwardedHeader } from './pass-on.ts';
 import { absent } from './reading.ts';
@@ -69,7 +70,11 @@ export function tunnelUpgrade(app: FastifyInstance, context: ApiContext, tunnels
     }
     await controlPlane.readBarrier();
     const service = nameIn(request);
-    if (controlPlane.view.services.get(service) === undefined) throw absent('services', service);
+    const { view } = controlPlane;
+    const found = view.services.get(service);
+    if (found === undefined) throw absent('services', service);
+    const protection = restrictedRoleOf(request) && protectionOf(view, found);
+    if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
     const target = tunnels.find(service, replica);
     const { name } = callerOf(request);
     accept((client) => tunnels.open(client, target, name));

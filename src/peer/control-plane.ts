@@ -52,7 +52,7 @@ export interface ControlPlane {
    * What `propose` would answer and change, judged on this peer's state once that is linearizable; nothing is written.
    * Throws as `readBarrier` does.
    */
-  dryRun(body: CommandBody, withinMs?: number): Promise<DryRun>;
+  dryRun(body: CommandBody, withinMs?: number, role?: Origin['role']): Promise<DryRun>;
 
   /**
    * Has a controller's command applied by this peer as the leader of `term`; never forwarded. Throws as `propose`

@@ -175,13 +175,10 @@ export class Peer implements ControlPlane {
     }
   }
 
-  async dryRun(body: CommandBody, withinMs?: number): Promise<DryRun> {
+  async dryRun(body: CommandBody, withinMs?: number, role?: Origin['role']): Promise<DryRun> {
     await this.readBarrier(withinMs);
     const status = this.#life.core?.status;
-    return this.#state.dryRun(body, {
-      term: status?.term ?? 0,
-      time: this.#options.clock.wallMs(),
-    });
+    return this.#state.dryRun(body, { term: status?.term ?? 0, time: this.#options.clock.wallMs() }, role);
   }
 
   async readBarrier(totalMs: number = limits.requestMs): Promise<void> {

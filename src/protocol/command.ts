@@ -470,6 +470,8 @@ export interface Origin {
   readonly operation: string;
   /** With an `Idempotency-Key` alone: of the body, the query and the preconditions. */
   readonly bodyDigest?: string | undefined;
+  /** Present for a developer, whom apply keeps away from privileged objects (state/authorization.ts). */
+  readonly role?: 'developer' | undefined;
   /** Of a key `rv:RV:RANDOM`: a log index that its author had seen before the first try. */
   readonly since?: number | undefined;
 }

@@ -29,4 +29,16 @@ export const containerSchema = z.strictObject({
     .describe('User, or user:group, that the program runs as. Absent: that of the image.'),
 });
 
+export const mountRulesSchema = z.strictObject({
+  directories: z.array(z.string()).describe('A mount within one of these must also resolve within one.'),
+  inherited: z
+    .strictObject({
+      at: z.string().describe('When these rules began to apply.'),
+      sources: z.array(z.string()).describe('Mounts that it had then.'),
+    })
+    .optional()
+    .describe('Mounts that may still follow the symbolic links that existed then. Absent: none.'),
+});
+
+export type MountRules = z.infer<typeof mountRulesSchema>;
 export type Mount = z.infer<typeof mountSchema>;

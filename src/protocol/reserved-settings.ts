@@ -2,10 +2,12 @@
 
 import { acmeSetting, parseAcmeOptions } from './acme-options.ts';
 import { dnsSetting, parseDnsZones } from './dns-zones.ts';
+import { checkMountsSetting, mountsSetting } from './privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [acmeSetting]: parseAcmeOptions,
   [dnsSetting]: parseDnsZones,
+  [mountsSetting]: checkMountsSetting,
 };
 
 /** Throws MALFORMED or INVALID for a text that the cluster could not use. Any text is right for settings of users. */

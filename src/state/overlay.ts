@@ -18,6 +18,7 @@ import type {
   Route,
   Run,
   Service,
+  Setting,
   Token,
 } from '../protocol/objects.ts';
 import type { OperationRow, RevisionRow } from '../protocol/records.ts';
@@ -138,6 +139,10 @@ export class Overlay {
 
   jobs(): readonly Job[] {
     return merged(this.#tables.job.values(), this.#writes.job, () => true);
+  }
+
+  settings(): readonly Setting[] {
+    return merged(this.#tables.setting.values(), this.#writes.setting, () => true);
   }
 
   tokens(): readonly Token[] {

@@ -16,6 +16,7 @@ import {
   type CommandResult,
   commandSchemaVersion,
   type EntryResult,
+  type Origin,
 } from '../protocol/command.ts';
 import { byRunNumber } from '../protocol/jobs.ts';
 import { type RowOf, type TableName, tableOf } from '../protocol/kinds.ts';
@@ -26,6 +27,7 @@ import { refused } from './apply/judge.ts';
 import { answerWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
 import { runCommand } from './apply/run.ts';
 import { revokeTokensOfRemoved } from './apply/token.ts';
+import { refusalForDeveloper } from './authorization.ts';
 import type { Bundles } from './bundles.ts';
 import { atOnce, type Contents, contentsInSteps, contentsOf, rowsOf } from './contents.ts';
 import { Overlay, type Sealed } from './overlay.ts';
@@ -208,9 +210,10 @@ export class State implements View {
   dryRun(
     body: CommandBody,
     entry: { readonly term: number; readonly time: number },
+    role?: Origin['role'],
   ): { readonly result: CommandResult; readonly changes: readonly RowChange[] } {
     const command: Command = { ...body, schema: commandSchemaVersion, requestId: '' };
-    const { result, sealed } = this.#judge(command, { ...entry, index: this.#appliedIndex + 1 });
+    const { result, sealed } = this.#judge(command, { ...entry, index: this.#appliedIndex + 1 }, role);
     return { result, changes: sealed.changes };
   }
 
@@ -255,7 +258,7 @@ export class State implements View {
     const answer =
       origin && answerWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
-    const { result, sealed } = this.#judge(command, entry);
+    const { result, sealed } = this.#judge(command, entry, origin?.role);
     this.#keep(entry, sealed);
     if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result));
     return { result, changes: sealed.changes };
@@ -270,6 +273,7 @@ export class State implements View {
   #judge(
     command: Command,
     entry: { readonly index: number; readonly term: number; readonly time: number },
+    role: Origin['role'],
   ): { result: CommandResult; sealed: Sealed } {
     try {
       const actor = command.origin?.actor ?? 'anonymous';
@@ -277,6 +281,8 @@ export class State implements View {
       const result = runCommand(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
       const sealed = overlay.seal();
+      const refusal = role === 'developer' ? refusalForDeveloper(this, command, sealed.changes) : undefined;
+      if (refusal !== undefined) return { result: refusal, sealed: nothing };
       return { result: this.#asSealed(result, sealed.changes), sealed };
     } catch (error) {
       const message = `entry ${entry.index} (${command.kind}) met a bug and changed nothing: ${messageOf(error)}`;

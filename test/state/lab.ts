@@ -174,7 +174,7 @@ export class Lab {
       cpu?: number;
       memory?: number;
       labels?: Record<string, string>;
-      runtimes?: ('node' | 'bun')[];
+      runtimes?: Node['status']['runtimes'];
       capabilities?: readonly Capability[];
       facts?: MachineFacts;
     } = {},

@@ -4,12 +4,16 @@ import type { CommandResult } from '../../protocol/command.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, stale } from './judge.ts';
 import { beginMaintenance } from './maintenance.ts';
+import { inheritAtUpgrade } from './privileges.ts';
 import { labelMachineTokens } from './token.ts';
 
 export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): CommandResult {
   if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);
   if (overlay.level < 2) beginMaintenance(overlay);
-  if (overlay.level < 3 && level >= 3) labelMachineTokens(overlay);
+  if (overlay.level < 3 && level >= 3) {
+    labelMachineTokens(overlay);
+    inheritAtUpgrade(overlay);
+  }
   overlay.raiseLevel(level);
   return { kind: 'done' };
 }

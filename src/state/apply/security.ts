@@ -23,6 +23,7 @@ import {
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { type CommandOf, refused, stale } from './judge.ts';
+import { inheritAtLock } from './privileges.ts';
 import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 
 const done: CommandResult = { kind: 'done' };
@@ -54,6 +55,7 @@ export function foundSecurity(overlay: Overlay, command: CommandOf<'security.fou
 export function lockCluster(overlay: Overlay): CommandResult {
   const { security } = overlay;
   if (security.cluster === undefined) return isOpen();
+  if (security.cluster.mode !== 'locked') inheritAtLock(overlay);
   security.put({ ...security.cluster, mode: 'locked' });
   return done;
 }

@@ -1,0 +1,193 @@
+// The role `developer` must not lead to root.
+
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/protocol/command.ts';
+import type { Mount } from '../../src/protocol/container-schema.ts';
+import type { JobSpec, ServiceSpec } from '../../src/protocol/objects.ts';
+import { checkMountsSetting, openToDevelopers, permittedDirectories } from '../../src/protocol/privileges.ts';
+import { protectionOf } from '../../src/state/authorization.ts';
+import { applying, Lab, spec } from './lab.ts';
+
+function secure(level = 3, mode: 'locked' | 'converting' = 'locked'): Lab {
+  const lab = new Lab();
+  lab.raiseLevel(level);
+  const authority = { certificate: '', fingerprint: '', expires: '' };
+  const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
+  lab.run({ kind: 'security.found', mode, ...keys, machines: [] });
+  return lab;
+}
+
+/** The code with which a developer's command is refused, or `OK`. */
+function asDeveloper(lab: Lab, body: CommandBody): string {
+  const operation = String(lab.state.appliedIndex);
+  const origin = {
+    actor: 'dev',
+    agent: '',
+    from: '',
+    method: 'POST',
+    path: '/',
+    operation,
+    role: 'developer',
+  } as const;
+  const { result } = lab.entry(body, origin);
+  return result?.kind === 'refused' ? result.code : 'OK';
+}
+
+const mounting = (...mounts: readonly (string | Omit<Mount, 'target'>)[]): Partial<ServiceSpec> => ({
+  runtime: 'container',
+  image: 'app',
+  mounts: mounts.map((mount, at) =>
+    Object.assign({ target: `/m${at}` }, typeof mount === 'string' ? { source: mount } : mount),
+  ),
+});
+
+const web = (overrides: Partial<ServiceSpec>): CommandBody => applying('shop', { web: overrides });
+
+function job(overrides: Partial<ServiceSpec>): CommandBody {
+  const { replicas: _replicas, ports: _ports, restart: _restart, ...program } = spec(overrides);
+  const jobs = [{ name: 'backup', labels: {}, spec: program as JobSpec }];
+  return { kind: 'manifest.apply', manifests: [{ owner: 'ops', services: [], jobs }], prune: false };
+}
+
+const setting = (name: string, data: string): CommandBody => ({ kind: 'setting.put', name, data });
+
+const secret = (version: string): CommandBody => ({
+  kind: 'secret.put',
+  sealed: { name: 'key', version, data: '', key: '', generation: 1 },
+  bytes: 1,
+});
+
+test.each([
+  ['/srv', 'OK'],
+  ['/mnt/disk/photos', 'OK'],
+  ['//media/./usb/', 'OK'],
+  ['/data/apps/shop', 'OK'],
+  ['/', 'FORBIDDEN'],
+  ['/data', 'FORBIDDEN'],
+  ['/srv2', 'FORBIDDEN'],
+  ['/srv/../etc', 'FORBIDDEN'],
+  ['/var/run/docker.sock', 'FORBIDDEN'],
+])('a developer mounts %s: %s', (source, code) => {
+  const lab = secure();
+  lab.run(setting('orion-mounts', '/data/apps\n'));
+  const program = mounting('/srv/a', { source, readOnly: true });
+  expect([web(program), job(program)].map((body) => asDeveloper(lab, body))).toEqual([code, code]);
+  expect(lab.state.services.size).toBe(code === 'OK' ? 1 : 0);
+});
+
+test('insecure clusters, level 2 and WebAssembly have no such rule', () => {
+  for (const lab of [secure(3, 'converting'), secure(2)])
+    expect(asDeveloper(lab, web(mounting('/etc')))).toBe('OK');
+  expect(asDeveloper(secure(), web({ ...mounting('/etc'), runtime: 'wasm' }))).toBe('OK');
+});
+
+test('no command of a developer changes a privileged service', () => {
+  const lab = secure();
+  lab.run(setting('script', 'a'));
+  lab.run(secret('1'));
+  lab.run(web(mounting('/srv/a')));
+  const privileged = {
+    ...mounting('/etc'),
+    env: { A: '${settings.script}' },
+    secrets: { env: { B: '${secrets.key}' } },
+  };
+  lab.run(web(privileged));
+  const before = lab.service('web');
+  const commands: readonly CommandBody[] = [
+    web({ ...privileged, image: 'other' }),
+    web({ ...privileged, hooks: { afterDeploy: [{ command: ['id'] }] } }),
+    web(mounting('/srv/a')),
+    applying('shop', {}, { prune: true }),
+    setting('script', 'b'),
+    secret('2'),
+    { kind: 'service.scale', name: 'web', replicas: 2 },
+    { kind: 'service.rollout', name: 'web', action: 'pause' },
+    ...(['undo', 'restart', 'stop', 'delete'] as const).map(
+      (action) => ({ kind: `service.${action}`, name: 'web' }) as const,
+    ),
+  ];
+  expect(commands.map((body) => asDeveloper(lab, body))).toEqual(commands.map(() => 'FORBIDDEN'));
+  expect(lab.service('web')).toBe(before);
+  expect(asDeveloper(lab, web(privileged))).toBe('OK'); // unchanged
+});
+
+test('a developer cannot go back to a privileged revision, or reach its remaining replicas', () => {
+  const lab = secure();
+  lab.register('pi-1', { runtimes: ['container'] });
+  lab.run(web(mounting('/etc')));
+  const replica = lab.place('web', 0, 'pi-1');
+  lab.run(web(mounting('/srv/a')));
+  expect(protectionOf(lab.state, lab.service('web'))).toContain('mounts /etc');
+  lab.run(lab.stopping(replica));
+  lab.report(replica, 'exited', { reason: 'STOPPED' });
+  expect(protectionOf(lab.state, lab.service('web'))).toBeUndefined();
+  expect(asDeveloper(lab, { kind: 'service.undo', name: 'web' })).toBe('FORBIDDEN');
+});
+
+test('a developer may run a privileged job only as it is', () => {
+  const lab = secure();
+  lab.run(setting('script', 'a'));
+  lab.run(secret('1'));
+  lab.run(
+    job({
+      ...mounting('/'),
+      files: [{ setting: 'script', path: 'run.sh' }],
+      secrets: { env: { B: '${secrets.key}' } },
+    }),
+  );
+  const commands: readonly CommandBody[] = [
+    { kind: 'job.run', name: 'backup', args: ['sh'] },
+    { kind: 'job.run', name: 'backup', env: { LD_PRELOAD: '/srv/x.so' } },
+    { kind: 'job.delete', name: 'backup' },
+    setting('script', 'b'),
+    secret('2'),
+  ];
+  expect(commands.map((body) => asDeveloper(lab, body))).toEqual(commands.map(() => 'FORBIDDEN'));
+  expect(asDeveloper(lab, { kind: 'job.run', name: 'backup' })).toBe('OK');
+});
+
+test('settings named orion-… need admin, unless developers had them before', () => {
+  const lab = secure(2);
+  for (const name of ['orion-notes', 'orion-mounts']) lab.run(setting(name, '/data'));
+  lab.raiseLevel(3);
+  const names = ['orion-mounts', 'orion-new', 'orion-notes', 'orion-acme', 'orion-dns', 'orion'];
+  expect(names.filter((name) => asDeveloper(lab, setting(name, '/')) !== 'OK')).toEqual([
+    'orion-mounts',
+    'orion-new',
+  ]);
+  expect(asDeveloper(lab, { kind: 'setting.delete', name: 'orion-mounts' })).toBe('FORBIDDEN');
+});
+
+test('a service from before the upgrade stays open, with the mounts that it had and no more', () => {
+  const lab = secure(2);
+  const had = { source: '/etc', readOnly: true } as const;
+  lab.run(web(mounting(had)));
+  lab.run(job(mounting('/srv/a')));
+  const { generation } = lab.service('web').metadata;
+  lab.raiseLevel(3);
+  lab.run(applying('ops2', { later: mounting('/etc') }));
+  const open = (): unknown =>
+    openToDevelopers([...lab.state.services.values(), ...lab.state.table('job').values()]);
+  expect(lab.service('web').metadata.generation).toBe(generation);
+  expect(open()).toEqual([{ kind: 'Service', name: 'web', sources: ['/etc'] }]);
+  expect(asDeveloper(lab, web({ ...mounting(had), image: 'next' }))).toBe('OK');
+  expect(asDeveloper(lab, web(mounting('/etc')))).toBe('FORBIDDEN');
+  expect(asDeveloper(lab, web(mounting(had, '/root')))).toBe('FORBIDDEN');
+  lab.run(web(mounting('/srv/a')));
+  expect(open()).toEqual([]);
+  expect(asDeveloper(lab, { kind: 'service.undo', name: 'web' })).toBe('FORBIDDEN');
+});
+
+test('orion-mounts takes lines and lists of absolute paths, and nothing else', () => {
+  for (const text of [
+    '/data\n/opt/a b # apps\n',
+    '- /data\n- "/opt/a b"',
+    '["/data", "/opt/a b"]',
+    '/data /opt/a b',
+  ]) {
+    checkMountsSetting(text);
+    expect(permittedDirectories(text).slice(3)).toEqual(['/data', '/opt/a b']);
+  }
+  for (const text of ['data', '/data/../etc', '/a\n'.repeat(2_000)])
+    expect(() => checkMountsSetting(text)).toThrow('absolute paths');
+});
