@@ -226,7 +226,7 @@ export class ProxyLink {
       const env = { PATH, HOME: users?.proxy?.home ?? HOME, TZ };
       const argv = [process.execPath, ...proxyNodeFlags, program, path, ...(channel ? [adopterWord] : [])];
       const [command = '', ...args] = commandAs(users?.proxy, argv);
-      if (users?.proxy !== undefined) args.unshift('--no-new-privs', '--bounding-set=-all,+net_bind_service');
+      if (users?.proxy !== undefined) args.unshift('--bounding-set=-all,+net_bind_service');
       const child = spawn(command, args, {
         cwd: '/',
         env: channel ? { ...env, NODE_CHANNEL_FD: '3' } : env,
