@@ -3,12 +3,15 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { takeDirectory, takeTree } from './ownership.ts';
+import { removeTree, takeDirectory, takeTree } from './ownership.ts';
 import type { SystemUser } from './users.ts';
 
 const memory = '/dev/shm';
 
 export const memoryDirectoryOf = (agentId: string): string => join(memory, `orion-agent-${agentId}`);
+
+const filesInMemory = (): readonly fs.Dirent[] =>
+  fs.readdirSync(memory, { withFileTypes: true }).filter((entry) => entry.isFile());
 
 /** Returns its path. */
 export function openMemoryDirectory(agentId: string, user: SystemUser): string {
@@ -16,12 +19,9 @@ export function openMemoryDirectory(agentId: string, user: SystemUser): string {
   const isNew = fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== 0;
   takeDirectory(directory, { mode: 0o710, gid: user.gid });
   if (!isNew) return directory;
-  for (const name of fs.readdirSync(directory)) {
-    takeTree(join(directory, name));
-    fs.rmSync(join(directory, name), { recursive: true });
-  }
+  for (const name of fs.readdirSync(directory)) removeTree(join(directory, name));
   // Services keep their event-loop file open, so it can move.
-  for (const name of fs.readdirSync(memory)) {
+  for (const { name } of filesInMemory()) {
     if (name !== `orion-lease-${agentId}` && !name.startsWith(`orion-lag-${agentId}-`)) continue;
     fs.renameSync(join(memory, name), join(directory, name));
     takeTree(join(directory, name), 0o600);
@@ -31,10 +31,10 @@ export function openMemoryDirectory(agentId: string, user: SystemUser): string {
 
 /** Ends the guards that an agent without the flag started. Call once their successors run: the old ones see no lease any more. */
 export function endOldGuards(agentId: string): void {
-  for (const entry of fs.readdirSync(memory, { withFileTypes: true })) {
-    if (!entry.isFile() || !entry.name.startsWith(`orion-lease-${agentId}-`)) continue;
+  for (const { name } of filesInMemory()) {
+    if (!name.startsWith(`orion-lease-${agentId}-`)) continue;
     try {
-      fs.unlinkSync(join(memory, entry.name));
+      fs.unlinkSync(join(memory, name));
     } catch {
       // The guard has ended by itself.
     }

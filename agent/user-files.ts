@@ -5,7 +5,6 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { extname } from 'node:path';
 import { finished, Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { type ErrorCode, OrionError } from '../src/lib/errors.ts';
 import { unpackArchive } from '../src/packing/tar.ts';
@@ -39,7 +38,7 @@ const program = fileURLToPath(
 
 /** A service can stop the process, since it has the same user. */
 const blockingMs = 5_000;
-const failureCharsMax = 16_384;
+const textCharsMax = 16_384;
 
 /** Performs `operation` in this process, and returns its output. */
 export async function perform(operation: FileOperation, input: Readable): Promise<Readable> {
@@ -75,7 +74,7 @@ export async function performAs(
   let failure = '';
   let inputError: Error | undefined;
   child.stderr.setEncoding('utf8').on('data', (data: string) => {
-    failure = (failure + data).slice(0, failureCharsMax);
+    failure = (failure + data).slice(0, textCharsMax);
   });
   child.stdin.on('error', () => {}); // The exit status reports the failure.
   child.stdin.write(`${JSON.stringify(operation)}\n`);
@@ -101,9 +100,12 @@ export async function performAs(
   return output;
 }
 
-/** The whole output of an operation. */
-export const resultAs = async (...args: Parameters<typeof performAs>): Promise<string> =>
-  text(await performAs(...args));
+/** The output of an operation that has little, when it has ended. */
+export async function resultAs(...args: Parameters<typeof performAs>): Promise<string> {
+  let result = '';
+  for await (const chunk of await performAs(...args)) result = `${result}${chunk}`.slice(0, textCharsMax);
+  return result;
+}
 
 /** For a quick operation that must end before the agent continues. Ignores failures. */
 export function performNowAs(user: SystemUser, operation: FileOperation): void {

@@ -62,7 +62,9 @@ export class Sources {
 
   constructor(options: SourcesOptions) {
     this.#options = options;
-    this.#versions = new Versions(options.directory, options.log);
+    this.#versions = new Versions(options.directory, options.log, {
+      isSplit: options.machine.user !== undefined,
+    });
     endLeft(options.agentId, `${buildVariable}=`);
   }
 

@@ -72,8 +72,11 @@ export class Versions {
   /** Where all of them are. */
   readonly directory: string;
   readonly #log: AgentLog;
+  readonly #remove: (path: string) => Promise<void>;
 
-  constructor(agentDirectory: string, log: AgentLog) {
+  /** `isSplit`: the agent runs with `--run-as`. */
+  constructor(agentDirectory: string, log: AgentLog, { isSplit } = { isSplit: false }) {
+    this.#remove = isSplit ? removeAsOwner : removeAll;
     this.directory = directoryOf(agentDirectory);
     this.#log = log;
     makeDirectory(this.directory);
@@ -158,7 +161,7 @@ export class Versions {
       fs.renameSync(path, aside);
       return [aside];
     });
-    for (const path of gone) await removeAsOwner(path);
+    for (const path of gone) await this.#remove(path);
   }
 
   /** D2: those that the last agent had not synced. */
@@ -198,12 +201,12 @@ export class Versions {
 // D2
 const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;
 
+const removeAll = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+
 /** Root leaves the content of a directory to its owner: a service could swap a part of it for a link during the removal. */
 async function removeAsOwner(path: string): Promise<void> {
   const entry = fs.lstatSync(path, { throwIfNoEntry: false });
-  if (process.getuid?.() !== 0 || entry?.isDirectory() !== true || entry.uid === 0) {
-    return rm(path, { recursive: true, force: true });
-  }
+  if (entry?.isDirectory() !== true || entry.uid === 0) return removeAll(path);
   // Go and others make their directories read-only.
   const script = 'chmod -R u+rwX .; find . -mindepth 1 -delete';
   const [program = '', ...args] = commandAs({ uid: entry.uid, gid: entry.gid, groups: [] }, [
