@@ -1,0 +1,80 @@
+// Access to a secure cluster of real processes, through the command line: roles, rotation, and the removal of a machine.
+
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
+import type { SecurityAnswer } from '../../src/protocol/machines.ts';
+import { orion, type Outcome } from '../cli/terminal.ts';
+import type { Cluster } from './cluster.ts';
+import { startLocked, tokenFor } from './locked.ts';
+
+let cluster: Cluster;
+let developer: Record<string, string>;
+
+/** With the context of the first machine, unless `env` says otherwise. */
+const run = (args: string, input = '', env: Record<string, string> = {}): Promise<Outcome> =>
+  orion(args.split(' '), { HOME: join(cluster.folder, 'home'), ...env }, {}, { input });
+
+async function newToken(name: string, role: string): Promise<Record<string, string>> {
+  const { stdout } = await run(`token create --role ${role} --name ${name}`);
+  return { ORION_TOKEN: stdout.trim(), ORION_PEERS: cluster.peerUrls().join(',') };
+}
+
+beforeAll(async () => {
+  ({ cluster } = await startLocked({ peers: 3, agents: 0 }));
+  await cluster.atHighestLevel();
+  const token = await tokenFor(cluster, 'ann');
+  expect(await run(`login ${cluster.peerUrls()[0]}`, token)).toMatchObject({ exitCode: 0 });
+  developer = await newToken('dev', 'developer');
+});
+
+afterAll(() => cluster.stop());
+
+test('only admin applies or enters a service that mounts /etc, until orion-mounts lists it', async () => {
+  const service = { name: 'web', image: 'busybox', mounts: [{ source: '/etc', target: '/host' }] };
+  const manifest = JSON.stringify({ ...cluster.manifest('shop', []), spec: { services: [service] } });
+  const refusal = { stderr: expect.stringContaining('needs the role admin') };
+  expect(await run('apply -f - --dry-run', manifest, developer)).toMatchObject(refusal);
+  expect(await run('apply -f -', manifest, developer)).toMatchObject(refusal);
+  expect(await run('apply -f -', manifest)).toMatchObject({ exitCode: 0 });
+  for (const args of ['exec web -- id', 'restart web', 'setting set orion-mounts /etc'])
+    expect(await run(args, '', developer)).toMatchObject(refusal);
+  expect(await run('setting set orion-mounts /etc')).toMatchObject({ exitCode: 0 });
+  expect(await run('scale web 2', '', developer)).toMatchObject({ exitCode: 0 });
+});
+
+test('contexts and tokens outlive a rotation; --finish ends tokens, and stores a new one for its caller', async () => {
+  expect(await run('cert rotate')).toMatchObject({ exitCode: 0 });
+  const later = await newToken('later', 'readonly');
+  await cluster.until('the earlier CA is retired', async () => {
+    const { authorities } = JSON.parse((await run('cert status -o json')).stdout) as SecurityAnswer;
+    return authorities.length === 1;
+  });
+  expect(await run('whoami', '', developer)).toMatchObject({ stdout: 'dev (developer)\n' });
+  expect(await run('cert rotate --finish')).toMatchObject({
+    stderr: expect.stringContaining('has your new token'),
+  });
+  expect(await run('whoami')).toMatchObject({ stdout: 'ann (admin)\n' });
+  expect(await run('whoami', '', later)).toMatchObject({ stdout: 'later (readonly)\n' });
+  expect(await run('whoami', '', developer)).toMatchObject({
+    stdout: '',
+    stderr: expect.stringContaining('orion login'),
+  });
+});
+
+test('removing a machine revokes its token, unless that is the last admin token', async () => {
+  const { id } = present(cluster.peers[0], 'a cluster has peers');
+  expect(await run(`cluster remove ${id} --yes`)).toMatchObject({
+    stderr: expect.stringContaining('last admin token'),
+  });
+  const other = await newToken('bob', 'admin');
+  expect(await run(`cluster remove ${id} --yes`)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('your own token ann'),
+  });
+  await cluster.until(
+    'only the tokens of people remain',
+    async () => (await run('token ls -o name', '', other)).stdout === 'token/bob\ntoken/later\n',
+  );
+  expect(await run('whoami', '', other)).toMatchObject({ stdout: 'bob (admin)\n' });
+});
