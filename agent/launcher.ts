@@ -13,7 +13,6 @@ import type { Handle, StartOptions } from './runtime.ts';
 import type { Runtimes } from './runtimes.ts';
 import type { Sources } from './sources/sources.ts';
 import type { Waits } from './waits.ts';
-import { writeFiles } from './workload-files.ts';
 
 type Ports = Readonly<Record<string, number>>;
 
@@ -54,10 +53,12 @@ export class Launcher {
   async prepare({ assigned }: Replica, isWanted: () => boolean): Promise<Failed | undefined> {
     const { sources, runtimes } = this.#options;
     const { assignmentId, workload } = assigned;
-    const problem = await this.#waits.during(assignmentId, 'its files', sources.prepare(assigned, isWanted));
+    const onProgress = (): void => this.#waits.progress(assignmentId);
+    const files = sources.prepare(assigned, isWanted, onProgress);
+    const problem = await this.#waits.during(assignmentId, 'its files', files);
     if (!isWanted()) return unwanted();
     if (problem !== undefined) return failed('SOURCE_FAILED', problem);
-    const image = runtimes[workload.runtime].obtain?.(assigned, isWanted);
+    const image = runtimes[workload.runtime].obtain?.(assigned, isWanted, onProgress);
     const missing = image && (await this.#waits.during(assignmentId, 'its image', image));
     if (!isWanted()) return unwanted();
     return missing === undefined ? undefined : failed('IMAGE_FAILED', missing);
@@ -83,8 +84,8 @@ export class Launcher {
       const reserved = await this.#options.ports.reserve({ assignmentId, wanted: workload.ports, held });
       if (reserved.kind === 'inUse') return failed('PORT_IN_USE', reserved.message);
       if (!request.isWanted()) return unwanted();
-      // Those of a container stand in that one.
-      const problem = workload.image === undefined ? writeFiles(assigned) : undefined;
+      const problem = await runtimes[workload.runtime].writeFiles?.(assigned);
+      if (!request.isWanted()) return unwanted();
       if (problem !== undefined) return failed('FILE_FAILED', problem);
       const { ports } = reserved;
       if (!records.hasStarted(assignmentId)) {

@@ -7,6 +7,7 @@ import type { AgentUp, Assigned } from '../src/protocol/agent.ts';
 import type { Replica } from '../src/protocol/agent-directory.ts';
 import type { ReplicaReason } from '../src/protocol/replica.ts';
 import type { HealthReport } from './checks/replica-health.ts';
+import type { WaitReport } from './waits.ts';
 
 export type Status = Extract<AgentUp, { type: 'status' }>;
 
@@ -68,15 +69,17 @@ export function withIsolation(status: Status, { assigned }: Replica, desired: As
   return { ...status, reason: 'ISOLATED' satisfies ReplicaReason };
 }
 
-/** `wait`: the message of waits.ts, if the launch is held up. */
-export function withWait(status: Status, wait: string | undefined): Status {
-  return wait === undefined
-    ? status
-    : { ...status, reason: 'WAITING' satisfies ReplicaReason, message: wait };
+export function withWait(status: Status, wait: WaitReport | undefined): Status {
+  return wait === undefined ? status : { ...status, reason: 'WAITING' satisfies ReplicaReason, ...wait };
 }
 
-/** For a peer that does not take `ready`. */
-export function withoutReadiness({ ready: _ready, ...status }: Status): Status {
+/** For a peer of the first release, which refuses fields that it does not know. */
+export function withoutReadiness({
+  ready: _ready,
+  data: _data,
+  preparation: _preparation,
+  ...status
+}: Status): Status {
   return status;
 }
 

@@ -9,6 +9,7 @@
 // V6. A replica with `onIsolation: stop` runs only within the lease of the node (lease.ts).
 // V7. Health checks run from the start of a process until it ends or is asked to.
 // V8. A replica of a waking service runs as soon as it is ready, even before `aliveMs`: requests wait for it.
+// V9. A held replica gets its files and its image, and then waits until the leader releases it.
 
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs } from '../src/lib/backoff.ts';
@@ -17,6 +18,7 @@ import { messageOf } from '../src/lib/errors.ts';
 import type { Prng } from '../src/lib/prng.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { Replica, ReplicaRecord } from '../src/protocol/agent-directory.ts';
+import type { ReplicaData } from '../src/protocol/data-schema.ts';
 import type { ToProxy } from '../src/protocol/proxy-link.ts';
 import { hasOwnFiles } from '../src/protocol/workload-rules.ts';
 import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
@@ -28,6 +30,7 @@ import { LaunchGate } from './launch-gate.ts';
 import { Launcher, type LauncherOptions } from './launcher.ts';
 import type { Lease } from './lease.ts';
 import { untilReached } from './network/reaching.ts';
+import { dataOf } from './replica-data.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { isSameHandle, type Handle, type Runtime } from './runtime.ts';
 import { statusOf, type Status, withIsolation, withWait } from './status.ts';
@@ -56,6 +59,10 @@ interface Unit {
   ending: boolean;
   /** Nothing of the process that ended is left. */
   isCleared: boolean;
+  /** Known once it has started. */
+  data: ReplicaData | undefined;
+  /** V9: ends its wait. */
+  endHold: (() => void) | undefined;
   wake: NodeJS.Timeout | undefined;
   /** Sends a signal later. */
   leave: NodeJS.Timeout | undefined;
@@ -120,6 +127,7 @@ export class Supervisor {
     this.#options = options;
     this.#waits = new Waits({
       afterMs: options.timing.reportWaitMs,
+      stallMs: options.timing.stallMs,
       onChange: (assignmentId) => {
         const unit = this.#units.get(assignmentId);
         if (unit !== undefined) this.#report(unit);
@@ -172,6 +180,7 @@ export class Supervisor {
       this.#changeHealth(unit, assigned);
       this.#changeIsolation(unit, assigned);
       changeNextStart(unit, assigned);
+      release(unit, assigned);
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
     }
@@ -292,6 +301,8 @@ export class Supervisor {
     const exit = found?.kind === 'ended' || mayHaveRun ? this.#exitOf(unit) : undefined;
     // The state machine ends what a start left behind only if the record names that start.
     if (found?.kind === 'ended' && recorded === undefined) this.#signal(unit, found.handle, 'SIGKILL');
+    if (this.#options.records.hasStarted(assignmentId))
+      unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
     const startedAt = recorded?.startedAt ?? new Date().toISOString();
     this.#input(unit, { kind: 'restored', process, startedAt, exit });
     if (process !== undefined) this.#guard(unit, process);
@@ -310,6 +321,8 @@ export class Supervisor {
       adopted: false,
       ending: false,
       isCleared: false,
+      data: undefined,
+      endHold: undefined,
       wake: undefined,
       leave: undefined,
       timeout: undefined,
@@ -406,6 +419,7 @@ export class Supervisor {
       const obstacle = await this.#launcher.prepare(unit.replica, isWanted);
       if (obstacle !== undefined) return this.#input(unit, { ...obstacle, kind: 'launchFailed' });
     }
+    while (unit.replica.assigned.held === true && isWanted()) await this.#hold(unit);
     if (unit.replica.assigned.urls !== undefined) {
       const reached = untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
       await this.#waits.during(assignmentId, 'the proxy of its node', reached);
@@ -428,10 +442,22 @@ export class Supervisor {
     }
     unit.adopted = false;
     unit.ports = launched.ports;
+    unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
     const { process, startedAt } = launched;
     this.#options.log({ assignment: assignmentId, pid: process.pid }, 'replica started');
     this.#guard(unit, process);
     this.#input(unit, { kind: 'launched', process, startedAt });
+  }
+
+  /** V9. Resolves when the replica is released, or is not wanted any more. */
+  async #hold(unit: Unit): Promise<void> {
+    const { assignmentId } = unit.replica.assigned;
+    await new Promise<void>((resolve) => {
+      unit.endHold = resolve;
+      this.#waits.beginHold(assignmentId);
+    });
+    unit.endHold = undefined;
+    this.#waits.end(assignmentId);
   }
 
   /** V6. Without `process`: of the one that is about to be started. */
@@ -595,6 +621,7 @@ export class Supervisor {
       if (isWaiting || this.#hasJustEnded(unit)) return;
     }
     if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
+    if (wanted === 'stopped') unit.endHold?.();
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 
@@ -637,7 +664,8 @@ export class Supervisor {
       this.#options.nextSequence(),
       this.#checks.reportOf(assignmentId),
     );
-    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.messageOf(assignmentId));
+    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.reportOf(assignmentId));
+    if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
     this.#options.onStatus(unit.status);
   }
 
@@ -682,6 +710,14 @@ function refreshUrls(unit: Unit, urlOf: (service: string) => string | undefined)
   );
   unit.replica = { ...unit.replica, assigned: { ...assigned, urls: Object.fromEntries(entries) } };
   return entries.map(([, url]) => url);
+}
+
+/** V9. Its GPUs are assigned with the release. */
+function release(unit: Unit, { held, gpus }: Assigned): void {
+  const { held: wasHeld, ...assigned } = unit.replica.assigned;
+  if (wasHeld === undefined || held !== undefined) return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(gpus !== undefined && { gpus }) } };
+  unit.endHold?.();
 }
 
 /**

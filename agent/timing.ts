@@ -20,6 +20,8 @@ export interface AgentTiming extends ReplicaTiming {
   readonly launchHoldMs: number;
   /** How long a replica waits for something before its status says so, in milliseconds. */
   readonly reportWaitMs: number;
+  /** After so long without progress, a download, pull or build counts towards the deadline of its rollout again, in milliseconds. */
+  readonly stallMs: number;
   /** See lease.ts: after the leader heard the node last, when its lease is over, and when guards kill. */
   readonly lease: { readonly overMs: number; readonly killMs: number };
   /** Between two tries to save what the node shall run, in milliseconds. */
@@ -42,6 +44,7 @@ export const defaultTiming: AgentTiming = {
   drainMs: 2_500,
   launchHoldMs: 15_000,
   reportWaitMs: 2_000,
+  stallMs: 5_000,
   lease: { overMs: limits.leaseMs, killMs: limits.leaseKillMs },
   saveRetryMs: 1_000,
   logPollMs: 200,

@@ -15,6 +15,7 @@ import { hostGuard } from '../protocol/hosts.ts';
 import { archiveContentRoute, archiveRoutes } from './archives.ts';
 import { applyRoutes } from './apply.ts';
 import { backupRoutes } from './backup.ts';
+import { bindingRoutes } from './bindings.ts';
 import { certificateRoutes } from './certificates.ts';
 import { clusterRoutes } from './cluster.ts';
 import type { ApiContext, Log } from './context.ts';
@@ -182,6 +183,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   tokenRoutes(app, context);
   nodeRoutes(app, context);
   rebalanceRoutes(app, context);
+  bindingRoutes(app, context);
   applyRoutes(app, context);
   operationRoutes(app, context);
   logRoutes(app, context);

@@ -61,6 +61,11 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('./rebalance.ts')).RebalanceCommand,
   },
   {
+    path: 'unbind',
+    load: async () => (await import('./unbind.ts')).UnbindCommand,
+    words: ['service'],
+  },
+  {
     path: 'restart',
     load: async () => (await import('./restart.ts')).RestartCommand,
     words: ['service'],

@@ -1,6 +1,7 @@
 // One object as a list of facts, for `orion describe`: what was asked, and what is.
 
 import type { PeerView } from '../protocol/api.ts';
+import { bindingLines } from '../protocol/binding.ts';
 import { checkText } from '../protocol/check-text.ts';
 import type { Health } from '../protocol/health.ts';
 import { jobStatements, runStatements, shownRunState, type Statement } from '../protocol/job-text.ts';
@@ -118,7 +119,8 @@ function metadataFacts(kind: string, metadata: Metadata, nowMs: number): readonl
   ];
 }
 
-function serviceFacts({ metadata, spec, status }: Service): readonly Fact[] {
+function serviceFacts(service: Service): readonly Fact[] {
+  const { metadata, spec, status } = service;
   const { desired, running, ready, revision, observedGeneration } = status;
   const isSeen = observedGeneration === metadata.generation;
   return [
@@ -130,6 +132,7 @@ function serviceFacts({ metadata, spec, status }: Service): readonly Fact[] {
     { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
     { title: 'Revision', value: String(revision) },
     placementFact(spec.placement),
+    { title: 'Data', value: bindingLines(service).join('\n') },
     ...workloadFacts(spec),
     { title: 'Published', value: publishedText(spec) },
     ...healthFacts(spec.health),

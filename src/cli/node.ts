@@ -1,7 +1,8 @@
 // `orion node …`: maintenance of one node.
 
 import { Option } from 'clipanion';
-import type { Node } from '../protocol/objects.ts';
+import { activeBindings, unbindHint } from '../protocol/binding.ts';
+import type { Node, Service } from '../protocol/objects.ts';
 import { parseLabelChanges } from '../protocol/label-changes.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { followDrain } from './drain-follow.ts';
@@ -57,7 +58,7 @@ export class NodeDrainCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Move the replicas of a node to other nodes.',
     details:
-      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Replicas that fit no other node stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Replicas that are bound to the node by their data, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
     examples: [
       ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
       ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
@@ -78,7 +79,7 @@ export class NodeDrainCommand extends NodeCommand {
     const client = this.client();
     const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
     await this.tell(client.drain(this.name, { deadlineSeconds }), `is drained from now on${more}`);
-    if (!this.wait) return;
+    if (!this.wait) return this.#listBound((await client.listAll('services')).items);
     const say = (text: string): void => this.say(text);
     const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
     if (end === 'drained') return;
@@ -88,6 +89,14 @@ export class NodeDrainCommand extends NodeCommand {
         ? `detached; the drain goes on. Follow it: orion node drain ${this.name} --wait`
         : `error: the drain of ${objectName('node', this.name)} was ended by somebody: it takes replicas again`,
     );
+  }
+
+  #listBound(services: readonly Service[]): void {
+    for (const service of services) {
+      if (!activeBindings(service).some(({ node }) => node === this.name)) continue;
+      const name = objectName('service', service.metadata.name);
+      this.say(`${name} does not move, because its data is on this node: ${unbindHint(service)}`);
+    }
   }
 }
 

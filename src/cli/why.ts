@@ -130,7 +130,7 @@ function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
   const placing =
     why.kind === 'Service' ? 'One more replica would find:' : 'Planned anew, this replica would find:';
   const sections = [
-    `${headline(why)}\n`,
+    `${headline(why)}\n${why.bindings.map((line) => `  ${printable(line)}\n`).join('')}`,
     why.conditions.length === 0
       ? ''
       : renderTable(conditionColumns(nowMs), why.conditions, style) + wordsOfReverted(why.conditions),

@@ -24,7 +24,16 @@ import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/mach
 import type { AuditAnswer, OperationView } from '../protocol/operations.ts';
 import type { Queue } from '../protocol/queues.ts';
 import type { CertificateBody } from '../protocol/certificate-body.ts';
-import type { Certificate, Node, OrionObject, Run, Secret, Service, Setting } from '../protocol/objects.ts';
+import type {
+  Certificate,
+  Job,
+  Node,
+  OrionObject,
+  Run,
+  Secret,
+  Service,
+  Setting,
+} from '../protocol/objects.ts';
 import type { SealSecret } from '../protocol/secrets.ts';
 import { keepsNoSecrets } from '../protocol/security.ts';
 import type { LeaderStats } from '../protocol/watch.ts';
@@ -44,6 +53,7 @@ import type {
   PutOptions,
   RunOptions,
   ReadOptions,
+  UnbindOptions,
   UndoOptions,
   WriteOptions,
 } from './options.ts';
@@ -262,6 +272,17 @@ export class OrionClient {
   /** Starts a replacement of replica `index` on `node`, which takes its place once it is healthy. */
   async move(name: string, index: number, node: string, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'move', { index, node }, options);
+  }
+
+  /** Lets a service leave the node that has its data. No data is copied or deleted. */
+  async unbind(name: string, { node, index, ...options }: UnbindOptions = {}): Promise<Service> {
+    return this.#postService(name, 'unbind', { node, index }, options);
+  }
+
+  /** The same for a job. */
+  async unbindJob(name: string, { node, index, ...options }: UnbindOptions = {}): Promise<Job> {
+    const path = `${objectPath('jobs', name)}/unbind`;
+    return this.#json({ method: 'POST', path, ...jsonBody({ node, index }, options), ...keyOf(options) });
   }
 
   /** Places no new replicas on a node; those that it has stay. */

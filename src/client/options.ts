@@ -50,6 +50,13 @@ export interface UndoOptions extends WriteOptions {
   readonly revision?: number | undefined;
 }
 
+export interface UnbindOptions extends WriteOptions {
+  /** Binds it to this node instead. Default: it is released. */
+  readonly node?: string | undefined;
+  /** Only this replica or task. Default: all. */
+  readonly index?: number | undefined;
+}
+
 export interface DrainOptions extends WriteOptions {
   /** After which the replicas that are left are stopped. Default: as before, or never. */
   readonly deadlineSeconds?: number | undefined;

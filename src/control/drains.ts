@@ -5,6 +5,7 @@
 // D2. After the deadline the replicas that are left are asked to stop, in one entry.
 // D3. The condition Drained changes only with what it says: a drain that waits writes nothing.
 
+import { boundNode, unbindHint } from '../protocol/binding.ts';
 import { drainedType, drainMessageOf } from '../protocol/node.ts';
 import type { Assignment, Condition, Node, Service } from '../protocol/objects.ts';
 import { progressingType } from '../protocol/progress.ts';
@@ -73,6 +74,7 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
   if (spec.workload.restart === 'never') return 'it runs only once, and the drain waits for its end';
   const service = view.services.get(spec.service);
   if (service === undefined) return undefined;
+  if (boundNode(service, spec.index) === spec.node) return `its data is on this node: ${unbindHint(service)}`;
   const { revision, conditions } = service.status;
   const successor = view
     .assignmentsOfService(spec.service)

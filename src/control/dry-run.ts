@@ -7,6 +7,7 @@
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
 
 import { limits } from '../lib/limits.ts';
+import { sharesData } from '../protocol/binding.ts';
 import type { DryRunPlan, PlannedReplica } from '../protocol/dry-run.ts';
 import { asService } from '../protocol/jobs.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
@@ -51,7 +52,7 @@ export function* planDryRun(
         yield; // Y3
       }
       placement.push(...planned);
-      warnings.push(...warningsOf(after, slots, planned));
+      warnings.push(...warningsOf(after, slots, { planned, level: view.level }));
     } else if (before?.kind === 'Service') {
       warnings.push(deletion(before, view));
     } else if (after?.kind === 'Job') {
@@ -93,7 +94,11 @@ function nodeOf(placement: Placement): Pick<PlannedReplica, 'node' | 'reason'> {
     : { node: null, reason: placement.explanation };
 }
 
-function warningsOf(service: Service, slots: readonly Slot[], planned: readonly PlannedReplica[]): string[] {
+function warningsOf(
+  service: Service,
+  slots: readonly Slot[],
+  { planned, level }: { readonly planned: readonly PlannedReplica[]; readonly level: number },
+): string[] {
   const { name } = service.metadata;
   const warnings: string[] = [];
   const unplaced = planned.filter(({ node }) => node === null);
@@ -105,7 +110,9 @@ function warningsOf(service: Service, slots: readonly Slot[], planned: readonly 
   }
   const replaced = slots.filter(({ current, old }) => current === undefined && old.some(isLive)).length;
   if (replaced > 0) {
-    const how = isRecreated(service) ? 'stop before new ones start' : 'are replaced, one after the other';
+    const hasData = level >= 3 && slots.some(({ old }) => old.some((one) => sharesData(service, one)));
+    const how =
+      isRecreated(service) || hasData ? 'stop before new ones start' : 'are replaced, one after the other';
     warnings.push(`service "${name}": ${replaced} running replica(s) ${how}`);
   }
   if (planned.length < slots.length) {

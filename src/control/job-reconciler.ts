@@ -9,6 +9,7 @@
 import { backoffMs } from '../lib/backoff.ts';
 import { jobLimits, limits } from '../lib/limits.ts';
 import { nodesUsable } from '../protocol/avoidance.ts';
+import { bindingOf } from '../protocol/binding.ts';
 import type { Attempt } from '../protocol/job-schema.ts';
 import {
   asService,
@@ -145,13 +146,12 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
 }
 
 /** B2. */
-function place(
-  service: Service,
-  { metadata, spec, status }: Run,
-  task: number,
-  pass: SchedulingPass,
-): Placement {
+function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
+  if (bindingOf(job, task) !== undefined) return pass.place(job, task);
   const turn = spec.number - 1 + task; // `roundRobin` goes on from run to run.
+  // The scheduler would take the binding of the task with that number.
+  const service =
+    job.status.bindings === undefined ? job : { ...job, status: { ...job.status, bindings: [] } };
   const avoided = status.history
     .filter((one) => one.task === task && isReasonOfNode(one.reason))
     .map(({ node }) => ({ node, untilMs: pass.wallMs + limits.nodeAvoidMs, failure: '' }));

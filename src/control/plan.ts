@@ -11,6 +11,7 @@ type Of<Kind extends CommandBody['kind']> = Unfenced<Extract<CommandBody, { kind
 export type CreateCommand = Of<'assignment.create'>;
 type CreateSomeCommand = Of<'assignment.createSome'>;
 export type StopCommand = Of<'assignment.stop'>;
+type ReleaseCommand = Of<'assignment.release'>;
 export type PreemptCommand = Of<'assignment.preempt'>;
 export type ConditionsCommand = Of<'service.conditions'>;
 export type NodeStateCommand = Of<'node.state'>;
@@ -27,6 +28,7 @@ export type ControlCommand =
   | CreateCommand
   | CreateSomeCommand
   | StopCommand
+  | ReleaseCommand
   | PreemptCommand
   | ConditionsCommand
   | NodeStateCommand
@@ -45,7 +47,7 @@ export function batched(commands: readonly ControlCommand[], level: number): rea
   const result: ControlCommand[] = [];
   let replicas: NewReplica[] | undefined;
   for (const command of commands) {
-    if (command.kind !== 'assignment.create') {
+    if (command.kind !== 'assignment.create' || command.held === true) {
       result.push(command);
       replicas = undefined;
       continue;
@@ -64,6 +66,10 @@ export function batched(commands: readonly ControlCommand[], level: number): rea
 export function rolloutKey({ metadata, status }: Service): PlannedOn {
   const { name, uid, generation } = metadata;
   return { service: name, serviceUid: uid, generation, revision: status.revision };
+}
+
+export function releasing({ metadata }: Assignment, service: Service): ReleaseCommand {
+  return { kind: 'assignment.release', ...rolloutKey(service), assignmentId: metadata.name };
 }
 
 /** `service`: the one of the assignment's service name, as it was planned on. */

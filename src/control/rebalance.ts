@@ -7,6 +7,7 @@
 
 import { limits } from '../lib/limits.ts';
 import { avoidedNodes } from '../protocol/avoidance.ts';
+import { sharesData } from '../protocol/binding.ts';
 import { misfit, type Room, roomOf, roomWith, roomWithout } from '../protocol/fit.ts';
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import type { PlannedMove } from '../protocol/rebalance.ts';
@@ -75,6 +76,8 @@ function mayMove(service: Service, view: View): boolean {
     return false;
   if (spec.placement.plugin !== undefined) return false;
   if (isRecreated(service) || spec.rollout?.surge === 0) return false;
+  if (view.assignmentsOfService(metadata.name).some((row) => view.level >= 3 && sharesData(service, row)))
+    return false;
   if (resultOf(status.conditions) !== 'complete') return false;
   const rows = view.assignmentsOfService(metadata.name);
   return rows.every((row) => isLive(row) && row.spec.successor === undefined);

@@ -8,12 +8,15 @@
 // M3. While no node takes its replacement, a replica stays.
 // M4. One that does not serve has nothing to wait for: it stops at once, and starts elsewhere.
 // M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
+// M6. A replica that stops first, such as one with data, has its replacement prepared before (handover.ts).
 
+import { isBoundElsewhere, sharesData } from '../protocol/binding.ts';
 import { meetsPlacement } from '../protocol/fit.ts';
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isEnded, isReady } from '../protocol/replica.ts';
 import { rolloutRules } from '../protocol/rollout-policy.ts';
 import type { View } from '../state/view.ts';
+import { heldCreation } from './handover.ts';
 import { type ControlCommand, creation, stopping } from './plan.ts';
 import type { SchedulingPass } from './scheduler.ts';
 import type { Obstacle } from './service-conditions.ts';
@@ -28,12 +31,14 @@ export function isMisplaced(service: Service, current: Assignment, view: Pick<Vi
   const node = view.nodes.get(current.spec.node);
   if (node?.status.state !== 'ready') return false;
   const isDrained = node.spec.drain !== undefined && service.spec.everyNode !== true;
-  return isDrained || !meetsPlacement(service.spec, node);
+  return isDrained || !meetsPlacement(service.spec, node) || isBoundElsewhere(service, current.spec);
 }
 
 /** As the end of a sentence about the node. */
-export const reasonToLeave = (node: Node | undefined): string =>
-  node?.spec.drain === undefined ? 'which its placement does not permit' : 'which is drained';
+export function reasonToLeave(service: Service, { spec }: Assignment, node: Node | undefined): string {
+  if (node?.spec.drain !== undefined) return 'which is drained';
+  return isBoundElsewhere(service, spec) ? 'to which it is not bound' : 'which its placement does not permit';
+}
 
 /** M4. */
 export function idleOf({ service, misplaced, pass }: Omit<Relocating, 'view'>): readonly Assignment[] {
@@ -62,7 +67,8 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
   readonly obstacle: Obstacle | undefined;
 } {
   const { strategy, surge, unavailable } = rolloutRules(service.spec, view.level);
-  const startsFirst = view.level >= 2 && strategy === 'rolling' && surge > 0; // M2
+  const hasData = view.level >= 3 && misplaced.some((one) => sharesData(service, one));
+  const startsFirst = view.level >= 2 && strategy === 'rolling' && surge > 0 && !hasData; // M2
   const stopsSome = view.level >= 2 && strategy === 'rolling' && !startsFirst;
   const most = startsFirst ? surge : Math.max(1, unavailable) - (stopsSome ? missingOf(service, view) : 0);
   const commands: ControlCommand[] = [];
@@ -72,10 +78,11 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
       ? pass.place(service, index, [one])
       : pass.wouldPlace(service, index, [one]);
     if (placement.kind === 'unplaced') return { commands, obstacle: { index, ...placement } }; // M3
-    const replaces = one.metadata.name;
-    commands.push(
-      startsFirst ? { ...creation(service, index, placement.node), replaces } : stopping(one, service),
-    );
+    const { node } = placement;
+    const successor = startsFirst
+      ? creation(service, index, node)
+      : isSettled(one) && heldCreation(service, { index, node, old: [one] }, view); // M4, M6
+    commands.push(successor ? { ...successor, replaces: one.metadata.name } : stopping(one, service));
   }
   return { commands, obstacle: undefined };
 }

@@ -6,7 +6,8 @@
 //     counts as ready since it ran for long enough: more time would tell no more.
 // P2. A canary holds the rollout back until it was ready for long enough, or until a user promotes it. A revert has none.
 // P3. A rollout is late if a replica that was started is not ready, or one fits no node, `deadlineSeconds` after the last progress: a replica
-//     was started or became ready, or a user asked for something. A pause and a healthy canary do not count as delay.
+//     was started or became ready, or a user asked for something. A pause and a healthy canary do not count as delay. Nor does a
+//     download, pull or build while it advances, or the wait of a prepared replica for the old one to stop.
 // P4. A new leader judges no delay before it has led for `limits.rolloutGraceMs`: until then agents may have news.
 // P5. The clocks of leaders differ. A time that lies in the future by the clock of this one counts as the moment at which it began to lead.
 
@@ -153,7 +154,10 @@ function lastProgressMs(
   const started = current.map(({ metadata }) => timeOf(metadata.createdAt));
   const ready = current.filter(isReady).map((one) => Math.min(wallMs, healthySinceMs(one)));
   const asked = [revision?.time, status.rollout?.since].map(timeOf);
-  return Math.max(...started, ...ready, ...asked);
+  const prepared = current.map((one) =>
+    one.status.preparation === 'progressing' ? wallMs : timeOf(one.status.progressAt),
+  );
+  return Math.max(...started, ...prepared, ...ready, ...asked);
 }
 
 function delayOf(
@@ -161,7 +165,7 @@ function delayOf(
   current: readonly Assignment[],
   { deadlineSeconds }: RolloutRules,
 ): string | undefined {
-  const waiting = current.find((one) => !isSettled(one));
+  const waiting = current.find((one) => !isSettled(one) && one.status.preparation !== 'done');
   if (waiting !== undefined) {
     const { index, node } = waiting.spec;
     const said = [waiting.status.reason, messageOfReplica(waiting)].filter(Boolean).join(': ');

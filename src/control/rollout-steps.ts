@@ -6,15 +6,17 @@
 // S3. An old replica that has the port or the room of its successor goes first, one index at a time, whatever `unavailable` says. So it is
 //     if two services wait for each other's room (exchange.ts). Indexes that nothing serves come first.
 // S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
-// S5. With `recreate`, all old replicas end before a new one starts.
+// S5. With `recreate`, all old replicas end before a new one starts. An old replica with data ends before its successor starts.
+// S6. Wherever an old replica goes first, its successor is prepared before (handover.ts).
 
 import { unreachable } from '../lib/assert.ts';
 import { limits } from '../lib/limits.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { isRecreated, mustEndFirst } from '../protocol/recreate.ts';
-import { isLive, isReady } from '../protocol/replica.ts';
+import { isHeld, isLive, isReady } from '../protocol/replica.ts';
 import type { View } from '../state/view.ts';
-import { outlook } from './exchange.ts';
+import { outlook, roomToCome } from './exchange.ts';
+import { handOver, hasHeld, heldCreation } from './handover.ts';
 import { type ControlCommand, creation, stopping } from './plan.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import type { SchedulingPass } from './scheduler.ts';
@@ -78,13 +80,26 @@ export function stepsFor(planning: Planning): Steps {
     }
   }
   const left = slots.filter((slot) => slot.current === undefined && slot.old.some(isLive));
-  const isHeld = planning.hasFailed || rollout.hold !== undefined; // S4
-  if (left.length > 0 && !isHeld && commands.length < limits.controlCommandsMax) {
+  const held = slots.filter(hasHeld).length;
+  const others = moving.size - held;
+  const isHalted = planning.hasFailed || rollout.hold !== undefined; // S4
+  if (left.length > 0 && !isHalted && commands.length < limits.controlCommandsMax) {
     take(isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning));
+  }
+  if (held > 0) {
+    const mayStop = !planning.hasFailed && rollout.hold !== 'paused' && !commands.some(isHeldCreation);
+    const mayStopServing = others < Math.max(1, rollout.rules.unavailable);
+    commands.push(...handOver({ ...planning, mayStop, mayStopServing }));
   }
   const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);
   return { commands, obstacles, isWaiting, isSteady };
 }
+
+const isHeldCreation = (command: ControlCommand): boolean =>
+  command.kind === 'assignment.create' && command.held === true;
+
+const mustWait = (index: number, { service, view }: Planning): boolean =>
+  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level).length > 0;
 
 const stops = (replicas: readonly Assignment[], service: Service): Step => ({
   commands: replicas.map((one) => stopping(one, service)),
@@ -92,9 +107,9 @@ const stops = (replicas: readonly Assignment[], service: Service): Step => ({
 
 /** S1. */
 function fill(slot: Slot, planning: Planning): Step {
-  const { service, view, pass, succeeded } = planning;
+  const { service, pass, succeeded } = planning;
   const { index } = slot;
-  if (mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name)).length > 0) return none; // S5
+  if (mustWait(index, planning)) return none; // S5
   const placement = pass.place(service, index, succeeded);
   if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
   if (slot.isVacating) return { commands: [], isWaiting: true };
@@ -112,8 +127,10 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
     isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready';
   const isServed = ({ current, old }: Slot): boolean =>
     (current !== undefined && rollout.isHealthy(current)) || old.some(isServing);
-  let beside = slots.filter(({ current, old }) => current !== undefined && old.some(isLive)).length;
-  let missing = slots.filter((slot) => !isServed(slot)).length;
+  let beside = slots.filter(
+    ({ current, old }) => current !== undefined && !isHeld(current) && old.some(isLive),
+  ).length;
+  let missing = slots.filter((slot) => hasHeld(slot) || !isServed(slot)).length;
   let untried = rollout.isCanary ? (canary?.replicas ?? 0) - (slots.length - left.length) : left.length;
   const commands: ControlCommand[] = [];
   const unserved = left.filter((slot) => !isServed(slot));
@@ -124,7 +141,7 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
     const step = replace(slot, planning, { mayStart: beside < surge, mayStop, isFirst: moving.size === 0 });
     if (step === none) continue; // one whose old replica serves nothing may still go
     if (step.commands.length === 0) return { ...step, commands };
-    if (step.commands.some(({ kind }) => kind === 'assignment.create')) beside += 1;
+    if (step.commands.some((one) => one.kind === 'assignment.create' && !isHeldCreation(one))) beside += 1;
     else if (isServed(slot)) missing += 1;
     commands.push(...step.commands);
     moving.add(slot.index);
@@ -146,7 +163,7 @@ function replace(
   const { service, pass, succeeded } = planning;
   const { index } = slot;
   const live = slot.old.filter(isLive);
-  if (mayStart) {
+  if (mayStart && !mustWait(index, planning)) {
     const placement = pass.place(service, index, [...live, ...succeeded]);
     if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
     if (placement.isDeferred === true) return { commands: [], obstacle: { index, ...placement } };
@@ -157,26 +174,29 @@ function replace(
 /** S5. */
 function clear(left: readonly Slot[], planning: Planning): Step {
   const [first] = left;
-  return first === undefined
-    ? none
-    : makeRoom(
-        first,
-        left.flatMap(({ old }) => old.filter(isLive)),
-        planning,
-      );
+  if (first === undefined) return none;
+  const live = planning.slots.flatMap(({ old }) => old.filter(isLive));
+  const step = makeRoom(first, live, planning);
+  // Once a successor is held, the handover decides when the old replicas stop.
+  return planning.slots.some(hasHeld) && !step.commands.some(isHeldCreation) ? none : step;
 }
 
-/** Stops `live`, if the successor in `slot` has a place then. */
+/** Prepares the successor in `slot`, or stops `live`, if the successor has a place without them. */
 function makeRoom(slot: Slot, live: readonly Assignment[], planning: Planning): Step {
-  const { service, pass } = planning;
+  const { service, view, pass } = planning;
   const { index } = slot;
-  if (pass.wouldPlace(service, index, live).kind === 'placed') return stops(live, service);
+  const giveWay = (node: string | undefined): Step => {
+    const held = node === undefined ? undefined : heldCreation(service, { index, node, old: live }, view); // S6
+    return held === undefined ? stops(live, service) : { commands: [held] };
+  };
+  const freed = pass.wouldPlace(service, index, live);
+  if (freed.kind === 'placed') return giveWay(freed.node);
   const placement = pass.wouldPlace(service, index, []);
   if (placement.kind === 'placed') return none;
   const chances = placement.lacksRoom ? outlook(service, slot, planning) : 'never';
   switch (chances) {
     case 'giveWay':
-      return stops(live, service);
+      return giveWay(roomToCome(service, slot, planning));
     case 'later':
       return { commands: [], isWaiting: true };
     case 'never':

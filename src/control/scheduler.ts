@@ -17,8 +17,10 @@
 // D9. A replica waits for a node whose agent may return any moment, if it fits only there or would be spread better: the first agents
 //     that find a new leader do not take everything. The wait ends when the node is connected, or is not ready any more.
 // D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
+// D11. A bound replica goes only to the node that has its data; a released one goes there if it fits (protocol/binding.ts).
 
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../protocol/avoidance.ts';
+import { bindingOf, boundNode, unbindHint } from '../protocol/binding.ts';
 import { nodeOfIndex } from '../protocol/every-node.ts';
 import {
   commonFilters,
@@ -202,7 +204,8 @@ export class SchedulingPass {
   #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
     const { placement, everyNode } = service.spec;
     const isScored = this.#options.scores?.of(service) !== undefined;
-    return placement.strategy !== 'spread' || everyNode === true || isScored
+    const hasNode = everyNode === true || bindingOf(service, wanted.index) !== undefined;
+    return placement.strategy !== 'spread' || hasNode || isScored
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
   }
@@ -227,12 +230,15 @@ export class SchedulingPass {
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {
-    const node = nodeOfIndex(service, index);
+    const bound = boundNode(service, index);
+    const node = bound ?? nodeOfIndex(service, index);
     const place = node === undefined ? undefined : search.placeOn(node);
-    if (place === undefined) return unplaced(search.reasons(), service);
-    const reason = this.#misfit(service, place.candidate, place.candidate.room);
+    if (place === undefined && bound === undefined) return unplaced(search.reasons(), service);
+    const reason = place && this.#misfit(service, place.candidate, place.candidate.room);
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
-    return { ...rest, explanation: `${explanation} (${node})` };
+    if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
+    const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
+    return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${unbindHint(service)}` };
   }
 
   /** D6. */
@@ -372,8 +378,25 @@ interface Wanted {
   readonly replaced: readonly Assignment[];
 }
 
-/** Of `places` those where replica `index` may stand: a service on every node has one for each (protocol/every-node.ts). */
+/** Why a bound replica cannot start on its node, as the end of a sentence about that node. */
+function stateOfBoundNode(
+  service: Service,
+  { standing, room }: Candidate,
+  reason: Reason | undefined,
+): string {
+  const filter = misfit(service, standing.node, room);
+  if (filter === undefined) return reason === hasStarted ? 'could not start it' : 'cannot take it now';
+  const detail = filter.detail(service, standing.node, room);
+  return filter.name === 'ready' || filter.name === 'usable'
+    ? detail
+    : `cannot take it (${filter.name}: ${detail})`;
+}
+
+/** Of `places` those where replica `index` may stand (D11). A service on every node has one for each (protocol/every-node.ts). */
 function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
-  const node = nodeOfIndex(service, index);
-  return node === undefined ? places : places.filter((place) => nameOf(place) === node);
+  const required = nodeOfIndex(service, index) ?? boundNode(service, index);
+  const node = required ?? bindingOf(service, index)?.node;
+  if (node === undefined) return places;
+  const own = places.filter((place) => nameOf(place) === node);
+  return required === undefined && own.length === 0 ? places : own;
 }

@@ -128,7 +128,7 @@ function progressing(
   const [astray] = misplaced;
   if (astray !== undefined) {
     const { index, node } = astray.spec;
-    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(nodes.get(node))}`;
+    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, astray, nodes.get(node))}`;
     return { ...rollingOut(revision), message };
   }
   if (slots.every(({ current, old }) => current && rollout.isHealthy(current) && !old.some(isLive))) {

@@ -163,10 +163,12 @@ function replacedIn(slots: readonly Slot[], index: number): readonly Assignment[
   return [...(slot?.current === undefined ? [] : [slot.current]), ...(slot?.old ?? [])].filter(isLive);
 }
 
-/** Replicas that are not asked for any more, the highest index first. */
+/** Replicas that are not asked for any more, and held ones that a later revision has overtaken; the highest index first. */
 function excessOf(service: Service, assignments: readonly Assignment[]): Assignment[] {
+  const { revision } = service.status;
   return assignments
-    .filter(({ spec }) => spec.desired === 'running' && !isAskedFor(service, spec))
+    .filter(({ spec }) => spec.desired === 'running')
+    .filter(({ spec }) => !isAskedFor(service, spec) || (spec.held === true && spec.revision !== revision))
     .sort((a, b) => b.spec.index - a.spec.index);
 }
 

@@ -3,14 +3,14 @@
 import { indexesOf, isAskedFor } from '../protocol/every-node.ts';
 import { isAttempt } from '../protocol/jobs.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
-import { holdsSlot, isEnded, isLive, isReady, isReserving } from '../protocol/replica.ts';
+import { holdsSlot, isEnded, isHeld, isLive, isReady, isReserving } from '../protocol/replica.ts';
 import { hasFailed } from '../protocol/rollout.ts';
 
 export interface Slot {
   readonly index: number;
   /** The live assignment of the current revision that holds the slot, or one that runs at most once and may have run. */
   readonly current: Assignment | undefined;
-  /** Of earlier revisions, live or lost, or replaced by `current` on another node; not yet asked to stop. */
+  /** Of earlier revisions, live or lost, or replaced by `current` on another node; not yet asked to stop, and not held. */
   readonly old: readonly Assignment[];
   /** Whether an assignment is being stopped. */
   readonly isVacating: boolean;
@@ -35,7 +35,7 @@ export function slotsOf(service: Service, assignments: readonly Assignment[]): S
     return {
       index,
       current: current.find(isLive) ?? current[0],
-      old: rows.filter((row) => !last.includes(row) && row.spec.desired === 'running'),
+      old: rows.filter((row) => !last.includes(row) && row.spec.desired === 'running' && !isHeld(row)),
       isVacating: rows.some(({ spec }) => spec.desired === 'stopped'),
     };
   });

@@ -35,7 +35,7 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
   const old = before !== undefined && counts(before) ? before : undefined;
   const now = after !== undefined && counts(after) ? after : undefined;
   if (now !== undefined) {
-    const isSame = old !== undefined && desiredOf(old) === desiredOf(now);
+    const isSame = old !== undefined && desiredOf(old) === desiredOf(now) && old.spec.held === now.spec.held;
     const isChecked = old?.spec.health === now.spec.health && old?.spec.onIsolation === now.spec.onIsolation;
     if (isSame && isChecked) return undefined;
     return { type: 'put', assignment: assigned(now) };
@@ -51,7 +51,8 @@ const desiredOf = ({ spec }: Assignment): Assigned['desired'] =>
 
 function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
-  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, knownData } = spec;
+  const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
+    spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -64,6 +65,7 @@ function assigned(assignment: Assignment): Assigned {
     ...(fence !== undefined && { fence }),
     ...(hooks !== undefined && { hooks }),
     ...(gpus !== undefined && { gpus }),
+    ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
   };
 }

@@ -7,7 +7,7 @@
 // G2. When the control term changes, every session of the old one ends before anything else is done.
 // G3. At most `agentSessionsMax` connections; one more is refused.
 // G4. A node that is given up has no session: its agent registers anew, and says then what it still runs.
-// G5. After the rise to level 2, each agent registers anew: only then the row of its node tells what the agent supports.
+// G5. After the level has risen, each agent registers and reports again: only then do the rows have what it supports, and its data.
 // G6. When many agents connect, speak or leave at once, they are served a few at a time (lib/pacer.ts): heartbeats of Raft never wait for all
 //     of them. The connections themselves and what was read of each bound what waits.
 

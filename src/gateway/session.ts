@@ -108,6 +108,8 @@ export class Session {
   readonly #socket: WebSocket;
   readonly #openedMs: number;
   readonly #proxy: ProxyReports;
+  /** The active level when its agent registered. */
+  #level = 0;
   #heardMs: number;
   #state: State = { kind: 'greeting' };
   /** Runs of hooks whose end is being written. */
@@ -181,11 +183,12 @@ export class Session {
     this.#heardMs = nowMs;
   }
 
-  /** Its node was registered before level 2, without what its agent supports. */
+  /** Its agent registered and reported at a lower level, at which apply dropped some of that. */
   get isIncomplete(): boolean {
     if (this.#state.kind !== 'live') return false;
     const { view } = this.#host.controlPlane;
     const node = view.nodes.get(this.#state.agent.nodeId);
+    if (view.level >= 3 && this.#level < 3) return true;
     return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
   }
 
@@ -393,7 +396,8 @@ export class Session {
     if (refusal !== undefined) return this.refuse(refusal);
     try {
       const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
-      const isPlain = this.#host.controlPlane.view.level < 2;
+      this.#level = this.#host.controlPlane.view.level;
+      const isPlain = this.#level < 2;
       const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
         kind: 'node.register',
         fence: { term: this.term },

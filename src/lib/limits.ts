@@ -379,6 +379,10 @@ export const limits = {
   nodeAvoidMs: 300_000,
   /** Nodes that one service avoids at once. A replica that failed on so many stays where it is. */
   nodesAvoidedMax: 8,
+  /** Mounts of one binding, and its image volumes. */
+  dataPathsMax: 256,
+  /** Bindings of deleted services that a node remembers; the oldest are dropped. */
+  leftDataMax: 100,
   /** Kept of the failure on such a node, in characters. */
   avoidedFailureChars: 256,
   /** How long the controllers plan before everything else has its turn, in milliseconds, and up to one service more. */

@@ -159,6 +159,8 @@ export const assignedSchema = z.strictObject({
   urls: z.record(z.string(), z.string()).optional(),
   /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
+  /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
+  held: z.literal(true).optional(),
 });
 
 export const agentDownSchema = z.discriminatedUnion('type', [

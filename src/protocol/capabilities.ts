@@ -31,6 +31,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
  * `jobs`: it runs attempts of jobs, and keeps their logs.
  * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
+ * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
  */
 const capabilities = [
   'tolerant',
@@ -50,6 +51,7 @@ const capabilities = [
   'logQueries',
   'jobs',
   'data',
+  'holding',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

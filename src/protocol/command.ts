@@ -58,6 +58,8 @@ export interface NewReplica {
   readonly index: number;
   readonly node: string;
   readonly replaces?: string | undefined;
+  /** From level 3 on: it is prepared, and starts with `assignment.release`. */
+  readonly held?: true | undefined;
 }
 
 /** The rollout that a controller planned for. */
@@ -146,6 +148,13 @@ export type CommandBody =
       readonly name: string;
       readonly index: number;
       readonly node: string;
+    } & Preconditions)
+  /** Releases the bindings of the service or `job/NAME`, or moves them to `node`. `index`: only that of one replica. */
+  | ({
+      readonly kind: 'service.unbind';
+      readonly name: string;
+      readonly index?: number | undefined;
+      readonly node?: string | undefined;
     } & Preconditions)
   /** What a user wants of the rollout under way; refused when there is none. */
   | ({
@@ -301,6 +310,8 @@ export type CommandBody =
       /** Of the service of that name; 0 when there is none. */
       readonly generation: number;
     })
+  /** Lets a held replica start. Refused while a predecessor may run, or its node lacks capacity. */
+  | (Fenced & { readonly kind: 'assignment.release'; readonly assignmentId: string } & PlannedOn)
   /**
    * Asks for the end of a replica whose room a service of higher priority needs, and records an event that says so. Refused
    * when its resourceVersion, the priorities, or the generation of the service that takes the room have moved.
@@ -519,6 +530,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'node.schedule': 2,
   'node.drain': 2,
   'service.move': 2,
+  'service.unbind': 3,
   'node.label': 2,
   'node.evict': 2,
   'node.drained': 2,
@@ -527,6 +539,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'assignment.createSome': 2,
   'assignment.stop': 1,
   'assignment.preempt': 2,
+  'assignment.release': 3,
   'service.conditions': 1,
   'service.autoscale': 2,
   'rollout.promote': 2,

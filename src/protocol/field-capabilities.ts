@@ -62,8 +62,9 @@ function belowLevel3({ level: _level, ...workload }: Workload): Workload {
   return mounts === undefined ? workload : { ...workload, mounts };
 }
 
-/** False for a replica that an agent with `capabilities` must not run at all: it would lack its secrets, or run another program. */
-export const isTold = (known: ReadonlySet<Capability>, { workload }: Assigned): boolean =>
+/** False for a replica that an agent with `capabilities` must not run at all: it would lack its secrets, run another program, or start too early. */
+export const isTold = (known: ReadonlySet<Capability>, { workload, held }: Assigned): boolean =>
+  (held === undefined || known.has('holding')) &&
   (workload.usedSecrets === undefined || known.has('secrets')) &&
   essentialIn(workload).every((field) => known.has(capabilities[field]));
 

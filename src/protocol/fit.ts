@@ -209,6 +209,16 @@ export const isWantOfRoom = (filter: object): boolean => wantsOfRoom.has(filter)
 
 const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
 
+/** What a held replica gets only when its predecessor has ended. */
+const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus];
+const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
+
+export const misfitWhileHeld = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
+  misfit(service, node, room, heldFilters);
+
+export const misfitOfCapacity = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
+  misfit(service, node, room, capacityFilters);
+
 export const milli = (cores: number): number => Math.round(cores * 1_000);
 
 /** Why `node` cannot take one more replica of `service`; undefined when it can. */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { jobLimits } from '../lib/limits.ts';
+import { bindingsSchema } from './data-schema.ts';
 import { nameSchema } from './name-schema.ts';
 import { triggerSchema } from './trigger-schema.ts';
 
@@ -85,6 +86,7 @@ export const jobStatusSchema = z.strictObject({
     })
     .optional()
     .describe('The newest run.'),
+  bindings: bindingsSchema,
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),

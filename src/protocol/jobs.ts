@@ -79,11 +79,19 @@ export const programsIn = ({
 ];
 
 /** A job as the scheduler sees it. */
-export const asService = ({ metadata, spec }: Job): Service => ({
+export const asService = ({ metadata, spec, status: { bindings } }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
   spec: serviceSpecOf(spec),
-  status: { observedGeneration: 0, revision: 1, desired: 0, running: 0, ready: 0, conditions: [] },
+  status: {
+    observedGeneration: 0,
+    revision: 1,
+    desired: 0,
+    running: 0,
+    ready: 0,
+    conditions: [],
+    ...(bindings !== undefined && { bindings }),
+  },
 });
 
 /** The newest attempt of each task, by index. */

@@ -21,6 +21,7 @@ import {
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { certificateBodySchema } from './certificate-body.ts';
 import { rolloutActions } from './command.ts';
+import { unbindBodySchema } from './data-schema.ts';
 import {
   inviteAnswerSchema,
   inviteBodySchema,
@@ -116,6 +117,7 @@ const taken = {
   DrainBody: drainBodySchema,
   RunBody: runBodySchema,
   MoveBody: moveBodySchema,
+  UnbindBody: unbindBodySchema,
   LabelsBody: labelsBodySchema,
   RolloutBody: z.strictObject({
     action: z

@@ -2,7 +2,7 @@
 // Types are inferred from the schemas, so that they always agree.
 
 import { z } from 'zod';
-import { replicaDataSchema } from './data-schema.ts';
+import { bindingsSchema, leftDataSchema, replicaDataSchema } from './data-schema.ts';
 import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
 import { containerSchema, mountSchema } from './container-schema.ts';
@@ -280,6 +280,7 @@ const serviceSchema = z.strictObject({
         )
         .optional()
         .describe('With `everyNode`: the nodes that its placement permits.'),
+      bindings: bindingsSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z
@@ -369,6 +370,7 @@ const nodeSchema = z.strictObject({
         .literal(true)
         .optional()
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
+      leftData: leftDataSchema,
       proxy: nodeProxySchema
         .optional()
         .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),
@@ -410,6 +412,10 @@ export const replicaReportShape = {
   ports: z.record(z.string(), z.int()).describe('Its ports by name.'),
   restarts: z.int().min(0).describe('How often it was started again.'),
   exitCode: z.int().optional().describe('Of its last end.'),
+  preparation: z
+    .enum(['progressing', 'done'])
+    .optional()
+    .describe('progressing: its download, pull or build advances; done: it is held, and ready to start.'),
   data: replicaDataSchema
     .optional()
     .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),
@@ -456,6 +462,11 @@ const assignmentSchema = z.strictObject({
         .describe('Its node gives it up: its agent stops it, and it does not run a second time.'),
       onIsolation: z.literal('stop').optional().describe('As in its service.'),
       hooks: hooksSchema.optional().describe('What its agent runs before it starts.'),
+      held: z
+        .literal(true)
+        .optional()
+        .describe('Its agent prepares it, but starts it only after the replica that it replaces has ended.'),
+      unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),
@@ -479,6 +490,11 @@ const assignmentSchema = z.strictObject({
         .int()
         .min(0)
         .describe('Of the last report that was applied; older ones are ignored. 0 before the first.'),
+      progressAt: timestampSchema
+        .optional()
+        .describe(
+          'When its preparation last advanced, or it was released. The deadline of a rollout counts from then.',
+        ),
       readySince: timestampSchema
         .optional()
         .describe('When it became ready. Absent while it is not, and at feature level 1.'),

@@ -18,9 +18,12 @@ export function isCompleted(assignment: Assignment): boolean {
 
 /** Its program runs at most once, and nothing tells whether it ended, or how. So nothing replaces it. */
 export function isUnknown({ spec, status }: Assignment): boolean {
-  if (spec.workload.restart !== 'never') return false;
+  if (spec.workload.restart !== 'never' || spec.held === true) return false;
   return status.state === 'lost' || (status.state === 'failed' && status.reason === 'EXIT_UNKNOWN');
 }
+
+/** Its agent prepares it, but does not start it (control/handover.ts). */
+export const isHeld = ({ spec }: Assignment): boolean => spec.held === true;
 
 /** Its agent has not started it yet, and its message says what it waits for. */
 export const isWaiting = ({ reason }: Pick<Assignment['status'], 'reason'>): boolean =>

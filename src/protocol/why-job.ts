@@ -1,6 +1,7 @@
 // The explanation of a job: why it runs, waits or does not run. Pure, and computed from objects of the API, as why.ts is for services.
 
 import { jobLimits } from '../lib/limits.ts';
+import { bindingLines } from './binding.ts';
 import {
   asService,
   byRunNumber,
@@ -13,7 +14,7 @@ import {
 } from './jobs.ts';
 import type { Job, Run } from './objects.ts';
 import { isWaiting } from './replica.ts';
-import { judgeNodes, type NodeVerdict, type WhyObjects } from './why.ts';
+import { judgeNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
   /** The most important fact, in one sentence. */
@@ -38,7 +39,8 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const active = runs.filter(isActive);
   const last = runs.findLast((run) => !isActive(run));
   const unplaced = active.find(({ status }) => status.reason === 'UNPLACED');
-  const verdicts = judgeNodes(asService(job), objects.nodes, objects.assignments);
+  const service = asService(job);
+  const verdicts = withBinding(service, 0, judgeNodes(service, objects.nodes, objects.assignments));
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
   const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
   const problems = [
@@ -56,6 +58,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
     ...others.slice(0, runsShownMax).map((run) => runText(run, waitOf(run, objects))),
     ...(others.length > runsShownMax ? [`${others.length - runsShownMax} more run(s) are active`] : []),
     ...causes(job),
+    ...bindingLines(service),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
     ...missed(job),
   ];

@@ -5,6 +5,7 @@
 //     a session at this moment, and which commands are planned but not applied yet.
 
 import { avoidedNodes, failuresOfNodes } from './avoidance.ts';
+import { bindingLines, boundNode, unbindHint } from './binding.ts';
 import { indexesOf } from './every-node.ts';
 import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from './fit.ts';
 import type { Assignment, Condition, Event, Node, Service } from './objects.ts';
@@ -45,6 +46,8 @@ export interface Why {
   readonly conditions: readonly Condition[];
   /** Indexes that no live assignment of the current revision holds; of a service alone. */
   readonly missing: readonly number[];
+  /** One line for each replica that is bound to a node by its data. */
+  readonly bindings: readonly string[];
   /** In the order of indexes. */
   readonly replicas: readonly ReplicaState[];
   /** What each node says to one more replica; of an assignment, what its node and the others would say to it anew. */
@@ -80,6 +83,7 @@ function whyService(service: Service, objects: WhyObjects): Why {
     name,
     conditions: [...service.status.conditions, ...unserved(name, objects.nodes)],
     missing: missingReplicas(service, assignments),
+    bindings: bindingLines(service),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
     nodes: judgePlaces(service, objects),
     events: eventsOn([service, ...own], events, service.spec.source !== undefined),
@@ -109,6 +113,7 @@ function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {
     name: metadata.name,
     conditions: service?.status.conditions ?? [],
     missing: [],
+    bindings: service === undefined ? [] : bindingLines(service),
     replicas: [stateOf(assignment)],
     nodes: service === undefined ? [] : judgePlaces(service, objects, assignment),
     events: eventsOn([assignment, ...node], events),
@@ -180,7 +185,8 @@ export function judgePlaces(
   { nodes, assignments, wallMs }: Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'>,
   freed?: Assignment,
 ): NodeVerdict[] {
-  const verdicts = judgeNodes(service, nodes, assignments, freed);
+  const index = freed?.spec.index ?? missingReplicas(service, assignments)[0] ?? indexesOf(service)[0];
+  const verdicts = withBinding(service, index, judgeNodes(service, nodes, assignments, freed));
   const avoided = avoidedNodes(service, wallMs);
   const failing = failuresOfNodes(service, assignments);
   if (avoided.size + failing.size === 0) return verdicts;
@@ -191,6 +197,24 @@ export function judgePlaces(
     const passed = failure === undefined;
     const detail = passed ? 'nothing failed' : `${failure}${until ?? ''}`;
     return { node, fits: fits && passed, filters: [...filters, { filter: 'start', passed, detail }] };
+  });
+}
+
+/** Adds a verdict to each node if replica `index` is bound. */
+export function withBinding(
+  service: Service,
+  index: number | undefined,
+  verdicts: NodeVerdict[],
+): NodeVerdict[] {
+  const bound = index === undefined ? undefined : boundNode(service, index);
+  if (bound === undefined) return verdicts;
+  const remedy = `replica ${index} starts only on ${bound}; to move it, ${unbindHint(service)}`;
+  return verdicts.map(({ node, fits, filters }) => {
+    const passed = node === bound;
+    const verdict = passed
+      ? { filter: 'data', passed, detail: 'has its data' }
+      : { filter: 'data', passed, detail: `is on ${bound}`, remedy };
+    return { node, fits: fits && passed, filters: [...filters, verdict] };
   });
 }
 

@@ -7,7 +7,11 @@ afterEach(() => void vi.useRealTimers());
 /** `told`: the message at each change. */
 function rig() {
   const told: (string | undefined)[] = [];
-  const waits: Waits = new Waits({ afterMs: 100, onChange: (id) => told.push(waits.messageOf(id)) });
+  const waits: Waits = new Waits({
+    afterMs: 100,
+    stallMs: 500,
+    onChange: (id) => told.push(waits.reportOf(id)?.message),
+  });
   return { waits, told };
 }
 
@@ -26,7 +30,7 @@ test('a wait that lasts is reported, and so is its end', () => {
   const { waits, told } = rig();
   waits.begin('a', 'its files');
   vi.advanceTimersByTime(100);
-  expect(waits.messageOf('b')).toBeUndefined();
+  expect(waits.reportOf('b')).toBeUndefined();
   waits.begin('a', 'its image');
   vi.advanceTimersByTime(100);
   waits.end('a');

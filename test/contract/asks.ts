@@ -31,6 +31,15 @@ export const routes = {
   },
 };
 
+const stored = { name: 'stored', image: 'db', mounts: [{ source: '/srv/db', target: '/data' }] };
+
+/** A service and a job that can be bound; neither runs. */
+export const withData = {
+  ...routes,
+  metadata: { name: 'data' },
+  spec: { services: [{ ...stored, replicas: 0 }], jobs: [stored] },
+};
+
 /** A manifest of `owner` with the service, which uses the setting. */
 export function manifestOf(cluster: Cluster, owner: string): object {
   const manifest = cluster.manifest(owner, [service]) as { spec: { services: object[] } };
@@ -58,6 +67,8 @@ export function soundAsks(facts: {
     'get /api/services/{name}/usage': named(service.name),
     'post /api/services/{name}/undo': { ...named(service.name), body: { revision: 1 } },
     'post /api/services/{name}/move': { ...named(service.name), body: { index: 0, node: nodeName } },
+    'post /api/services/{name}/unbind': { ...named(service.name), body: { node: nodeName } },
+    'post /api/jobs/{name}/unbind': { ...named('task'), body: { node: nodeName } },
     'post /api/services/{name}/restart': { ...named(service.name), body: {} },
     'post /api/services/{name}/stop': { ...named(service.name), body: {} },
     'post /api/services/{name}/start': { ...named(service.name), body: {} },

@@ -12,7 +12,7 @@ import { request } from '../e2e/http.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { largeManifest } from '../e2e/services.ts';
 import { gone, whileAged } from './aged.ts';
-import { archive, manifestOf, nodeName, routes, service, soundAsks } from './asks.ts';
+import { archive, manifestOf, nodeName, routes, service, soundAsks, withData } from './asks.ts';
 import { type Ask, Contract, lockedTags } from './contract.ts';
 import { slowWatcher } from './slow-watcher.ts';
 import { untilRefused, whileOthersSleep } from './strikes.ts';
@@ -148,6 +148,13 @@ test('objects come and change', async () => {
   await ask('post /api/services/{name}/undo', '409 CONFLICT', { body: {} });
   for (const name of contract.answering(412)) {
     await ask(name, '412 PRECONDITION_FAILED', { headers: { 'if-match': '"1"' } });
+  }
+  await ask('post /api/apply', '202', { body: withData });
+  for (const collection of ['services', 'jobs']) {
+    const unbind = `post /api/${collection}/{name}/unbind`;
+    await ask(unbind, '409 CONFLICT');
+    await ask(unbind, '200', { path: { name: 'stored' } });
+    await ask(`delete /api/${collection}/{name}`, '204', { path: { name: 'stored' } });
   }
   await ask('post /api/services/{name}/scale', '200');
   await ask('post /api/services/{name}/stop', '200');

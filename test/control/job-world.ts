@@ -80,7 +80,7 @@ export class JobWorld {
       address: '127.0.0.1',
       labels: {},
       capacity: { cpu: 4, memory: 1_000 },
-      runtimes: ['command'],
+      runtimes: ['command', 'container'],
     } as const;
     this.#apply({ kind: 'node.register', fence: this.lab.fence, node, ...facts, capabilities, running });
     this.#control.sessionOpened(node);

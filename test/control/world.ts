@@ -4,6 +4,7 @@
 import { assert } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../src/protocol/command.ts';
+import type { ReplicaData } from '../../src/protocol/data-schema.ts';
 import type { Assignment } from '../../src/protocol/objects.ts';
 import { isLive } from '../../src/protocol/replica.ts';
 import { Control } from '../../src/control/control.ts';
@@ -32,6 +33,10 @@ export class World {
   readiness: (assignment: Assignment) => boolean | undefined = () => undefined;
   /** What keeps a replica from starting on its node, as its agent reports it. */
   nodeFault: (assignment: Assignment) => { reason: string; message: string } | undefined = () => undefined;
+  /** Whether the agent has finished the image or files of a held replica. */
+  isPrepared: (assignment: Assignment) => boolean = () => true;
+  /** The data that the agent reports of a replica that has started. */
+  data: (assignment: Assignment) => ReplicaData | undefined = () => undefined;
   /** Somebody else who sees what changes. */
   onChanges: (changes: readonly RowChange[]) => void = () => {};
   /** Monotonic milliseconds. */
@@ -184,6 +189,9 @@ export class World {
     const fault = this.nodeFault(row);
     if (fault !== undefined) {
       this.run(this.lab.reporting(id, 'failed', fault));
+    } else if (row.spec.held === true) {
+      if (row.status.preparation === 'done' || !this.isPrepared(row)) return false;
+      this.run(this.lab.reporting(id, 'starting', { preparation: 'done' }));
     } else if (this.crashes(row)) {
       this.#report(id, 'failed');
     } else {
@@ -197,7 +205,7 @@ export class World {
     const row = this.lab.state.assignments.get(id);
     if (row === undefined) return;
     const ready = state === 'running' ? this.readiness(row) : undefined;
-    this.run(this.lab.reporting(id, state, { ready }));
+    this.run(this.lab.reporting(id, state, { ready, data: this.data(row) }));
   }
 
   /** Time passes; every node with a session is heard. */

@@ -15,7 +15,7 @@ import type {
   SeenEvent,
 } from '../../src/protocol/command.ts';
 import type { MachineFacts } from '../../src/protocol/machine-facts.ts';
-import type { Assignment, Node, Service, ServiceSpec } from '../../src/protocol/objects.ts';
+import type { Assignment, Node, ReplicaReport, Service, ServiceSpec } from '../../src/protocol/objects.ts';
 import { rolledOut, rollingOut } from '../../src/protocol/progress.ts';
 import { encodeRow } from '../../src/state/row-codec.ts';
 import { keyOf, type Row, type RowKey } from '../../src/state/row.ts';
@@ -261,16 +261,16 @@ export class Lab {
       reason?: string;
       message?: string;
       ready?: boolean | undefined;
-    } = {},
+    } & Pick<ReplicaReport, 'data' | 'preparation' | 'startedAt'> = {},
   ): CommandBody {
     const row = this.state.assignments.get(assignmentId);
     const sequence = options.sequence ?? (row?.status.sequence ?? 0) + 1;
-    const { ports = {}, reason, message, ready } = options;
+    const { ports = {}, sequence: _sequence, node: _node, reason, message, ready, ...more } = options;
     return {
       kind: 'assignment.report',
       fence: this.fence,
       node: options.node ?? row?.spec.node ?? 'nowhere',
-      reports: [{ assignmentId, sequence, state, ports, restarts: 0, reason, message, ready }],
+      reports: [{ assignmentId, sequence, state, ports, restarts: 0, reason, message, ready, ...more }],
     };
   }
 

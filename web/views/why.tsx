@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { printable } from '../../src/cli/text.ts';
+import { bindingLines } from '../../src/protocol/binding.ts';
 import { judgePlaces, type NodeVerdict } from '../../src/protocol/why.ts';
 import { whyJob } from '../../src/protocol/why-job.ts';
 import { jobOf, serviceOf } from '../../tui/model/refs.ts';
@@ -50,6 +51,9 @@ function Explanation({ subject }: About): VNode {
   return (
     <>
       <Rollout name={service.metadata.name} />
+      {bindingLines(service).map((text) => (
+        <p>{capitalized(printable(text))}.</p>
+      ))}
       <p>
         {replica === undefined ? 'One more replica' : 'This replica'} fits{' '}
         {verdicts.filter(({ fits }) => fits).length} of {plural(verdicts.length, 'node')}.

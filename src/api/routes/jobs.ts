@@ -52,6 +52,18 @@ export const routesOfJobs: readonly Route[] = [
     answers: { 201: objectAnswer('Run', 'the new run') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
+  {
+    method: 'post',
+    path: '/api/jobs/{name}/unbind',
+    access: 'developer',
+    tag: 'jobs',
+    summary: 'Let a job leave the node that has its data',
+    description: 'No data is copied or deleted.',
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'UnbindBody', required: false },
+    answers: { 200: objectAnswer('Job', 'the job, with its bindings') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
   logs('jobs', 'Read the output of the kept runs of a job', 'go on with new lines and new runs'),
   {
     method: 'delete',

@@ -124,6 +124,18 @@ const services: readonly Route[] = [
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
+    method: 'post',
+    path: '/api/services/{name}/unbind',
+    access: 'developer',
+    tag: 'services',
+    summary: 'Let a service leave the node that has its data',
+    description: 'No data is copied or deleted.',
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'UnbindBody', required: false },
+    answers: { 200: objectAnswer('Service', 'the service, with its bindings') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
+  {
     method: 'get',
     path: '/api/services/{name}/revisions',
     access: 'readonly',

@@ -10,17 +10,21 @@
 // A6. From level 2 on, an assignment says whether it is ready, and since when by the clock of the leader.
 // A7. A replica gives its room up to a service of higher priority alone.
 // A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision.
+// A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with its data has ended.
+//     A held replica may be placed before that: A8 and A9 then apply to its release.
 
 import { assert } from '../../lib/assert.ts';
+import { boundNode, isBoundElsewhere } from '../../protocol/binding.ts';
 import { isAskedFor } from '../../protocol/every-node.ts';
-import { misfit, roomOf } from '../../protocol/fit.ts';
+import { misfit, misfitWhileHeld, roomOf } from '../../protocol/fit.ts';
 import type { AssignmentReport, CommandResult, NewReplica } from '../../protocol/command.ts';
 import { isAttempt } from '../../protocol/jobs.ts';
 import type { Assignment, Service } from '../../protocol/objects.ts';
 import type { Placement } from '../../protocol/placement-schema.ts';
-import { isRecreated, mustEndFirst } from '../../protocol/recreate.ts';
-import { holdsSlot, isLive, isReady, isReserving, priorityOf } from '../../protocol/replica.ts';
+import { isRecreated, lacksCapacity, mustEndFirst, predecessorsOf } from '../../protocol/recreate.ts';
+import { holdsSlot, isHeld, isLive, isReady, isReserving, priorityOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
+import { bindReported, knownDataFor } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
@@ -30,8 +34,7 @@ import { succeed, withdrawn } from './succession.ts';
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
   const service = plannedService(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
-  const obstacle =
-    obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command.node);
+  const obstacle = obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command);
   if (obstacle !== undefined) return stale(obstacle);
   markObserved(overlay, service);
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
@@ -49,7 +52,7 @@ export function createAssignments(
   let isAnyPlaced = false;
   // All slots first: once a replica is written, each look at them copies the rows of the service.
   for (const replica of replicas.filter((one) => obstacleToSlot(overlay, service, one) === undefined)) {
-    if (obstacleOnNode(overlay, service, replica.node) !== undefined) continue;
+    if (obstacleOnNode(overlay, service, replica) !== undefined) continue;
     placeReplica(overlay, service, replica);
     isAnyPlaced = true;
   }
@@ -63,7 +66,11 @@ function markObserved(overlay: Overlay, service: Service): void {
   overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
 }
 
-function placeReplica(overlay: Overlay, service: Service, { index, node, replaces }: NewReplica): Assignment {
+function placeReplica(
+  overlay: Overlay,
+  service: Service,
+  { index, node, replaces, held }: NewReplica,
+): Assignment {
   const { metadata, spec, status } = service;
   const assignment: Assignment = {
     kind: 'Assignment',
@@ -82,7 +89,8 @@ function placeReplica(overlay: Overlay, service: Service, { index, node, replace
       ...careOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(replaces !== undefined && { replaces }),
-      ...gpusFor(overlay, node, spec.placement),
+      ...(held === true ? { held } : gpusFor(overlay, node, spec.placement)),
+      ...knownDataFor(service, { index, node }),
       ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
@@ -90,6 +98,28 @@ function placeReplica(overlay: Overlay, service: Service, { index, node, replace
   overlay.put('assignment', assignment);
   succeed(overlay, assignment);
   return assignment;
+}
+
+export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignment.release'>): CommandResult {
+  const service = plannedService(overlay, command);
+  const assignment = overlay.get('assignment', command.assignmentId);
+  if (service === undefined || assignment === undefined || !isHeld(assignment) || !isLive(assignment)) {
+    return stale(`assignment "${command.assignmentId}" has changed`);
+  }
+  const { held: _held, ...spec } = assignment.spec;
+  const [first] = predecessorsOf(service, assignment, overlay.assignmentsOfService(spec.service));
+  if (first !== undefined) return stale(`"${first.metadata.name}" has to end first`);
+  const node = overlay.get('node', spec.node);
+  if (node === undefined || lacksCapacity(service, node, overlay.assignmentsOfNode(spec.node))) {
+    return stale(`it does not fit node "${spec.node}"`);
+  }
+  if (isBoundElsewhere(service, spec)) return stale('it is bound to another node');
+  overlay.put('assignment', {
+    ...assignment,
+    spec: { ...spec, ...gpusFor(overlay, spec.node, service.spec.placement) },
+    status: { ...assignment.status, progressAt: overlay.time },
+  });
+  return { kind: 'done' };
 }
 
 /** The first that are free. */
@@ -112,7 +142,7 @@ export function moveReplica(
   if (moving?.spec.node === node) return { kind: 'object', created: false, object: service };
   const replica = { index, node, replaces: moving?.metadata.name };
   const obstacle = obstacleToMove(service, moving) ?? obstacleToSlot(overlay, service, replica);
-  const reason = obstacle ?? obstacleOnNode(overlay, service, node);
+  const reason = obstacle ?? obstacleOnNode(overlay, service, replica);
   if (reason !== undefined)
     return refused('CONFLICT', `Replica ${index} of "${name}" is not moved: ${reason}.`);
   placeReplica(overlay, service, replica);
@@ -136,14 +166,21 @@ function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica)
       ? `"${replaces}" is not replica ${index} any more`
       : `replica ${index} is "${holder}" already`;
   }
-  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name)); // A8
+  if (isBoundElsewhere(service, replica)) return `its data is on ${boundNode(service, index)}`; // A9
+  if (replica.held === true) return undefined;
+  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name), overlay.level); // A8, A9
   return first && `"${first.metadata.name}" has to end first`;
 }
 
-function obstacleOnNode(overlay: Overlay, service: Service, name: string): string | undefined {
+function obstacleOnNode(
+  overlay: Overlay,
+  service: Service,
+  { node: name, held }: NewReplica,
+): string | undefined {
   const node = overlay.get('node', name);
   if (node === undefined) return `node "${name}" is gone`;
-  const reason = misfit(service, node, roomOf(node, overlay.assignmentsOfNode(name)));
+  const room = roomOf(node, overlay.assignmentsOfNode(name));
+  const reason = held === true ? misfitWhileHeld(service, node, room) : misfit(service, node, room);
   return reason && `it does not fit node "${name}" (${reason.explain(1, service)})`;
 }
 
@@ -259,6 +296,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     if (assignment.status.state === 'lost') continue; // A4
     if (report.sequence <= assignment.status.sequence) continue; // A2
     const reported = withReport(assignment, report, overlay);
+    bindReported(overlay, reported);
     if (isAttempt(assignment)) {
       reportAttempt(overlay, reported, report);
       continue;
@@ -279,13 +317,27 @@ const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport
   spec.evicted === true && reason === 'STOPPED' && message === undefined;
 
 function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
-  const reported = { ...assignment, status: statusOf(report) };
+  const added = level >= 3 && sinceLevel3(assignment, report, time);
+  const reported = { ...assignment, status: { ...statusOf(report), ...added } };
   if (level < 2) return reported;
   const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
   const said = { ...reported, status: { ...reported.status, ...ready } };
   if (!isReady(said)) return said;
   const readySince = (isReady(assignment) ? assignment.status.readySince : undefined) ?? time;
   return { ...said, status: { ...said.status, readySince } };
+}
+
+function sinceLevel3(
+  { status }: Assignment,
+  { data = status.data, preparation }: AssignmentReport,
+  time: string,
+): Pick<Assignment['status'], 'data' | 'preparation' | 'progressAt'> {
+  const progressAt = [status.preparation, preparation].includes('progressing') ? time : status.progressAt;
+  return {
+    ...(data !== undefined && { data }),
+    ...(preparation !== undefined && { preparation }),
+    ...(progressAt !== undefined && { progressAt }),
+  };
 }
 
 function statusOf(report: AssignmentReport): Assignment['status'] {

@@ -6,6 +6,7 @@
 //     Otherwise its agent is told to stop it, and answers how it ended.
 // T4. An attempt that its agent gave back without a start, at a drain or shutdown, does not count.
 
+import { isBoundElsewhere } from '../../protocol/binding.ts';
 import type { AssignmentReport, CommandResult } from '../../protocol/command.ts';
 import { misfit, roomOf } from '../../protocol/fit.ts';
 import type { Attempt } from '../../protocol/job-schema.ts';
@@ -26,6 +27,7 @@ import { lastLinesHeading } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { timestamp } from '../timestamp.ts';
+import { knownDataFor } from './binding.ts';
 import { putRun, stopping } from './job-run.ts';
 import { type CommandOf, stale } from './judge.ts';
 import { workloadNow } from './uses.ts';
@@ -50,7 +52,8 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
     return stale('an earlier attempt has to end first');
   const room = roomOf(node, overlay.assignmentsOfNode(command.node));
-  if (misfit(asService(job), node, room) !== undefined)
+  const owner = asService(job);
+  if (isBoundElsewhere(owner, command) || misfit(owner, node, room) !== undefined)
     return stale(`it does not fit node "${command.node}"`);
   const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
   const { gpus } = job.spec.placement;
@@ -66,6 +69,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       desired: 'running',
       workload: workloadOf(overlay, job, run, revision),
       fence: overlay.nextFence(),
+      ...knownDataFor(owner, command),
       ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
       ...(gpus !== undefined && { gpus: room.gpus.slice(0, gpus) }),
     },

@@ -10,10 +10,11 @@ import type { Issue } from '../../lib/errors.ts';
 import { jobLimits, limits } from '../../lib/limits.ts';
 import type { CommandResult, ManifestJob, ObjectChange } from '../../protocol/command.ts';
 import type { MissedTick } from '../../protocol/job-schema.ts';
-import { blockingRun, overlapOf, serviceNameOf, serviceSpecOf } from '../../protocol/jobs.ts';
+import { asService, blockingRun, overlapOf, serviceNameOf, serviceSpecOf } from '../../protocol/jobs.ts';
 import type { Job } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { leaveData, takeLeftData } from './binding.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
@@ -78,6 +79,7 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
   if (existing === undefined) {
     const status = { runs: 0, active: 0, missed: [], missedCount: 0 };
     overlay.put('job', { kind: 'Job', metadata: overlay.metadata({ name, labels, owner }), spec, status });
+    takeLeftData(overlay, serviceNameOf(name));
     return { kind: 'Job', name, action: 'created' };
   }
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))
@@ -107,6 +109,7 @@ export function deleteJob(overlay: Overlay, command: CommandOf<'job.delete'>): C
 }
 
 export function removeJob(overlay: Overlay, job: Job): void {
+  leaveData(overlay, asService(job));
   overlay.delete(job);
   for (const run of overlay.runsOf(job.metadata.name)) removeRun(overlay, run);
 }

@@ -2,6 +2,7 @@
 
 import type { CommandResult } from '../../protocol/command.ts';
 import type { Overlay } from '../overlay.ts';
+import { beginBindings } from './binding.ts';
 import { type CommandOf, stale } from './judge.ts';
 import { beginMaintenance } from './maintenance.ts';
 import { inheritAtUpgrade } from './privileges.ts';
@@ -11,6 +12,7 @@ export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>
   if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);
   if (overlay.level < 2) beginMaintenance(overlay);
   if (overlay.level < 3 && level >= 3) {
+    beginBindings(overlay);
     labelMachineTokens(overlay);
     inheritAtUpgrade(overlay);
   }

@@ -14,6 +14,7 @@ import { workloadOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
+import { takeLeftData } from './binding.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { type CommandOf, refused, unmetPrecondition } from './judge.ts';
@@ -145,6 +146,7 @@ function applyService(overlay: Overlay, owner: string, written: ManifestService)
   const wanted = { ...written, spec: keepStopped(kept, existing?.spec) };
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1 });
+    takeLeftData(overlay, wanted.name);
     return 'created';
   }
   // M2.

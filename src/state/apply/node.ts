@@ -11,6 +11,7 @@
 //     the agent answers (A3 of assignment.ts).
 
 import { unreachable } from '../../lib/assert.ts';
+import { isBoundElsewhere } from '../../protocol/binding.ts';
 import type { CommandResult } from '../../protocol/command.ts';
 import { isAskedFor } from '../../protocol/every-node.ts';
 import { isAttempt } from '../../protocol/jobs.ts';
@@ -20,6 +21,7 @@ import { isEnded, isUnknown } from '../../protocol/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain, slotHolder } from './assignment.ts';
+import { bindAssumed } from './binding.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { expelMachine } from './security.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './judge.ts';
@@ -54,6 +56,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(facts !== undefined && statusOfMachine(facts)),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
+      ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
       conditions,
     },
   };
@@ -88,9 +91,11 @@ const statusOfMachine = ({
 });
 
 /** A replica of an older revision is wanted as long as no other, of any revision, stands in for it. */
-function isWanted(overlay: Overlay, { spec }: Assignment): boolean {
+function isWanted(overlay: Overlay, assignment: Assignment): boolean {
+  const { spec } = assignment;
   const service = overlay.get('service', spec.service);
   if (service?.metadata.uid !== spec.serviceUid || !isAskedFor(service, spec)) return false;
+  if (isBoundElsewhere(service, spec) && !isUnknown(assignment)) return false;
   const { service: name, serviceUid, index, revision } = spec;
   const isCurrent = revision === service.status.revision;
   const slot = { service: name, serviceUid, index, ...(isCurrent && { revision }) };
@@ -130,6 +135,7 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
 }
 
 function lose(overlay: Overlay, assignment: Assignment): void {
+  if (!isEnded(assignment)) bindAssumed(overlay, assignment);
   if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
   if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
   if (isEnded(assignment)) return; // N2

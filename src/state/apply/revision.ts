@@ -17,6 +17,7 @@ import { progressingType, resultOf, rollingOut } from '../../protocol/progress.t
 import { isAsleep } from '../../protocol/sleep.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { bindRunning } from './binding.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
 import { workloadNow } from './uses.ts';
@@ -47,6 +48,7 @@ export function beginRevision(
   const { rollout: _rollout, ...status } = service.status;
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
   overlay.put('service', { ...service, spec, status: { ...status, revision, conditions } }); // R1
+  bindRunning(overlay, service);
   forgetOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
     if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3

@@ -8,9 +8,11 @@ import {
   createAssignments,
   moveReplica,
   preemptAssignment,
+  releaseAssignment,
   reportAssignments,
   stopAssignment,
 } from './assignment.ts';
+import { unbind } from './binding.ts';
 import {
   deleteCertificate,
   forgetCertificate,
@@ -169,6 +171,10 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return createAssignments(overlay, command);
     case 'assignment.stop':
       return stopAssignment(overlay, command);
+    case 'service.unbind':
+      return unbind(overlay, command);
+    case 'assignment.release':
+      return releaseAssignment(overlay, command);
     case 'service.move':
       return moveReplica(overlay, command);
     case 'assignment.preempt':

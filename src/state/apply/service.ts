@@ -6,6 +6,7 @@ import type { RevisionRow } from '../../protocol/records.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { askToStop } from './assignment.ts';
+import { leaveData } from './binding.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withPublished } from './ports.ts';
@@ -118,6 +119,7 @@ export function deleteService(overlay: Overlay, command: CommandOf<'service.dele
 export function removeService(overlay: Overlay, service: Service): void {
   for (const assignment of overlay.assignmentsOfService(service.metadata.name))
     askToStop(overlay, assignment);
+  leaveData(overlay, service);
   overlay.delete(service);
   dropRevisions(overlay, service);
 }

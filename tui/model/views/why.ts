@@ -1,6 +1,7 @@
 // Why: what every node says to one more replica, filter by filter; for a replica, also why it is how it is.
 // For a job or a run: what starts the job, and what prevents that.
 
+import { bindingLines } from '../../../src/protocol/binding.ts';
 import { asService } from '../../../src/protocol/jobs.ts';
 import type { Assignment, Job, Service } from '../../../src/protocol/objects.ts';
 import { messageOfReplica, shownState } from '../../../src/protocol/replica.ts';
@@ -53,6 +54,7 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
         missing.length === 0 ? 'good' : 'bad',
       ),
     ],
+    ...bindingLines(service).map((text) => [span(` ${text}`)]),
     [],
     ...verdictLines(verdicts, service, context),
   ];
