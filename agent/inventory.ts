@@ -3,6 +3,7 @@
 
 import type { AgentUp } from '../src/protocol/agent.ts';
 import type { Capability } from '../src/protocol/capabilities.ts';
+import { engineProblemCharsMax, type MachineFacts } from '../src/protocol/machine-facts.ts';
 import type { Runtime as RuntimeName } from '../src/protocol/objects.ts';
 import { isFirstRuntime } from '../src/protocol/runtime-names.ts';
 import type { Machine } from './machine.ts';
@@ -44,7 +45,13 @@ export class Inventory {
   helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
     this.#told = this.#current;
     const runtimes = this.#installed.filter((name) => known.has('runtimes') || isFirstRuntime(name));
-    return { runtimes, ...(known.has('hardware') && { facts: this.#options.machine.facts }) };
+    return { runtimes, ...(known.has('hardware') && { facts: this.#facts }) };
+  }
+
+  get #facts(): MachineFacts {
+    const { machine, runtimes } = this.#options;
+    const engineProblem = runtimes.container.problem?.slice(0, engineProblemCharsMax);
+    return { ...machine.facts, ...(engineProblem !== undefined && { engineProblem }) };
   }
 
   #wait(): void {
@@ -66,7 +73,7 @@ export class Inventory {
 
   /** What placement depends on: a disk that is mounted now and then is no reason for a new session. */
   get #current(): string {
-    const { disks: _disks, ...facts } = this.#options.machine.facts;
+    const { disks: _disks, ...facts } = this.#facts;
     return JSON.stringify([this.#installed, facts]);
   }
 }

@@ -2,11 +2,13 @@
 // start, in this order.
 
 import { messageOf } from '../src/lib/errors.ts';
+import type { Assigned } from '../src/protocol/agent.ts';
 import type { Replica } from '../src/protocol/agent-directory.ts';
 import type { ReplicaReason } from '../src/protocol/replica.ts';
 import { lateness } from './attempt.ts';
 import type { Hooks } from './hooks/hooks.ts';
 import type { Logs } from './logs.ts';
+import { prepareMounts } from './mount-directories.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import type { Handle, StartOptions } from './runtime.ts';
@@ -61,7 +63,17 @@ export class Launcher {
     const image = runtimes[workload.runtime].obtain?.(assigned, isWanted, onProgress);
     const missing = image && (await this.#waits.during(assignmentId, 'its image', image));
     if (!isWanted()) return unwanted();
-    return missing === undefined ? undefined : failed('IMAGE_FAILED', missing);
+    return missing === undefined ? this.#prepareMounts(assigned) : failed('IMAGE_FAILED', missing);
+  }
+
+  /** Runs in `prepare`, so that a rollout fails before the old replica stops, and again just before the start. */
+  async #prepareMounts(assigned: Assigned): Promise<Failed | undefined> {
+    const { records, runtimes } = this.#options;
+    const problem = await prepareMounts(assigned, {
+      hasStarted: records.hasStarted(assigned.assignmentId),
+      create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
+    });
+    return problem === undefined ? undefined : failed('SPAWN_FAILED', problem);
   }
 
   /**
@@ -87,6 +99,9 @@ export class Launcher {
       const problem = await runtimes[workload.runtime].writeFiles?.(assigned);
       if (!request.isWanted()) return unwanted();
       if (problem !== undefined) return failed('FILE_FAILED', problem);
+      const unmountable = await this.#prepareMounts(assigned);
+      if (!request.isWanted()) return unwanted();
+      if (unmountable !== undefined) return unmountable;
       const { ports } = reserved;
       if (!records.hasStarted(assignmentId)) {
         const hook = hooks.beforeStart({ assigned, ports }, request.isWanted);

@@ -140,9 +140,13 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
   const secrets = new SecretOpening(agentId, directory.path, user);
   const machine = new Machine(join(directory.path, 'programs'), user);
+  let reportAgain: ((assignmentId: string) => void) | undefined; // Before that, no report has been made.
   const runtimes = createRuntimes({
     agentId,
     nodeId,
+    clusterId: () => desired.clusterId,
+    directory: directory.path,
+    onReport: (assignmentId) => reportAgain?.(assignmentId),
     leaseFile: lease.file,
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
@@ -209,6 +213,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     isWaking: (service) => network.isWaking(service),
     log,
   });
+  reportAgain = (assignmentId) => supervisor.reportAgain(assignmentId);
   const network = new Network({
     nodeId,
     directory: directory.path,

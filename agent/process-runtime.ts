@@ -12,6 +12,7 @@ import { memoryKillsIn } from './control-groups.ts';
 import { type Entries, programs } from './entries.ts';
 import { endGuard, startGuard } from './guard.ts';
 import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './keeper.ts';
+import { createDirectoryAs } from './mount-directories.ts';
 import { createFileFor } from './ownership.ts';
 import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
 import {
@@ -75,6 +76,10 @@ export class ProcessRuntime implements Runtime {
     if (files.length === 0) return undefined;
     const operation = { kind: 'writeSettings', files: { assignmentId, workload: { path, files } } } as const;
     return (await resultAs(this.#user, operation)) || undefined;
+  }
+
+  createMountSource(_assigned: Assigned, path: string): Promise<void> {
+    return createDirectoryAs(this.#user, path);
   }
 
   prepare(assigned: Assigned): void {

@@ -19,6 +19,8 @@ import type { Readable, Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
+import type { Check } from '../src/protocol/health.ts';
+import type { ImageId } from '../src/protocol/image-pin.ts';
 import type { TerminalSize } from '../src/protocol/tunnel.ts';
 import type { ControlGroups } from './control-groups.ts';
 import type { EventLoops } from './event-loops.ts';
@@ -38,6 +40,12 @@ export const isSameHandle = (a: Handle, b: Handle): boolean => isDeepStrictEqual
 export interface RuntimeOptions {
   readonly agentId: string;
   readonly nodeId: string;
+  /** Undefined before the agent has joined one. */
+  readonly clusterId: () => string | undefined;
+  /** The agent's. */
+  readonly directory: string;
+  /** `imageOf` or `imageVolumesOf` has changed for a replica that runs. */
+  readonly onReport: (assignmentId: string) => void;
   /** See lease.ts. */
   readonly leaseFile: string;
   /** U4: where the agent reads the output of an assignment. */
@@ -107,6 +115,14 @@ export interface BesideEnd {
   readonly hasSucceeded: boolean;
   /** The end of what it wrote. */
   readonly output: string;
+  /** The runtime could not be reached, which says nothing about the workload. */
+  readonly isInconclusive?: true;
+}
+
+/** The HEALTHCHECK of an image. */
+export interface ImageCheck {
+  readonly check: Check;
+  readonly startSeconds: number;
 }
 
 export interface Repeated {
@@ -148,6 +164,8 @@ export interface HookCommand extends BesideOptions {
 export interface Runtime {
   /** Whether this node has what the runtime needs. */
   isInstalled(): Promise<boolean>;
+  /** Why `isInstalled` last said no although the node has the runtime, with a hint. */
+  readonly problem?: string | undefined;
   /** Brings what a start needs to this node, unless `isWanted` says no meanwhile. Answers why it cannot. Absent: it needs nothing. */
   obtain?(assigned: Assigned, isWanted: () => boolean, onProgress?: () => void): Promise<string | undefined>;
   /** Writes `workload.files`, and returns the reason of a failure. Absent: `start` provides them. */
@@ -157,6 +175,12 @@ export interface Runtime {
   start(options: StartOptions): Promise<Started>;
   /** Paths of the image's volumes that it keeps for a replica which was started or found. Absent: it keeps none. */
   imageVolumesOf?(assigned: Assigned): readonly string[];
+  /** The image of a replica that was started or found. */
+  imageOf?(assigned: Assigned): ImageId | undefined;
+  /** The check of that image, if it applies. */
+  healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
+  /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */
+  createMountSource(assigned: Assigned, path: string): Promise<void>;
   /** What became of a start of an earlier agent. `handle`: from its record, if that has one. */
   find(assigned: Assigned, handle: Handle | undefined): Promise<Found>;
   /** True while the workload's main process lives. */

@@ -2,7 +2,7 @@
 
 import type { Runtime as RuntimeName } from '../src/protocol/objects.ts';
 import { ContainerRuntime } from './containers/container-runtime.ts';
-import { engineSocket } from './containers/engine-socket.ts';
+import { engineSockets } from './containers/engine-socket.ts';
 import { InterpretedEntries } from './entries.ts';
 import { ProcessRuntime } from './process-runtime.ts';
 import { wasmEntries } from './wasm/entries.ts';
@@ -19,7 +19,7 @@ export function createRuntimes(options: RuntimeOptions): Runtimes {
     deno: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'deno', ['run', '-A'])),
     command: new ProcessRuntime(options),
     static: new ProcessRuntime(options, sites),
-    container: new ContainerRuntime(options, engineSocket),
+    container: new ContainerRuntime(options, engineSockets),
     wasm: new ProcessRuntime(options, wasmEntries),
   };
 }

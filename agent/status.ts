@@ -77,6 +77,7 @@ export function withWait(status: Status, wait: WaitReport | undefined): Status {
 export function withoutReadiness({
   ready: _ready,
   data: _data,
+  image: _image,
   preparation: _preparation,
   ...status
 }: Status): Status {

@@ -187,6 +187,14 @@ export class Supervisor {
     this.#gate.open();
   }
 
+  /** Its runtime has learned more about a replica that has started. */
+  reportAgain(assignmentId: string): void {
+    const unit = this.#units.get(assignmentId);
+    if (unit === undefined) return;
+    unit.data = dataOf(unit.replica.assigned, this.#runtimeOf(unit));
+    this.#report(unit);
+  }
+
   /** The last report about each replica. */
   get statuses(): Status[] {
     return [...this.#units.values()].map(({ status }) => status);
@@ -666,6 +674,8 @@ export class Supervisor {
     );
     unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.reportOf(assignmentId));
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
+    const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
+    if (image !== undefined) unit.status = { ...unit.status, image };
     this.#options.onStatus(unit.status);
   }
 
@@ -721,11 +731,16 @@ function release(unit: Unit, { held, gpus }: Assigned): void {
 }
 
 /**
- * Secrets may be sealed to another key of this agent, and the service may depend on others by now. The next agent has both from the set.
+ * Secrets may be sealed to another key of this agent, and the service may depend on others by now. A revert may have pinned its
+ * image. The next agent has all this from the set.
  */
-function changeNextStart(unit: Unit, { secrets, urls }: Assigned): void {
-  if (secrets === undefined && urls === undefined) return;
+function changeNextStart(unit: Unit, { secrets, urls, pin }: Assigned): void {
+  if (secrets === undefined && urls === undefined && pin === undefined) return;
   const { assigned } = unit.replica;
-  const changed = { ...(secrets !== undefined && { secrets }), ...(urls !== undefined && { urls }) };
+  const changed = {
+    ...(secrets !== undefined && { secrets }),
+    ...(urls !== undefined && { urls }),
+    ...(pin && { pin }),
+  };
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...changed } };
 }

@@ -53,6 +53,7 @@ export class HealthChecks {
       isAwaited: () => isWaking(assigned.service),
       probeOf: (check) => probeOf(check, checked),
       portProbe: portProbeOf(checked),
+      imageCheck: checked.runtime.healthcheckOf?.(assigned),
       ageMs: isAdopted ? Math.max(0, clock.wallMs() - Date.parse(startedAt)) : 0,
       known: { ready: isAdopted ? known?.ready : false, hasLived: known?.hasLived ?? false },
       onReport: () => onReport(assignmentId),

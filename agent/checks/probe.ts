@@ -5,6 +5,8 @@ export interface Answer {
   readonly words: string;
   /** Belongs to this answer alone, as the output of a command. */
   readonly detail?: string;
+  /** Counts neither as a success nor as a failure: the container engine is down, for example. */
+  readonly isInconclusive?: boolean | undefined;
 }
 
 export interface Probe {

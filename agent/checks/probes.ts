@@ -50,9 +50,9 @@ function commandProbe(
   return {
     subject: `the command ${argv[0]}`,
     ask: (settle) => {
-      const onEnd = ({ hasSucceeded, words, output }: BesideEnd): void => {
+      const onEnd = ({ hasSucceeded, words, output, isInconclusive }: BesideEnd): void => {
         withOutput = isFirstTold || !hasSucceeded;
-        settle({ passed: hasSucceeded, words, ...(output !== '' && { detail: output }) });
+        settle({ passed: hasSucceeded, words, isInconclusive, ...(output !== '' && { detail: output }) });
       };
       if (withOutput) return runtime.runBeside(beside, onEnd);
       let isOpen = true;

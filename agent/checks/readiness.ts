@@ -19,6 +19,8 @@ export interface ReadinessOptions extends CheckTime {
   readonly ageMs: number;
   /** R3. Undefined: nobody has checked the process yet. */
   readonly isReady: boolean | undefined;
+  /** See `RepeatedCheckOptions`. */
+  readonly eagerMsMax?: (() => number) | undefined;
   /** `ready` or `failure` has changed. */
   readonly onChange: () => void;
 }
@@ -57,7 +59,7 @@ export class Readiness {
 
   // R1
   #repeat({ of: check, probe }: NonNullable<ReadinessOptions['check']>): void {
-    const { clock, fraction, isAwaited } = this.#options;
+    const { clock, fraction, isAwaited, eagerMsMax } = this.#options;
     const { timeoutMs, failures, successes, ...pace } = paceOf(check);
     const isMessage = check.message !== undefined;
     const everyMs = isMessage ? messageEveryMs : pace.everyMs;
@@ -70,6 +72,7 @@ export class Readiness {
       everyMs,
       timeoutMs,
       isAwaited,
+      eagerMsMax,
       isEager: () => this.#ready === false && results.passes === 0,
       onAnswer: (answer) => {
         results.add(answer);

@@ -48,6 +48,8 @@ export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited'> {
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly isEager: () => boolean;
+  /** The longest pause while it is eager, if that is shorter than `everyMs`. */
+  readonly eagerMsMax?: (() => number) | undefined;
   readonly onAnswer: (answer: Answer) => void;
 }
 
@@ -92,13 +94,13 @@ export class RepeatedCheck {
   }
 
   #onAnswer(answer: Answer, askedMs: number): void {
-    const { clock, everyMs, isEager, onAnswer } = this.#options;
-    onAnswer(answer);
+    const { clock, everyMs, isEager, eagerMsMax, onAnswer } = this.#options;
+    if (answer.isInconclusive !== true) onAnswer(answer);
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     const sinceMs = everyMs % gridMs === 0 ? Math.round(askedMs / gridMs) * gridMs : askedMs; // K3
     const pauseMs = isEager()
-      ? Math.min(everyMs, this.#eagerPauseMs(nowMs - this.#beganMs))
+      ? Math.min(everyMs, eagerMsMax?.() ?? everyMs, this.#eagerPauseMs(nowMs - this.#beganMs))
       : Math.max(0, sinceMs + everyMs - nowMs);
     this.#cancel = clock.after(pauseMs, () => this.#ask());
   }

@@ -4,9 +4,12 @@
 // H2. Changed checks apply at once. A changed live check gets the time of a start for its first success, so that a mistake in a
 //     manifest does not end running replicas within seconds.
 // H3. Only changes are reported. Why a replica is not ready may change often: that is reported `explainMs` after the last report.
+// H4. The HEALTHCHECK of an image applies if the manifest has no check. It is the ready check, and a replica that fails it after passing it
+//     is restarted, as in Swarm. One that has never passed is only unready, as in Docker: it may be recovering a database.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Check, type Health, startSecondsDefault } from '../../src/protocol/health.ts';
+import type { ImageCheck } from '../runtime.ts';
 import { Liveness } from './liveness.ts';
 import type { Probe } from './probe.ts';
 import { Readiness } from './readiness.ts';
@@ -33,6 +36,8 @@ export interface ReplicaHealthOptions extends CheckTime {
   readonly probeOf: (check: Check) => Probe | undefined;
   /** Of the first port; undefined without ports. */
   readonly portProbe: Probe | undefined;
+  /** H4. */
+  readonly imageCheck?: ImageCheck | undefined;
   /** How long the process has run. */
   readonly ageMs: number;
   readonly known: KnownHealth;
@@ -43,6 +48,14 @@ export interface ReplicaHealthOptions extends CheckTime {
 }
 
 const explainMs = 10_000;
+/** The longest pause of an image's check while a replica starts, in milliseconds; Docker's default start interval. */
+const imageStartEveryMs = 5_000;
+
+const named = (probe: Probe, subject: string): Probe => ({
+  subject,
+  ask: (settle) => probe.ask(settle),
+  close: () => probe.close?.(),
+});
 
 export class ReplicaHealth {
   readonly #options: ReplicaHealthOptions;
@@ -86,13 +99,14 @@ export class ReplicaHealth {
   change(health: Health = {}): void {
     const before = this.#health;
     if (isDeepStrictEqual(before, health)) return;
+    const imageCheck = this.#imageCheck;
     this.#health = health;
-    if (!isDeepStrictEqual(before.ready, health.ready)) {
+    if (!isDeepStrictEqual(before.ready, health.ready) || imageCheck !== this.#imageCheck) {
       this.#readiness.stop();
       this.#readiness = this.#checkReady(this.#readiness.ready);
     }
     const isNewCheck = !isDeepStrictEqual(before.live, health.live);
-    if (isNewCheck) this.#hasLived = false;
+    if (isNewCheck || imageCheck !== this.#imageCheck) this.#hasLived = false;
     this.#liveness?.stop();
     this.#liveness = this.#checkLive(isNewCheck ? this.#options.clock.monotonicMs() : this.#startedMs);
     this.#awaitStart();
@@ -106,13 +120,23 @@ export class ReplicaHealth {
   }
 
   get #startMs(): number {
-    return (this.#health.startSeconds ?? startSecondsDefault) * 1_000;
+    const ofImage = this.#imageCheck?.startSeconds ?? 0;
+    return (this.#health.startSeconds ?? Math.max(startSecondsDefault, ofImage)) * 1_000;
+  }
+
+  /** H4. */
+  get #imageCheck(): ImageCheck | undefined {
+    const { ready, live } = this.#health;
+    return ready === undefined && live === undefined ? this.#options.imageCheck : undefined;
   }
 
   #checkReady(isReady: boolean | undefined): Readiness {
     const { clock, fraction, isAwaited, probeOf, portProbe } = this.#options;
-    const of = this.#health.ready;
-    const probe = of && probeOf(of);
+    const ofImage = this.#imageCheck?.check;
+    const of = this.#health.ready ?? ofImage;
+    const found = of && probeOf(of);
+    const probe = found && ofImage ? named(found, "the image's HEALTHCHECK") : found;
+    const isStarting = (): boolean => clock.monotonicMs() < this.#startedMs + this.#startMs;
     return new Readiness({
       clock,
       fraction,
@@ -121,8 +145,21 @@ export class ReplicaHealth {
       portProbe,
       ageMs: clock.monotonicMs() - this.#startedMs,
       isReady,
-      onChange: () => this.#onChange(),
+      eagerMsMax: ofImage && (() => (isStarting() ? imageStartEveryMs : Number.POSITIVE_INFINITY)),
+      onChange: () => (ofImage === undefined ? this.#onChange() : this.#onImageCheck()),
     });
+  }
+
+  /** H4. */
+  #onImageCheck(): void {
+    const { ready, failure } = this.#readiness;
+    if (ready === true) this.#hasLived = true;
+    if (!this.#hasLived || failure === undefined) {
+      this.#onChange();
+      return;
+    }
+    this.stop();
+    this.#options.onUnhealthy(failure);
   }
 
   /** `sinceMs`: when its time for the first success began. */

@@ -27,6 +27,8 @@ export const labelNames = {
   replica: 'orion.replica',
   /** Of one for a command of a hook, which ends with its agent: the id of that process. */
   command: 'orion.command',
+  /** `removable` if its anonymous volumes go with it, otherwise `adopted`. Containers of released agents lack it. */
+  volumes: 'orion.volumes',
 } as const;
 
 export interface Ulimit {
@@ -42,8 +44,18 @@ export interface Mounted {
   readonly readOnly?: boolean | undefined;
 }
 
+/** Names of volumes by their path in the container. */
+export type VolumeNames = Readonly<Record<string, string>>;
+
 export interface BodyOptions {
   readonly assigned: Assigned;
+  /** A name or an id. */
+  readonly image: string;
+  readonly volumes: VolumeNames;
+  /** The engine must not run the image's HEALTHCHECK. */
+  readonly disablesCheck: boolean;
+  /** See `labelNames`. */
+  readonly hasAdoptedVolumes: boolean;
   readonly ports: Readonly<Record<string, number>>;
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
@@ -71,12 +83,24 @@ export const innerPorts = (
 });
 
 export function bodyOf(options: BodyOptions): ContainerBody {
-  const { assigned, variables, agentId, ulimits, files, command: run } = options;
+  const {
+    assigned,
+    image,
+    volumes,
+    disablesCheck,
+    hasAdoptedVolumes,
+    variables,
+    agentId,
+    ulimits,
+    files,
+    command: run,
+  } = options;
   const { service, index, assignmentId, workload } = assigned;
-  const { path, command, args, image = '', container, mounts = [], resources } = workload;
+  const { path, command, args, container, mounts = [], resources } = workload;
   const { cpu, memory } = resources.limits ?? {};
   return {
     Image: image,
+    ...(disablesCheck && { Healthcheck: { Test: ['NONE'] } }),
     // Without a command, that of the image runs.
     ...(command !== undefined && { Entrypoint: command }),
     ...((command !== undefined || args.length > 0) && { Cmd: args }),
@@ -89,17 +113,21 @@ export function bodyOf(options: BodyOptions): ContainerBody {
       [labelNames.assignment]: assignmentId,
       [labelNames.service]: service,
       [labelNames.replica]: `${service}-${index}`,
+      [labelNames.volumes]: hasAdoptedVolumes ? 'adopted' : 'removable',
       ...(run !== undefined && { [labelNames.command]: run }),
     },
     ...networkOf(options),
     HostConfig: {
       ...hostNetworkOf(options),
-      Mounts: [...mounts, ...files].map(({ source, target, readOnly = false }) => ({
-        Type: 'bind',
-        Source: source,
-        Target: target,
-        ReadOnly: readOnly,
-      })),
+      Mounts: [
+        ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
+        ...[...mounts, ...files].map(({ source, target, readOnly = false }) => ({
+          Type: 'bind',
+          Source: source,
+          Target: target,
+          ReadOnly: readOnly,
+        })),
+      ],
       Ulimits: ulimits,
       ...gpusOf(assigned),
       ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),

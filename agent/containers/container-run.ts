@@ -1,8 +1,11 @@
-// The run file of a container: what this agent and the next ones know of the last start of a replica.
+// The files of a container: what this agent and the next ones know of the last start of a replica.
 
 import * as fs from 'node:fs';
-import { replaceFile } from '../../src/lib/durable-file.ts';
-import type { Handle } from '../runtime.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { replaceFile, writeDurably } from '../../src/lib/durable-file.ts';
+import type { ImageId } from '../../src/protocol/image-pin.ts';
+import type { Handle, ImageCheck } from '../runtime.ts';
+import type { VolumeNames } from './container-body.ts';
 
 export interface ContainerRun {
   readonly format: 1;
@@ -23,14 +26,31 @@ export interface ContainerEnd {
   readonly wasOutOfMemory: boolean;
 }
 
-export function readRun(path: string): ContainerRun | undefined {
-  try {
-    return JSON.parse(fs.readFileSync(path, 'utf8')) as ContainerRun;
-  } catch {
-    return undefined; // There is none, or the machine lost its power while it was written.
-  }
+/** What an assignment took from its image. Unlike its run file, this lasts over its starts and over a power cut. */
+export interface ImageUse {
+  readonly image: ImageId;
+  readonly volumes: VolumeNames;
+  /** Replaces SIGTERM. */
+  readonly stopSignal?: number;
+  readonly healthcheck?: ImageCheck;
 }
+
+export const readRun = (path: string): ContainerRun | undefined => readJson(path) as ContainerRun | undefined;
 
 export function writeRun(path: string, run: ContainerRun): void {
   replaceFile(path, `${JSON.stringify(run)}\n`);
+}
+
+export const readImageUse = (path: string): ImageUse | undefined => readJson(path) as ImageUse | undefined;
+
+export function writeImageUse(path: string, use: ImageUse): void {
+  if (!isDeepStrictEqual(readImageUse(path), use)) writeDurably(path, `${JSON.stringify(use)}\n`);
+}
+
+function readJson(path: string): unknown {
+  try {
+    return JSON.parse(fs.readFileSync(path, 'utf8'));
+  } catch {
+    return undefined; // There is none, or the machine lost its power while it was written.
+  }
 }

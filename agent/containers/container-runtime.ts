@@ -13,11 +13,13 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
+import type { ImageId } from '../../src/protocol/image-pin.ts';
 import { mebibytes } from '../../src/protocol/quantity.ts';
 import { isErrno } from '../files.ts';
 import { endGuard, startGuard } from '../guard.ts';
 import { bootId, findStarted, hasProc, isAlive, markOf } from '../process-table.ts';
 import { type Answer, failed } from '../hooks/command.ts';
+import { createDirectory } from '../mount-directories.ts';
 import { usageOf } from '../process-usage.ts';
 import {
   type Attached,
@@ -27,6 +29,7 @@ import {
   type Found,
   type Handle,
   type HookCommand,
+  type ImageCheck,
   isSameHandle,
   type Measured,
   type Repeated,
@@ -40,7 +43,9 @@ import { runCommandContainer } from './command-container.ts';
 import { type ContainerRun, readRun, writeRun } from './container-run.ts';
 import { Containers } from './containers.ts';
 import { Engine } from './engine.ts';
+import { EngineChoice } from './engine-choice.ts';
 import { attachInContainer, runInContainer } from './exec.ts';
+import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
 import { LiveContainer } from './live-container.ts';
@@ -49,24 +54,42 @@ import { killerOf } from './engine-kill.ts';
 
 export class ContainerRuntime implements Runtime {
   readonly #options: RuntimeOptions;
-  readonly #findSocket: () => string | undefined;
+  readonly #choice: EngineChoice;
   readonly #engine: Engine;
   readonly #images: Images;
   readonly #containers: Containers;
   /** By assignment: the last start that this agent knows of. */
   readonly #live = new Map<string, LiveContainer>();
+  #problem: string | undefined;
 
-  /** `findSocket`: path of the engine's; undefined if there is none. */
-  constructor(options: RuntimeOptions, findSocket: () => string | undefined) {
+  /** `sockets`: paths at which an engine may listen, in order of preference. */
+  constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
+    const { directory, agentId, secrets } = options;
+    const engine = new Engine(() => this.#choice.socket);
+    const images = new Images(engine, secrets);
+    const volumes = new ImageVolumes(engine, options);
     this.#options = options;
-    this.#findSocket = findSocket;
-    this.#engine = new Engine(findSocket);
-    this.#images = new Images(this.#engine, options.secrets);
-    this.#containers = new Containers(this.#engine, this.#images, options);
+    this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });
+    this.#engine = engine;
+    this.#images = images;
+    this.#containers = new Containers({ engine, images, volumes }, options);
   }
 
   async isInstalled(): Promise<boolean> {
-    return hasProc && this.#containers.findEngine();
+    if (!hasProc) return false;
+    try {
+      const state = await this.#choice.probe();
+      this.#problem = state.kind === 'unusable' ? state.problem : undefined;
+      if (state.kind === 'usable') await this.#containers.takeOver();
+      return state.kind === 'usable';
+    } catch (error) {
+      this.#problem = messageOf(error);
+      return false;
+    }
+  }
+
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** Brings the image to this node. Answers why that failed. */
@@ -78,7 +101,7 @@ export class ContainerRuntime implements Runtime {
     const note = (text: string): void =>
       fs.appendFileSync(this.#logFileOf(assigned), `[orion] ${text}\n`, { mode: 0o600 });
     try {
-      return await this.#images.obtain({ assigned, isWanted, note, onProgress });
+      return await this.#images.obtain({ assigned, isWanted, note, onProgress }, this.imageOf(assigned));
     } catch (error) {
       return messageOf(error);
     }
@@ -92,6 +115,7 @@ export class ContainerRuntime implements Runtime {
   async start({ assigned, ports, onExit }: StartOptions): Promise<Started> {
     const { assignmentId } = assigned;
     try {
+      this.#choice.keep(this.#engine.socket);
       const begin = (run: ContainerRun): void => writeRun(this.#options.runFileOf(assignmentId), run);
       const run = await this.#containers.run(assigned, ports, begin);
       const live = this.#watch(assigned, run);
@@ -101,6 +125,22 @@ export class ContainerRuntime implements Runtime {
     } catch (error) {
       return { kind: 'failed', message: messageOf(error) };
     }
+  }
+
+  async createMountSource(assigned: Assigned, path: string): Promise<void> {
+    createDirectory(path, await this.#containers.ownerOf(assigned));
+  }
+
+  imageOf({ assignmentId }: Assigned): ImageId | undefined {
+    return this.#containers.useOf(assignmentId)?.image;
+  }
+
+  imageVolumesOf({ assignmentId }: Assigned): readonly string[] {
+    return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
+  }
+
+  healthcheckOf({ assignmentId }: Assigned): ImageCheck | undefined {
+    return this.#containers.useOf(assignmentId)?.healthcheck;
   }
 
   async find(assigned: Assigned, handle: Handle | undefined): Promise<Found> {
@@ -130,8 +170,11 @@ export class ContainerRuntime implements Runtime {
     return live?.isOver === false;
   }
 
-  signal(assigned: Assigned, handle: Handle, signal: NodeJS.Signals): boolean {
+  signal(assigned: Assigned, handle: Handle, asked: NodeJS.Signals): boolean {
     if (!isAlive(handle)) return false;
+    const ofImage =
+      asked === 'SIGTERM' ? this.#containers.useOf(assigned.assignmentId)?.stopSignal : undefined;
+    const signal = ofImage ?? asked;
     try {
       process.kill(handle.pid, signal);
     } catch (error) {
@@ -156,7 +199,7 @@ export class ContainerRuntime implements Runtime {
     const { assignmentId } = assigned;
     const { agentId, leaseFile } = this.#options;
     const container = this.#containerOf(assigned);
-    const socket = this.#findSocket(); // The container runs on without its engine.
+    const { socket } = this.#choice; // The container runs on without its engine.
     const killer = container === undefined || socket === undefined ? [] : killerOf(socket, container);
     startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId, killer });
   }
@@ -202,6 +245,7 @@ export class ContainerRuntime implements Runtime {
 
   async runHook(hook: HookCommand, signal: AbortSignal): Promise<Answer> {
     try {
+      this.#choice.keep(this.#engine.socket);
       const { container, remove } = await this.#containers.makeCommand(hook, hook.variables);
       try {
         return await runCommandContainer(this.#engine, container, hook.logFile, signal);

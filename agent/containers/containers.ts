@@ -5,14 +5,28 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
+import { jobNameOf } from '../../src/protocol/jobs.ts';
 import { inputOf } from '../attempt.ts';
+import type { Owner } from '../mount-directories.ts';
 import { variablesOf } from '../process.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process-table.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
-import { bodyOf, hasOwnNetwork, innerPorts, labelNames, type Ulimit } from './container-body.ts';
+import {
+  bodyOf,
+  hasOwnNetwork,
+  innerPorts,
+  labelNames,
+  type Ulimit,
+  type VolumeNames,
+} from './container-body.ts';
 import { writeContainerFiles } from './container-files.ts';
-import type { ContainerRun } from './container-run.ts';
+import { type Listed, listContainers } from './container-list.ts';
+import { type ContainerRun, type ImageUse, readImageUse, writeImageUse } from './container-run.ts';
 import { type Engine, EngineError, EngineGone, isStatus } from './engine.ts';
+import { imageCheckOf, stopSignalOf } from './image-defaults.ts';
+import { idOf } from './image-pins.ts';
+import { resolveUser } from './image-user.ts';
+import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
 import type { ImageFacts, Images } from './images.ts';
 import type { ContainerState } from './live-container.ts';
 import { LogPositionFile } from './log-position.ts';
@@ -21,8 +35,6 @@ import { callWithSecrets } from './secret-call.ts';
 
 /** C4: above all that Linux gives. */
 const endedPid = 2 ** 22;
-/** How long an engine may take to say that it is there, in milliseconds. */
-const probeMs = 10_000;
 const retryMs = 1_000;
 /** How late an engine may learn of the end of a container, and how often it is asked meanwhile, in milliseconds. */
 const lateMs = 5_000;
@@ -32,41 +44,39 @@ interface Made {
   readonly Id: string;
 }
 
-interface Listed {
-  readonly Id: string;
-  readonly Labels: Readonly<Record<string, string>>;
+interface Parts {
+  readonly engine: Engine;
+  readonly images: Images;
+  readonly volumes: ImageVolumes;
+}
+
+/** What the image contributes to a container. */
+interface Base {
+  readonly facts: ImageFacts;
+  readonly volumes: VolumeNames;
 }
 
 export class Containers {
   readonly #engine: Engine;
   readonly #images: Images;
+  readonly #volumes: ImageVolumes;
   readonly #options: RuntimeOptions;
   /** Of this agent's process: commands end with it. */
   readonly #id = randomHex(8);
-  #isPodman = false;
+  #adoption: Promise<void> | undefined;
   #isPruned = false;
 
-  constructor(engine: Engine, images: Images, options: RuntimeOptions) {
+  constructor({ engine, images, volumes }: Parts, options: RuntimeOptions) {
     this.#engine = engine;
     this.#images = images;
+    this.#volumes = volumes;
     this.#options = options;
   }
 
-  /** Whether an engine answers. */
-  async findEngine(): Promise<boolean> {
-    try {
-      await this.#learnEngine();
-    } catch {
-      return false;
-    }
+  /** Takes over what earlier agents left at the engine. Throws EngineError or EngineGone. */
+  async takeOver(): Promise<void> {
+    await this.#adopt();
     if (!this.#isPruned) void this.#prune().catch(() => {}); // It is asked again.
-    return true;
-  }
-
-  async #learnEngine(): Promise<void> {
-    const answer = await this.#engine.open({ path: '/_ping', timeoutMs: probeMs });
-    answer.resume();
-    this.#isPodman = answer.headers['libpod-api-version'] !== undefined;
   }
 
   /** Makes a container and starts it. `begin` notes what the next agent has to know, before it starts. Throws why it cannot run. */
@@ -76,16 +86,19 @@ export class Containers {
     begin: (run: ContainerRun) => void,
   ): Promise<ContainerRun> {
     const { assignmentId, workload } = assigned;
-    const { image = '', mounts = [] } = workload;
-    await this.#learnEngine();
     await this.remove(this.#nameOf(assigned, assignmentId)); // C1
-    const facts = await this.#images.find(image);
-    if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
-    for (const { source } of mounts) {
-      if (!fs.existsSync(source))
-        throw new Error(`the folder ${source} of its mounts does not exist on this node`);
-    }
-    const container = await this.#make(assigned, ports, facts);
+    const base = await this.#baseOf(assigned);
+    const { facts, volumes } = base;
+    await this.#refuseSecondWriter(assigned, volumes);
+    const container = await this.#make(assigned, ports, base);
+    const stopSignal = stopSignalOf(workload, facts);
+    const healthcheck = imageCheckOf(workload, facts);
+    writeImageUse(this.#useFileOf(assignmentId), {
+      image: idOf(facts, workload.image ?? ''),
+      volumes,
+      ...(stopSignal !== undefined && { stopSignal }),
+      ...(healthcheck !== undefined && { healthcheck }),
+    });
     const run = { format: 1, boot: bootId, container, memoryKills: memoryKills() } as const;
     begin(run);
     new LogPositionFile(this.positionFileOf(assignmentId)).begin();
@@ -99,7 +112,50 @@ export class Containers {
       return started;
     } catch (error) {
       await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
-      throw explain(error, assigned, facts);
+      throw explain(error, assigned);
+    }
+  }
+
+  /** Undefined before its first container. */
+  useOf(assignmentId: string): ImageUse | undefined {
+    return readImageUse(this.#useFileOf(assignmentId));
+  }
+
+  /** The user of its program; undefined for root. Only a container shows the files of an image, so one is created for a moment. */
+  async ownerOf(assigned: Assigned): Promise<Owner | undefined> {
+    const { Id, Config } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
+    const user = assigned.workload.container?.user ?? Config?.User ?? '';
+    if (user === '') return undefined;
+    const Labels = {
+      [labelNames.agent]: this.#options.agentId,
+      [labelNames.command]: this.#id,
+      [labelNames.volumes]: 'removable',
+    };
+    const body = { Image: Id, Entrypoint: ['true'], Labels };
+    const made = await this.#engine.ask<Made>({ method: 'POST', path: '/containers/create', body });
+    try {
+      return await resolveUser(this.#engine, made.Id, user);
+    } finally {
+      await this.remove(made.Id);
+    }
+  }
+
+  async #baseOf(assigned: Assigned): Promise<Base> {
+    await this.#adopt();
+    const use = this.useOf(assigned.assignmentId);
+    const facts = await this.#images.resolve(assigned, use?.image);
+    return { facts, volumes: await this.#volumes.provide(assigned, facts, use?.volumes) };
+  }
+
+  /** The leader stops a bound replica before its successor starts, but binds none below level 3. */
+  async #refuseSecondWriter({ assignmentId }: Assigned, volumes: VolumeNames): Promise<void> {
+    const names = Object.values(volumes);
+    if (names.length === 0) return;
+    for (const { State, Labels } of await listContainers(this.#engine, this.#options.agentId)) {
+      const { [labelNames.assignment]: other = '', [labelNames.command]: command } = Labels;
+      if (State !== 'running' || command !== undefined || other === assignmentId) continue;
+      const shared = Object.values(this.useOf(other)?.volumes ?? {}).find((name) => names.includes(name));
+      if (shared !== undefined) throw new Error(`the replica ${other} still uses the volume ${shared}`);
     }
   }
 
@@ -118,10 +174,13 @@ export class Containers {
   /** The process of a container that was made; undefined if it has never run, and it cannot any more. */
   async handleOf(assigned: Assigned, container: string): Promise<Handle | undefined> {
     try {
-      const { State } = await this.#stateOf(container);
-      if (State.Status !== 'created') return await this.#identify(assigned, container);
+      const state = await this.#stateOf(container);
+      if (state.State.Status !== 'created') return await this.#identify(assigned, container);
       // Not by force: if its start is still under way, the engine refuses.
-      await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}?v=1` });
+      await this.#engine.ask({
+        method: 'DELETE',
+        path: `/containers/${container}?v=${removesVolumes(state)}`,
+      });
       return undefined;
     } catch (error) {
       return isStatus(error, 404) ? undefined : endedHandle(container);
@@ -129,7 +188,7 @@ export class Containers {
   }
 
   /** Asks the engine again while it does not answer and `isAlive` says so. */
-  async signal(container: string, signal: NodeJS.Signals, isAlive: () => boolean): Promise<void> {
+  async signal(container: string, signal: NodeJS.Signals | number, isAlive: () => boolean): Promise<void> {
     while (isAlive()) {
       try {
         await this.#engine.ask({ method: 'POST', path: `/containers/${container}/kill?signal=${signal}` });
@@ -143,8 +202,10 @@ export class Containers {
 
   /** By id or name; one that is not there is fine. */
   async remove(container: string): Promise<void> {
+    await this.#adopt();
     try {
-      await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}?force=1&v=1` });
+      const v = removesVolumes(await this.#stateOf(container));
+      await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}?force=1&v=${v}` });
     } catch (error) {
       if (!isStatus(error, 404)) throw error;
     }
@@ -157,6 +218,11 @@ export class Containers {
   removeFiles(assignmentId: string): void {
     fs.rmSync(this.#folderOf(assignmentId), { recursive: true, force: true });
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
+    fs.rmSync(this.#useFileOf(assignmentId), { force: true });
+  }
+
+  #useFileOf(assignmentId: string): string {
+    return `${this.#options.runFileOf(assignmentId)}.image`;
   }
 
   #folderOf(assignmentId: string): string {
@@ -167,11 +233,7 @@ export class Containers {
     return `orion-${service.replace('/', '-')}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
   }
 
-  async #make(
-    assigned: Assigned,
-    ports: Readonly<Record<string, number>>,
-    facts: ImageFacts,
-  ): Promise<string> {
+  async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<string> {
     const { agentId, nodeId, machine } = this.#options;
     const { workload } = assigned;
     const { urls: _urls, ...apart } = assigned;
@@ -179,7 +241,7 @@ export class Containers {
     const told = hasOwnNetwork(workload) ? apart : assigned;
     const inner = innerPorts(workload, ports);
     const variables = variablesOf({ assigned: told, ports: inner, agentId, nodeId, machine }, {});
-    return this.#create({ assigned, ports, facts, variables, place: assigned.assignmentId });
+    return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
   }
 
   /**
@@ -191,8 +253,7 @@ export class Containers {
     extra: Readonly<Record<string, string>>,
   ): Promise<{ readonly container: string; readonly remove: () => Promise<void> }> {
     const { agentId, nodeId, secrets, machine } = this.#options;
-    await this.#learnEngine();
-    const facts = (await this.#images.find(assigned.workload.image ?? '')) ?? {};
+    const base = await this.#baseOf(assigned);
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
     const asked = { ...assigned, workload: { ...assigned.workload, ports: known } };
     const own = variablesOf({ assigned: asked, ports, agentId, nodeId, machine }, {});
@@ -207,7 +268,7 @@ export class Containers {
       const container = await this.#create({
         assigned: { ...assigned, workload },
         ports: {},
-        facts,
+        base,
         variables: { ...variables, ...extra },
         place,
         command: this.#id,
@@ -224,13 +285,14 @@ export class Containers {
   async #create(options: {
     readonly assigned: Assigned;
     readonly ports: Readonly<Record<string, number>>;
-    readonly facts: ImageFacts;
+    readonly base: Base;
     readonly variables: Readonly<Record<string, string>>;
     readonly place: string;
     /** See `labelNames`. */
     readonly command?: string;
   }): Promise<string> {
-    const { assigned, ports, facts, variables, place, command } = options;
+    const { assigned, ports, base, variables, place, command } = options;
+    const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
     const { workload } = assigned;
     const files = writeContainerFiles(assigned, {
@@ -238,8 +300,22 @@ export class Containers {
       secretFolder: secrets.filesOf(place),
       workingFolder: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
-    const ulimits = this.#ulimitsOf(place);
-    const body = bodyOf({ assigned, ports, variables, agentId, ulimits, files: files.mounted, command });
+    const ulimits = await this.#ulimitsOf(place);
+    // From level 3 on, the agent runs that check itself, or another one.
+    const disablesCheck = workload.level !== undefined && (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
+    const body = bodyOf({
+      assigned,
+      image: facts.Id,
+      volumes,
+      hasAdoptedVolumes: hasAdopted(volumes),
+      disablesCheck,
+      ports,
+      variables,
+      agentId,
+      ulimits,
+      files: files.mounted,
+      command,
+    });
     const path = `/containers/create?name=${this.#nameOf(assigned, place)}`;
     const opening = secrets.writeRequest(assigned);
     if (opening === undefined) {
@@ -251,15 +327,15 @@ export class Containers {
   }
 
   /** B2 of container-body.ts. */
-  #ulimitsOf(assignmentId: string): readonly Ulimit[] {
+  async #ulimitsOf(assignmentId: string): Promise<readonly Ulimit[]> {
     const mark = markOf(this.#options.agentId, assignmentId);
     const marking = { Name: 'locks', Soft: mark, Hard: mark };
-    return this.#isPodman ? [marking, ...ownUlimits()] : [marking];
+    return (await this.#engine.isPodman()) ? [marking, ...ownUlimits()] : [marking];
   }
 
   /** See log-entries.ts. */
   async #logPathOf(container: string): Promise<string | undefined> {
-    const { LogPath = '' } = this.#isPodman ? await this.#stateOf(container) : {};
+    const { LogPath = '' } = (await this.#engine.isPodman()) ? await this.#stateOf(container) : {};
     try {
       fs.accessSync(LogPath, fs.constants.R_OK);
       return LogPath;
@@ -289,15 +365,43 @@ export class Containers {
     }
   }
 
+  /** Nothing is created or removed before this has succeeded once. */
+  #adopt(): Promise<void> {
+    this.#adoption ??= this.#recordReleased().catch((error: unknown) => {
+      this.#adoption = undefined;
+      throw error;
+    });
+    return this.#adoption;
+  }
+
+  /** Records the images and volumes of containers that a released agent created. */
+  async #recordReleased(): Promise<void> {
+    const { agentId, runFileOf, onReport } = this.#options;
+    const isAssigned = (one: Listed): boolean => fs.existsSync(runFileOf(assignmentOf(one)));
+    // If a rollout was in flight, the older container has the data.
+    const released = (await listContainers(this.#engine, agentId))
+      .filter(({ Labels }) => (Labels[labelNames.volumes] ?? Labels[labelNames.command]) === undefined)
+      .toSorted((a, b) => Number(isAssigned(b)) - Number(isAssigned(a)) || a.Created - b.Created);
+    for (const one of released) {
+      const assignmentId = assignmentOf(one);
+      const replica = one.Labels[labelNames.replica] ?? '';
+      if (jobNameOf(replica) !== undefined || this.useOf(assignmentId) !== undefined) continue;
+      const state = await this.#stateOf(one.Id);
+      const facts = (await this.#images.find(state.Image)) ?? { Id: state.Image };
+      const volumes = this.#volumes.adopt(replica, state);
+      if (!isAssigned(one)) continue;
+      writeImageUse(this.#useFileOf(assignmentId), {
+        image: idOf(facts, state.Config?.Image ?? ''),
+        volumes,
+      });
+      onReport(assignmentId);
+    }
+  }
+
   /** C5. */
   async #prune(): Promise<void> {
     const { agentId, runFileOf } = this.#options;
-    const filters = encodeURIComponent(JSON.stringify({ label: [`${labelNames.agent}=${agentId}`] }));
-    const all = await this.#engine.ask<readonly Listed[]>({
-      path: `/containers/json?all=1&filters=${filters}`,
-    });
-    for (const { Id, Labels } of all) {
-      if (Labels[labelNames.agent] !== agentId) continue;
+    for (const { Id, Labels } of await listContainers(this.#engine, agentId)) {
       const { [labelNames.command]: command, [labelNames.assignment]: assignmentId = '' } = Labels;
       const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
       if (!isNeeded) await this.remove(Id);
@@ -305,6 +409,8 @@ export class Containers {
     this.#isPruned = true;
   }
 }
+
+const assignmentOf = ({ Labels }: Listed): string => Labels[labelNames.assignment] ?? '';
 
 /** C4. */
 const endedHandle = (container: string): Handle => ({ pid: endedPid, startTime: container, bootId });
@@ -325,19 +431,23 @@ function ownUlimits(): readonly Ulimit[] {
   ];
 }
 
-/** From the words of an engine that cannot start a container to the program that is missing. */
-function explain(error: unknown, { workload }: Assigned, { Config }: ImageFacts): unknown {
+/** Podman would delete an adopted volume, although it is mounted by its name: to Podman it is still anonymous. */
+const removesVolumes = ({ Config }: ContainerState): boolean =>
+  Config?.Labels?.[labelNames.volumes] === 'removable';
+
+/** Names the program if the OCI runtime could not execute it, and always quotes the engine. */
+function explain(error: unknown, { workload }: Assigned): unknown {
   if (!(error instanceof EngineError)) return error;
-  const { command, args, image } = workload;
-  const [program] = command ?? [
-    ...(Config?.Entrypoint ?? []),
-    ...(args.length > 0 ? args : (Config?.Cmd ?? [])),
-  ];
-  if (/not found|no such file|command that was not found/i.test(error.message) && program !== undefined) {
-    return new Error(`the program ${program} was not found in the image ${image}`);
-  }
-  if (/permission denied/i.test(error.message) && /exec/.test(error.message)) {
-    return new Error(`the program ${program} may not be executed in the image ${image}`);
-  }
-  return new Error(`the container engine cannot start it: ${error.message}`);
+  const { message } = error;
+  // As runc and crun say it.
+  const [, ofRunc, ofCrun] =
+    /exec: "([^"]+)": (?:executable file not found|stat .*: no such file)|executable file `([^`]+)` not found/.exec(
+      message,
+    ) ?? [];
+  const program = ofRunc ?? ofCrun;
+  return new Error(
+    program === undefined
+      ? `the container engine cannot start it: ${message}`
+      : `the program ${program} was not found in the image ${workload.image} (${message})`,
+  );
 }

@@ -41,6 +41,7 @@ const answerMs = 60_000;
 
 export class Engine {
   readonly #find: () => string | undefined;
+  #kind: { readonly socket: string; readonly isPodman: boolean } | undefined;
 
   /** `find`: path of its socket. An engine may be installed while the agent runs. */
   constructor(find: () => string | undefined) {
@@ -52,6 +53,16 @@ export class Engine {
     const path = this.#find();
     if (path === undefined) throw new EngineGone('there is no container engine on this node');
     return path;
+  }
+
+  /** Asks once for each socket. Throws EngineError or EngineGone. */
+  async isPodman(): Promise<boolean> {
+    const { socket } = this;
+    if (this.#kind?.socket !== socket) {
+      const { headers } = (await this.open({ path: '/_ping' })).resume();
+      this.#kind = { socket, isPodman: headers['libpod-api-version'] !== undefined };
+    }
+    return this.#kind.isPodman;
   }
 
   /** The answer, as JSON. Throws EngineError or EngineGone. */
@@ -115,7 +126,9 @@ export class Engine {
       sent.once('error', (error) => {
         clearTimeout(timer);
         reject(
-          new EngineGone(`the container engine at ${socketPath} cannot be reached: ${messageOf(error)}`),
+          new EngineGone(`the container engine at ${socketPath} cannot be reached: ${messageOf(error)}`, {
+            cause: error,
+          }),
         );
       });
       sent.once('upgrade', (_response, socket, head) => {

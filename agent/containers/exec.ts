@@ -7,7 +7,7 @@ import { outputBytesMax } from '../program.ts';
 import type { TerminalSize } from '../../src/protocol/tunnel.ts';
 import { writeTo } from '../../src/tunnels/frame-socket.ts';
 import type { Attached, AttachOptions, BesideEnd } from '../runtime.ts';
-import type { Engine } from './engine.ts';
+import { type Engine, EngineGone } from './engine.ts';
 import { Frames } from './frames.ts';
 
 /** Between two questions to the engine, in milliseconds. */
@@ -58,7 +58,12 @@ export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => 
     const code = await exitCodeOf(engine, id);
     return { words: `exited with code ${code}`, hasSucceeded: code === 0, output };
   };
-  void run().then(settle, (error: unknown) => settle(failed(`could not be started: ${messageOf(error)}`)));
+  void run().then(settle, (error: unknown) =>
+    settle({
+      ...failed(`could not be started: ${messageOf(error)}`),
+      ...(error instanceof EngineGone && { isInconclusive: true }),
+    }),
+  );
   return () => {
     isOver = true;
     kill();

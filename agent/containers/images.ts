@@ -5,18 +5,35 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { mebibytes } from '../../src/protocol/quantity.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
+import { type ImageId, imageText, type ReplicaPin } from '../../src/protocol/image-pin.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import { type Engine, EngineGone, isStatus } from './engine.ts';
 import { parseImageName } from './image-name.ts';
+import { isNative, pinOf } from './image-pins.ts';
 import { callWithSecrets } from './secret-call.ts';
 
 /** What the engine says of an image. */
 export interface ImageFacts {
+  readonly Id: string;
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Architecture?: string;
   readonly Config?: {
     readonly WorkingDir?: string;
-    readonly Entrypoint?: readonly string[] | null;
-    readonly Cmd?: readonly string[] | null;
+    readonly User?: string;
+    readonly Volumes?: Readonly<Record<string, unknown>> | null;
+    readonly StopSignal?: string;
+    readonly Shell?: readonly string[] | null;
+    readonly Healthcheck?: Healthcheck | null;
   } | null;
+}
+
+/** Durations are in nanoseconds. */
+interface Healthcheck {
+  readonly Test?: readonly string[] | null;
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly Retries?: number;
 }
 
 /** A replica that waits for its image. */
@@ -46,6 +63,9 @@ interface Progress {
 /** Between two looks whether somebody still waits, in milliseconds. */
 const wantedMs = 200;
 
+/** How `explain` begins if a registry has responded that it does not serve an image. */
+const notServed = /^(there is no image|the registry does not give out)/;
+
 export class Images {
   readonly #engine: Engine;
   readonly #secrets: SecretOpening;
@@ -66,14 +86,64 @@ export class Images {
     }
   }
 
-  /** Brings the image of a replica to this node, as its `pull` says. Answers why that failed, in a sentence. */
-  async obtain(replica: Waiting): Promise<string | undefined> {
-    const { image = '', container } = replica.assigned.workload;
+  /** The image that `obtain` brought to this node. `last`: see `pinOf`. Throws if it is not there. */
+  async resolve(assigned: Assigned, last: ImageId | undefined): Promise<ImageFacts> {
+    const { image = '' } = assigned.workload;
+    const pin = pinOf(assigned, last);
+    const pinned = pin && (await this.#findPinned(pin));
+    if (pinned === undefined && pin?.hasRunHere === true) throw new Error(pinnedIsGone(assigned, pin));
+    const facts = pinned ?? (await this.find(image));
+    if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
+    if (!(await this.#engine.isPodman())) return facts;
+    // Podman 4 has the health check only in its own API.
+    const { Healthcheck = null } = await this.#engine.ask<{ readonly Healthcheck?: Healthcheck }>({
+      path: `/v4.0.0/libpod/images/${facts.Id}/json`,
+    });
+    return { ...facts, Config: { Healthcheck, ...facts.Config } };
+  }
+
+  /** Brings the image of a replica to this node. `last`: see `pinOf`. Returns why that failed. */
+  async obtain(replica: Waiting, last: ImageId | undefined): Promise<string | undefined> {
+    const pin = pinOf(replica.assigned, last);
+    return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin);
+  }
+
+  async #findPinned({ id, digests }: ImageId): Promise<ImageFacts | undefined> {
+    const exact = await this.find(id);
+    if (exact !== undefined) return exact;
+    const found = await Promise.all(digests.map((digest) => this.find(digest)));
+    return found.find((facts) => facts !== undefined && isNative(facts));
+  }
+
+  async #obtainPinned(replica: Waiting, pin: ReplicaPin): Promise<string | undefined> {
+    const { assigned } = replica;
+    if ((await this.#findPinned(pin)) !== undefined) return undefined;
+    const failures: string[] = [];
+    for (const digest of assigned.workload.container?.pull === 'never' ? [] : pin.digests) {
+      const failure = await this.#join(replica, digest);
+      if (!replica.isWanted()) return failure;
+      if ((await this.#findPinned(pin)) !== undefined) return undefined;
+      failures.push(failure ?? `the image ${digest} is for another architecture`);
+    }
+    // No registry has the pinned image, so it is a local build, and each node has its own. A registry that is down proves nothing.
+    const isLocal = failures.every((failure) => notServed.test(failure));
+    if (pin.hasRunHere === true || !isLocal) return pinnedIsGone(assigned, pin, failures[0]);
+    const { image = '' } = assigned.workload;
+    if (failures.length > 0 && (await this.find(image)) === undefined) {
+      return pinnedIsGone(assigned, pin, failures[0]);
+    }
+    replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
+    return this.#obtainTag(replica);
+  }
+
+  async #obtainTag(replica: Waiting): Promise<string | undefined> {
+    const { workload, pullsImage } = replica.assigned;
+    const { image = '', container } = workload;
     const isHere = (await this.find(image)) !== undefined;
     if (container?.pull === 'never') {
       return isHere ? undefined : `this node does not have the image ${image}, and container.pull is never`;
     }
-    if (isHere && container?.pull !== 'always') return undefined;
+    if (isHere && container?.pull !== 'always' && pullsImage !== true) return undefined;
     const failure = await this.#join(replica, image);
     if (failure === undefined || !isHere || !replica.isWanted()) return failure;
     replica.note(`${failure}; it starts with the one that this node has`);
@@ -186,19 +256,29 @@ async function followPull(
   return failure;
 }
 
+function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
+  const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;
+  const hint = `restore it, or run the tag's current version with \`orion restart ${service} --pull\``;
+  return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
+}
+
 /** From the words of engines and registries to the remedy. */
 function explain(message: string, { workload }: Assigned, image: string): string {
   const credentials = workload.container?.credentials;
   const is = (pattern: RegExp): boolean => pattern.test(message);
   if (is(/no space left|disk quota/i)) {
-    return `there is no room on this node for the image ${image}: remove what is not needed, as with \`docker image prune\``;
+    return `there is no room on this node for the image ${image}: remove what is not needed, as with \`docker image prune\` (${message})`;
   }
   if (is(/unauthorized|authentication required|access to the resource is denied|denied:|forbidden/i)) {
     return credentials === undefined
-      ? `the registry does not give out the image ${image}: check its name, or name a secret with USER:PASSWORD in container.credentials`
+      ? `the registry does not give out the image ${image}: check its name, or name a secret with USER:PASSWORD in container.credentials (${message})`
       : `the registry refuses the secret ${credentials} for the image ${image}: ${message}`;
   }
-  if (is(/manifest unknown|not found|name unknown|no such image|does not exist/i)) {
+  if (
+    is(
+      /manifest unknown|manifest .*not found|: not found$|name unknown|no such image|repository .*(does not exist|not found)/i,
+    )
+  ) {
     return `there is no image ${image}: check its name and its tag (${message})`;
   }
   return `the image ${image} cannot be fetched: ${message}`;

@@ -20,6 +20,14 @@ const dyingMs = 2_000;
 /** What the engine says of a container. */
 export interface ContainerState {
   readonly LogPath?: string;
+  /** Its id. */
+  readonly Image: string;
+  readonly Config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> | null };
+  readonly Mounts?: readonly {
+    readonly Type: string;
+    readonly Name?: string;
+    readonly Destination: string;
+  }[];
   readonly State: {
     readonly Status: string;
     readonly Running: boolean;

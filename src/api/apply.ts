@@ -10,6 +10,7 @@ import type { ArchiveName } from '../protocol/archives.ts';
 import type { CommandBody, CommandResult, Origin } from '../protocol/command.ts';
 import { programsIn } from '../protocol/jobs.ts';
 import { mistakesIn, mistakeText } from '../protocol/manifest-mistakes.ts';
+import { withoutStopMarks } from '../protocol/stop-signal.ts';
 import type { Bodies } from './bodies.ts';
 import { restrictedRoleOf } from './callers.ts';
 import { type ApiContext, accepted, sendJson } from './context.ts';
@@ -26,7 +27,8 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     const prune = flag(query, 'prune');
     const preconditions = preconditionsOf(request, { match: true, create: true });
     const body = bodyTextOf(request);
-    const manifests = await context.bodies.manifests(body);
+    const parsed = await context.bodies.manifests(body);
+    const manifests = context.controlPlane.view.level < 3 ? parsed.map(withoutStopMarks) : parsed;
     const command: ApplyCommand = { kind: 'manifest.apply', manifests, prune, ...preconditions };
     if (dryRun)
       return sendJson(reply, 200, await tried(context, command, body, restrictedRoleOf(request.raw)));

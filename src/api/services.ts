@@ -50,7 +50,27 @@ function revisionRoutes(app: FastifyInstance, context: ApiContext): void {
     );
   });
 
-  for (const action of ['restart', 'stop', 'start'] as const) {
+  app.post<{ Params: { name: string } }>('/api/services/:name/restart', async (request, reply) => {
+    queryOf(request, []);
+    const { name } = request.params;
+    const { pull = false } = await bodies.fields(optionalBodyOf(request), {
+      required: [],
+      optional: ['pull'],
+    });
+    if (typeof pull !== 'boolean') throw invalid([{ path: 'pull', message: 'true or false' }]);
+    const preconditions = preconditionsOf(request, { match: true, create: false });
+    return sendWritten(
+      reply,
+      await submit(context, request, {
+        kind: 'service.restart',
+        name,
+        ...(pull && { pull }),
+        ...preconditions,
+      }),
+    );
+  });
+
+  for (const action of ['stop', 'start'] as const) {
     app.post<{ Params: { name: string } }>(`/api/services/:name/${action}`, async (request, reply) => {
       queryOf(request, []);
       const { name } = request.params;
@@ -91,9 +111,12 @@ function revisionView(row: RevisionRow): RevisionView {
     serviceUid: _uid,
     index: _index,
     isFailureTold: _isTold,
+    pullsImage: _pulls,
+    overridesImageSignal: _overrides,
+    image,
     ...view
   } = row;
-  return view;
+  return image === undefined ? view : { ...view, image: { id: image.id, digests: image.digests } };
 }
 
 function revisionOf(value: unknown): { readonly revision?: number } {

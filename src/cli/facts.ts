@@ -22,6 +22,7 @@ import { servicePorts } from '../protocol/published-ports.ts';
 import { messageOfReplica, shownState } from '../protocol/replica.ts';
 import type { ServiceOf } from '../protocol/route-state.ts';
 import { runtimesText, runtimeText } from '../protocol/runtime-versions.ts';
+import { usesImageSignal } from '../protocol/stop-signal.ts';
 import { everyNodeText, limitsText, requestsOf } from '../protocol/service-text.ts';
 import type { Tone } from './colour.ts';
 import { renderLabels, renderPorts, toneOf, toneOfReason } from './columns.ts';
@@ -163,6 +164,7 @@ function workloadFacts(spec: Workload): readonly Fact[] {
   const { cpu, memory, limits } = spec.resources;
   return [
     { title: 'Runtime', value: runtimeText(spec) },
+    { title: 'Image', value: spec.image ?? '' },
     { title: 'Command', value: command.map(quoted).join(' ') },
     { title: 'Path', value: spec.path },
     { title: 'Ports', value: ports.join(', ') },
@@ -175,7 +177,10 @@ function workloadFacts(spec: Workload): readonly Fact[] {
     { title: 'Reserves', value: cpu + memory === 0 ? '' : `cpu ${cpu}, memory ${bytesOf(memory)}` },
     { title: 'Limits', value: limitsText(limits) },
     { title: 'Restart', value: spec.restart },
-    { title: 'Stop', value: `${spec.stop.signal}, SIGKILL after ${spec.stop.graceSeconds}s` },
+    {
+      title: 'Stop',
+      value: `${usesImageSignal(spec) ? "the image's signal or " : ''}${spec.stop.signal}, SIGKILL after ${spec.stop.graceSeconds}s`,
+    },
   ];
 }
 
@@ -198,6 +203,7 @@ function nodeFacts(node: Node): readonly Fact[] {
     { title: 'Address', value: status.address },
     { title: 'Name server', value: status.proxy?.dns ?? '' },
     { title: 'Runtimes', value: runtimesText(status) },
+    { title: 'Engine', value: status.engineProblem ?? '', tone: 'bad' },
     { title: 'Processor', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },
     { title: 'Disks', value: disksText(status.disks) },
@@ -222,6 +228,7 @@ function assignmentFacts(assignment: Assignment): readonly Fact[] {
     { title: 'Restarts', value: String(status.restarts) },
     { title: 'Exit code', value: String(status.exitCode ?? '') },
     ...workloadFacts(spec.workload),
+    { title: 'Image version', value: status.image?.digests[0] ?? status.image?.id ?? '' },
     ...healthFacts(spec.health),
   ];
 }

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Option } from 'clipanion';
 import type { RevisionView } from '../protocol/api.ts';
+import { imageText } from '../protocol/image-pin.ts';
 import type { Tone } from './colour.ts';
 import { OutputCommand } from './orion-command.ts';
 import { type Column, renderTable } from './table.ts';
@@ -14,7 +15,7 @@ export class RolloutHistoryCommand extends OutputCommand {
     category: 'Services',
     description: 'List the last revisions of a service, newest first.',
     details:
-      'CHANGED names the fields that differ from the previous revision. `-o yaml` shows complete specs.',
+      'CHANGED names the fields that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs.',
     examples: [['What happened to hello', '$0 rollout history hello']] as [string, string][],
   };
 
@@ -32,6 +33,11 @@ export class RolloutHistoryCommand extends OutputCommand {
 
 const tones: Readonly<Partial<Record<RevisionView['result'], Tone>>> = { complete: 'good', failed: 'bad' };
 
+const imageColumn: Column<RevisionView> = {
+  title: 'IMAGE',
+  cell: ({ image }) => (image === undefined ? '' : imageText(image)),
+};
+
 function columns(items: readonly RevisionView[], nowMs: number): readonly Column<RevisionView>[] {
   const before = new Map(items.map((one, index) => [one, items[index + 1]]));
   return [
@@ -39,6 +45,7 @@ function columns(items: readonly RevisionView[], nowMs: number): readonly Column
     { title: 'RESULT', cell: (one) => one.result, tone: (one) => tones[one.result] },
     { title: 'AGE', cell: (one) => ageOf(one.time, nowMs), leaves: 1 },
     { title: 'BY', cell: (one) => one.actor, leaves: 2 },
+    ...(items.some(({ image }) => image !== undefined) ? [imageColumn] : []),
     { title: 'CHANGED', cell: (one) => changedKeys(one, before.get(one)), isCut: true },
   ];
 }

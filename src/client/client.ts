@@ -236,9 +236,9 @@ export class OrionClient {
     return this.#json({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
   }
 
-  /** Starts every replica anew, as a new revision with the same spec. */
-  async restart(name: string, options: WriteOptions = {}): Promise<Service> {
-    return this.#postService(name, 'restart', {}, options);
+  /** Starts every replica anew, as a new revision with the same spec. `pull`: pull the tag again instead of running the pinned image. */
+  async restart(name: string, options: WriteOptions & { readonly pull?: boolean } = {}): Promise<Service> {
+    return this.#postService(name, 'restart', options.pull === true ? { pull: true } : {}, options);
   }
 
   /** Ends every replica; `replicas` stays as it is, until the service is started. */

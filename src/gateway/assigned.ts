@@ -37,7 +37,7 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
   if (now !== undefined) {
     const isSame = old !== undefined && desiredOf(old) === desiredOf(now) && old.spec.held === now.spec.held;
     const isChecked = old?.spec.health === now.spec.health && old?.spec.onIsolation === now.spec.onIsolation;
-    if (isSame && isChecked) return undefined;
+    if (isSame && isChecked && old.spec.pin === now.spec.pin) return undefined;
     return { type: 'put', assignment: assigned(now) };
   }
   return old === undefined ? undefined : { type: 'delete', assignmentId: old.metadata.name };
@@ -53,6 +53,7 @@ function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
   const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
     spec;
+  const { pin, pullsImage } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -65,6 +66,8 @@ function assigned(assignment: Assignment): Assigned {
     ...(fence !== undefined && { fence }),
     ...(hooks !== undefined && { hooks }),
     ...(gpus !== undefined && { gpus }),
+    ...(pin !== undefined && { pin }),
+    ...(pullsImage !== undefined && { pullsImage }),
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
   };

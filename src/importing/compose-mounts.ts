@@ -36,7 +36,9 @@ export function setMounts({ draft, service, folder }: Mounting, project: Compose
   }
   const mounts = volumes.flatMap(({ source, target, readOnly }) => {
     if (source === undefined) {
-      draft.say(`Its files in ${target} go with the container: add a mount to keep them.`);
+      draft.say(
+        `Its files in ${target} go with the container, unless the image has a VOLUME there: add a mount to keep them.`,
+      );
       return [];
     }
     const place = isNamed(source) ? placeOf(project, source) : pathFrom(home, source);

@@ -114,9 +114,11 @@ function setStop(draft: ServiceDraft, value: Raw): void {
 
 function setContainer(draft: ServiceDraft, value: Raw): void {
   const { user, working_dir: folder, pull_policy: pull } = value;
+  const { disable, test } = mapOf(value['healthcheck']);
   const options = withoutAbsent({
     pull: pull === 'always' || pull === 'never' ? pull : undefined,
     user: wordOf(user) || undefined,
+    healthcheck: disable === true || String(test) === 'NONE' ? false : undefined,
   });
   if (Object.keys(options).length > 0) draft.set('container', options);
   if (typeof folder === 'string' && folder.startsWith('/')) draft.set('path', folder);

@@ -125,6 +125,15 @@ export const sourceRecordSchema = z.strictObject({
   isSynced: z.boolean(),
 });
 
+/** The container engine that this agent keeps to (agent/containers/engine-choice.ts). */
+export const engineRecordSchema = z.strictObject({ format: z.literal(1), socket: z.string() });
+
+/** The engine's volumes of one replica, by their path in its container (agent/containers/image-volumes.ts). */
+export const keptVolumesSchema = z.strictObject({
+  format: z.literal(1),
+  volumes: z.record(z.string(), z.string()),
+});
+
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 export type AgentIdentity = z.infer<typeof agentIdentitySchema>;
 export type Desired = z.infer<typeof desiredSchema>;

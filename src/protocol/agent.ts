@@ -9,6 +9,7 @@ import { z } from 'zod';
 import { replicaDataSchema } from './data-schema.ts';
 import { healthSchema } from './health.ts';
 import { hookEndSchema, hookRunSchema, hooksSchema } from './hooks.ts';
+import { replicaPinSchema } from './image-pin.ts';
 import { logSelectionSchema } from './log-selection.ts';
 import { newMachineSchema, nonceSchema } from './machines.ts';
 import { gpuUsageSchema, machineFactsSchema } from './machine-facts.ts';
@@ -159,6 +160,9 @@ export const assignedSchema = z.strictObject({
   urls: z.record(z.string(), z.string()).optional(),
   /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
+  /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
+  pin: replicaPinSchema.optional(),
+  pullsImage: z.literal(true).optional(),
   /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
   held: z.literal(true).optional(),
 });

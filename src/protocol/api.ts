@@ -2,6 +2,7 @@
 // write it, and the client, which reads it. Fields may be added; none changes its meaning.
 // Types are inferred from schemas, which `GET /api/openapi.json` shows as they are.
 
+import { imageIdSchema } from './image-pin.ts';
 import { z } from 'zod';
 import type { Origin } from './command.ts';
 import { objectDiff, plannedReplica } from './dry-run.ts';
@@ -86,6 +87,7 @@ const revisionSchema = z.strictObject({
     .min(1)
     .exactOptional()
     .describe('the revision that first asked for this workload, where this one runs it again'),
+  image: imageIdSchema.exactOptional().describe('the image that its replicas run, once one has started'),
   message: z.string().exactOptional().describe('how it failed, with the last lines of a replica'),
   reverts: z
     .int()

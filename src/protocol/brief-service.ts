@@ -13,7 +13,8 @@ export function briefService(service: Raw): Raw {
     command: _command,
     ...defaults
   } = manifestServiceSchema.parse(least);
-  return brief(service, defaults);
+  const signal = service['image'] === undefined ? 'SIGTERM' : undefined; // stop-signal.ts
+  return brief(service, { ...defaults, stop: { ...defaults.stop, signal } });
 }
 
 function brief(value: Raw, defaults: Raw): Raw {

@@ -31,6 +31,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
  * `jobs`: it runs attempts of jobs, and keeps their logs.
  * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
+ * `images`: it reports the images of replicas, runs pinned ones, and uses their stop signals and health checks.
  * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
  */
 const capabilities = [
@@ -51,6 +52,7 @@ const capabilities = [
   'logQueries',
   'jobs',
   'data',
+  'images',
   'holding',
 ] as const;
 

@@ -138,7 +138,7 @@ export type CommandBody =
       readonly revision?: number | undefined;
     } & Preconditions)
   /** A new revision with the same spec: every replica is replaced. */
-  | ({ readonly kind: 'service.restart'; readonly name: string } & Preconditions)
+  | ({ readonly kind: 'service.restart'; readonly name: string; readonly pull?: true } & Preconditions)
   /** Its replicas end, and their number stays as it is; or they run again. Nothing changes if it is so already. */
   | ({ readonly kind: 'service.stop'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'service.start'; readonly name: string } & Preconditions)

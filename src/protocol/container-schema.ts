@@ -27,6 +27,10 @@ export const containerSchema = z.strictObject({
     .string()
     .optional()
     .describe('User, or user:group, that the program runs as. Absent: that of the image.'),
+  healthcheck: z
+    .literal(false)
+    .optional()
+    .describe("false: ignore the image's HEALTHCHECK. Absent: it applies unless `health` has a check."),
 });
 
 export const mountRulesSchema = z.strictObject({

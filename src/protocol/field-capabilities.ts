@@ -17,6 +17,8 @@ const fieldCapabilities = {
   hooks: 'hooks',
   secrets: 'secrets',
   knownData: 'data',
+  pin: 'images',
+  pullsImage: 'images',
 } as const satisfies Partial<Record<keyof ServiceSpec | keyof Assigned, Capability>>;
 
 /** Fields of a workload without which a replica would be another program: agents that do not know them are told nothing of it. */

@@ -41,7 +41,7 @@ export interface FitFilter {
   /** What it compared, whether it passed or not: `needs 2, has 0.5`. */
   detail(service: Asking, node: Node, room: Room): string;
   /** What a person can do where it fails. */
-  remedy?(service: Asking): string;
+  remedy?(service: Asking, node: Node): string;
 }
 
 const isReady: FitFilter = {
@@ -66,14 +66,18 @@ const hasRuntime: FitFilter = {
     status.runtimes.includes(spec.runtime) && hasVersion(status.runtimeVersions ?? [], spec),
   explain: (count, { spec }) => `${count} node(s) lack the runtime ${runtimeText(spec)}`,
   detail: ({ spec }, { status }) => {
-    const { runtimes, runtimeVersions = [] } = status;
+    const { runtimes, runtimeVersions = [], engineProblem } = status;
+    if (spec.runtime === 'container' && engineProblem !== undefined) return 'cannot use its container engine';
     const versions = runtimeVersions
       .filter(({ name }) => name === spec.runtime)
       .map(({ version }) => version);
     const known = spec.runtimeVersion === undefined || versions.length === 0 ? runtimes : versions;
     return `needs ${runtimeText(spec)}, has ${known.join(' ') || 'none'}`;
   },
-  remedy: ({ spec }) => `to install ${runtimeText(spec)} on a node, ${installText(spec)}`,
+  remedy: ({ spec }, { metadata, status }) =>
+    spec.runtime === 'container' && status.engineProblem !== undefined
+      ? `on ${metadata.name}, ${status.engineProblem}`
+      : `to install ${runtimeText(spec)} on a node, ${installText(spec)}`,
 };
 const hasCapableAgent: FitFilter = {
   name: 'agent',
@@ -249,7 +253,7 @@ export function judgeFit(service: Asking, node: Node, room: Room): readonly FitV
   const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
   return asked.map((filter) => {
     const passed = filter.check(service, node, room);
-    const remedy = passed ? undefined : filter.remedy?.(service);
+    const remedy = passed ? undefined : filter.remedy?.(service, node);
     const verdict = { filter: filter.name, passed, detail: filter.detail(service, node, room) };
     return remedy === undefined ? verdict : Object.assign(verdict, { remedy });
   });

@@ -110,7 +110,12 @@ const taken = {
   UndoBody: z.strictObject({
     revision: z.int().min(1).optional().describe('one that is kept; absent: the one before what runs'),
   }),
-  RestartBody: z.strictObject({}),
+  RestartBody: z.strictObject({
+    pull: z
+      .boolean()
+      .optional()
+      .describe('Pull the tag of its image again, instead of running the pinned image.'),
+  }),
   StopBody: z.strictObject({}),
   StartBody: z.strictObject({}),
   CordonBody: z.strictObject({}),

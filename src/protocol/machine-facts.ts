@@ -33,6 +33,8 @@ export const runtimeVersionSchema = z.strictObject({
   version: z.string().max(64).describe('As the runtime says it.'),
 });
 
+export const engineProblemCharsMax = 1_024;
+
 export const machineFactsSchema = z.strictObject({
   arch: z.string().max(32).describe('Of its processor, as x64 or arm64.'),
   gpus: z.array(gpuSchema).max(64),
@@ -41,6 +43,7 @@ export const machineFactsSchema = z.strictObject({
     .array(runtimeVersionSchema)
     .max(64)
     .describe('Each version of each runtime; the version that is taken when none is asked for comes first.'),
+  engineProblem: z.string().max(engineProblemCharsMax).optional(),
 });
 
 export type Gpu = z.infer<typeof gpuSchema>;

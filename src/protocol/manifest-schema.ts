@@ -228,7 +228,9 @@ export const manifestServiceSchema = z.strictObject({
     stored.stop,
     z
       .strictObject({
-        signal: stored.stop.shape.signal.default('SIGTERM'),
+        signal: stored.stop.shape.signal
+          .optional()
+          .describe("How a replica is asked to stop. Absent: its image's STOPSIGNAL, or SIGTERM."),
         graceSeconds: stored.stop.shape.graceSeconds.default(10),
       })
       .prefault({}),

@@ -33,6 +33,7 @@ import { storedPorts, writtenPorts } from './published-ports.ts';
 import { rolloutDefaults } from './rollout-policy.ts';
 import { scaleDefaults } from './scaling.ts';
 import { storedFields, writtenFields } from './secret-references.ts';
+import { storedStop, writtenStop } from './stop-signal.ts';
 import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
 /** Leaves room for the command around it. */
@@ -199,6 +200,7 @@ export function askedIn(spec: ServiceSpec): object {
   const { replicas, env, files, secrets, ports, publish, stopped: _stopped, ...rest } = spec;
   const fields = {
     ...rest,
+    stop: writtenStop(spec),
     ports: writtenPorts({ ports, publish }),
     ...writtenFields({ env, files, secrets }),
   };
@@ -207,7 +209,7 @@ export function askedIn(spec: ServiceSpec): object {
 
 /** The same for a job. */
 export function askedInJob({ env, files, secrets, ...rest }: ManifestJob['spec']): object {
-  return { ...rest, ...writtenFields({ env, files, secrets }) };
+  return { ...rest, stop: writtenStop(rest), ...writtenFields({ env, files, secrets }) };
 }
 
 function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {
@@ -241,6 +243,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     replicas,
     hooks,
     mounts = [],
+    stop,
     envFile: _,
     ...rest
   } = service;
@@ -251,6 +254,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...rest,
       ...(entry === undefined ? {} : { entry }),
       ...(command === undefined ? {} : { command }),
+      stop: storedStop(stop, rest.image),
       ...storedPorts(ports),
       ...storedFields({
         env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, String(value)])),

@@ -7,6 +7,7 @@ import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
 import { containerSchema, mountSchema } from './container-schema.ts';
 import { hookRunSchema, hooksSchema } from './hooks.ts';
+import { imageIdSchema, replicaPinSchema } from './image-pin.ts';
 import {
   jobShape,
   jobStatusSchema,
@@ -119,6 +120,12 @@ const workloadShape = {
   stop: z
     .strictObject({
       signal: signalSchema.describe('How a replica is asked to stop.'),
+      overridesImage: z
+        .literal(true)
+        .optional()
+        .describe(
+          "The manifest of a container names SIGTERM. Absent: SIGTERM stands for the image's STOPSIGNAL.",
+        ),
       graceSeconds: z.int().min(0).max(3_600).describe('After which it is killed.'),
     })
     .describe('How a replica is stopped.'),
@@ -350,6 +357,10 @@ const nodeSchema = z.strictObject({
         .describe('What it has, as its agent found it.'),
       allocated: resourcesSchema.describe('What the replicas placed on it reserve.'),
       runtimes: z.array(runtimeSchema).describe('What it can run.'),
+      engineProblem: z
+        .string()
+        .optional()
+        .describe('Why its agent cannot use the container engine that is installed.'),
       runtimeVersions: z
         .array(runtimeVersionSchema)
         .optional()
@@ -416,6 +427,7 @@ export const replicaReportShape = {
     .enum(['progressing', 'done'])
     .optional()
     .describe('progressing: its download, pull or build advances; done: it is held, and ready to start.'),
+  image: imageIdSchema.optional().describe('The image of its container.'),
   data: replicaDataSchema
     .optional()
     .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),
@@ -467,6 +479,8 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its agent prepares it, but starts it only after the replica that it replaces has ended.'),
       unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
+      pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
+      pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),

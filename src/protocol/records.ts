@@ -1,6 +1,7 @@
 // Records: replicated data beside the objects, such as operations and revisions. They are hashed, backed up and sent to other peers
 // like objects, but have no metadata and do not appear in watches.
 
+import type { RevisionPin } from './image-pin.ts';
 import type { ErrorCode } from '../lib/errors.ts';
 import type { ObjectChange } from './command.ts';
 import type { Metadata, OrionObject, ServiceSpec } from './objects.ts';
@@ -71,6 +72,12 @@ export interface RevisionRow {
   readonly isFailureTold?: true;
   /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. From level 3 on. */
   readonly level?: number;
+  /** The image that its replicas have reported. From level 3 on. */
+  readonly image?: RevisionPin;
+  /** Its first replicas pull the tag: `orion restart --pull`. From level 3 on. */
+  readonly pullsImage?: true;
+  /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. From level 3 on. */
+  readonly overridesImageSignal?: true;
 }
 
 /** The active level (level.ts), from 2 on. */

@@ -54,7 +54,7 @@ export function installText({ runtime, runtimeVersion }: Asked): string {
     case 'deno':
       return `run \`npm install --global ${runtime}${runtimeVersion === undefined ? '' : `@${runtimeVersion}`}\``;
     case 'container':
-      return 'install Docker or Podman, and let the user of its agent use it';
+      return 'install Docker or Podman';
     default: // It is part of agents, perhaps only of later ones.
       return 'upgrade its agent';
   }

@@ -35,6 +35,9 @@ const runtimesLevel = 2;
 /** Of `spec.routes` and `spec.jobs`. */
 const listsLevel = 2;
 
+/** Of `orion restart --pull`. */
+const pullLevel = 3;
+
 const placementLevels = { where: 2, spreadBy: 2, plugin: 2, apart: 2, gpus: 2 } as const satisfies Partial<
   Record<keyof Placement, number>
 >;
@@ -51,21 +54,27 @@ const levelIn = (part: object, levels: Readonly<Record<string, number>>): number
     ...Object.entries(levels).map(([field, level]) => (Object.hasOwn(part, field) ? level : firstLevel)),
   );
 
-const mountsLevel = ({ mounts = [] }: Pick<ServiceSpec, 'mounts'>): number =>
-  mounts.reduce((level, mount) => Math.max(level, levelIn(mount, mountLevels)), firstLevel);
+const containerLevels = { healthcheck: 3 } as const;
+
+const containerLevel = ({ mounts = [], container = {} }: Pick<ServiceSpec, 'mounts' | 'container'>): number =>
+  mounts.reduce(
+    (level, mount) => Math.max(level, levelIn(mount, mountLevels)),
+    levelIn(container, containerLevels),
+  );
 
 const specLevel = (spec: ServiceSpec): number =>
   Math.max(
     levelIn(spec, fieldLevels),
     levelIn(spec.placement, placementLevels),
     levelIn(spec.resources, resourcesLevels),
-    mountsLevel(spec),
+    containerLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
   );
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
   const ofKind = commandLevels[body.kind];
+  if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
   if (body.kind !== 'manifest.apply') return ofKind;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
   const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)
@@ -73,6 +82,6 @@ export function levelOf(body: CommandBody): number {
     : ofKind;
   const ofJobs = body.manifests
     .flatMap(({ jobs = [] }) => jobs)
-    .reduce((level, { spec }) => Math.max(level, mountsLevel(spec)), ofLists);
+    .reduce((level, { spec }) => Math.max(level, containerLevel(spec)), ofLists);
   return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofJobs);
 }

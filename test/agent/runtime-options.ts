@@ -15,6 +15,9 @@ export function runtimeOptions(directory: string): RuntimeOptions {
   return {
     agentId: 'an-agent',
     nodeId: 'node-1',
+    clusterId: () => directory,
+    directory,
+    onReport: () => {},
     leaseFile: '/nowhere/lease',
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),

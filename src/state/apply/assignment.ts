@@ -26,9 +26,10 @@ import { holdsSlot, isHeld, isLive, isReady, isReserving, priorityOf } from '../
 import type { Overlay } from '../overlay.ts';
 import { bindReported, knownDataFor } from './binding.ts';
 import { recordEvent } from './event.ts';
+import { pinFor, recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
-import { currentWorkload } from './revision.ts';
+import { currentOf, currentWorkload } from './revision.ts';
 import { succeed, withdrawn } from './succession.ts';
 
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
@@ -86,6 +87,7 @@ function placeReplica(
       node,
       desired: 'running',
       workload: currentWorkload(overlay, service),
+      ...pinFor(currentOf(overlay, service), node),
       ...careOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(replaces !== undefined && { replaces }),
@@ -301,6 +303,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
       reportAttempt(overlay, reported, report);
       continue;
     }
+    if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
     const isOver = report.state === 'exited' || report.state === 'failed';
     // A3: a crash may be on its way here when the replica is asked to stop.
     const isStopped =
@@ -329,12 +332,13 @@ function withReport(assignment: Assignment, report: AssignmentReport, { level, t
 
 function sinceLevel3(
   { status }: Assignment,
-  { data = status.data, preparation }: AssignmentReport,
+  { data = status.data, image, preparation }: AssignmentReport,
   time: string,
-): Pick<Assignment['status'], 'data' | 'preparation' | 'progressAt'> {
+): Pick<Assignment['status'], 'data' | 'image' | 'preparation' | 'progressAt'> {
   const progressAt = [status.preparation, preparation].includes('progressing') ? time : status.progressAt;
   return {
     ...(data !== undefined && { data }),
+    ...(image !== undefined && { image }),
     ...(preparation !== undefined && { preparation }),
     ...(progressAt !== undefined && { progressAt }),
   };

@@ -12,6 +12,7 @@ import type { CommandResult, ManifestJob, ObjectChange } from '../../protocol/co
 import type { MissedTick } from '../../protocol/job-schema.ts';
 import { asService, blockingRun, overlapOf, serviceNameOf, serviceSpecOf } from '../../protocol/jobs.ts';
 import type { Job } from '../../protocol/objects.ts';
+import { withoutStopMark } from '../../protocol/stop-signal.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { leaveData, takeLeftData } from './binding.ts';
@@ -84,6 +85,10 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
   }
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))
     return { kind: 'Job', name, action: 'unchanged' };
+  if (same(existing.spec, withoutStopMark(spec)) && same(existing.metadata.labels, labels)) {
+    overlay.put('job', { ...existing, spec }); // A released build may have stored this very manifest (stop-signal.ts).
+    return { kind: 'Job', name, action: 'unchanged' };
+  }
   // Without `nextTick`, the leader begins the schedule anew, and does not catch up on its past.
   const { nextTick: _nextTick, ...unscheduled } = existing.status;
   const keepsSchedule =

@@ -10,7 +10,6 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../protocol/command.ts';
 import type { Service } from '../../protocol/objects.ts';
-import { workloadOf } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
@@ -20,7 +19,7 @@ import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { type CommandOf, refused, unmetPrecondition } from './judge.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
-import { acceptRevert, beginRevision, keepAsked } from './revision.ts';
+import { absorbStopMark, acceptRevert, beginRevision, hasSameRevision, keepAsked } from './revision.ts';
 import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
@@ -143,7 +142,8 @@ function findUnusable(overlay: Overlay, manifests: readonly Manifest[]): Issue[]
 function applyService(overlay: Overlay, owner: string, written: ManifestService): ObjectChange['action'] {
   const existing = overlay.get('service', written.name);
   const kept = keepScale(written.spec, existing?.spec.replicas);
-  const wanted = { ...written, spec: keepStopped(kept, existing?.spec) };
+  const spec = keepStopped(kept, existing?.spec);
+  const wanted = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1 });
     takeLeftData(overlay, wanted.name);
@@ -159,8 +159,7 @@ function applyService(overlay: Overlay, owner: string, written: ManifestService)
     metadata: { ...existing.metadata, labels: wanted.labels },
     spec: wanted.spec,
   };
-  const keepsGpus = existing.spec.placement.gpus === wanted.spec.placement.gpus;
-  if (keepsGpus && same(workloadOf(existing.spec), workloadOf(wanted.spec))) {
+  if (hasSameRevision(existing.spec, wanted.spec)) {
     overlay.put('service', asked);
     keepAsked(overlay, asked);
     const { health, onIsolation } = wanted.spec;

@@ -54,6 +54,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
       runtimes: [...command.runtimes],
       ...(facts !== undefined && statusOfMachine(facts)),
+      ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),

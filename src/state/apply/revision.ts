@@ -11,20 +11,25 @@
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
 
 import { limits } from '../../lib/limits.ts';
+import type { RevisionPin } from '../../protocol/image-pin.ts';
 import type { Service, ServiceSpec, Workload } from '../../protocol/objects.ts';
 import type { RevisionRow } from '../../protocol/records.ts';
 import { progressingType, resultOf, rollingOut } from '../../protocol/progress.ts';
+import { workloadOf } from '../../protocol/replica.ts';
 import { isAsleep } from '../../protocol/sleep.ts';
+import { withoutStopMark } from '../../protocol/stop-signal.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { bindRunning } from './binding.ts';
+import { same } from '../same.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
+import { provenImageOf } from './image-pin.ts';
 import { workloadNow } from './uses.ts';
 
 /**
  * Puts `service` as its revision `revision`, which begins here. `repeats`: the earlier one whose workload it runs again. `reverts`: the
- * one whose rollout failed. `level`: the feature level whose defaults apply.
+ * one whose rollout failed. `level`: the feature level whose defaults apply. `image`: the pin that it inherits.
  */
 export function beginRevision(
   overlay: Overlay,
@@ -34,11 +39,15 @@ export function beginRevision(
     repeats,
     reverts,
     level = overlay.level,
+    image,
+    pullsImage,
   }: {
     readonly revision: number;
     readonly repeats?: number;
     readonly reverts?: number;
     readonly level?: number;
+    readonly image?: RevisionPin | undefined;
+    readonly pullsImage?: true | undefined;
   },
 ): void {
   const { metadata } = service;
@@ -67,6 +76,8 @@ export function beginRevision(
     ...(repeats !== undefined && { repeats }),
     ...(reverts !== undefined && { reverts }),
     ...(level >= 3 && { level }),
+    ...(image !== undefined && { image: { ...image, isInherited: true } }),
+    ...(pullsImage !== undefined && { pullsImage }),
   });
 }
 
@@ -83,11 +94,44 @@ function forgetOldest(overlay: Overlay, service: string): void {
   for (const row of kept.filter((one) => one !== spared).slice(0, excess)) overlay.deleteRevision(row);
 }
 
-/** The same workload in a revision of its own: every replica is replaced. */
-export function repeatRevision(overlay: Overlay, service: Service): void {
-  const { revision } = service.status;
-  beginRevision(overlay, service, { revision: revision + 1, repeats: originOf(overlay, service) });
+/** The same workload in a revision of its own: every replica is replaced. `pullsImage`: it resolves its tag again, after a pull. */
+export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
+  const row = currentOf(overlay, service);
+  beginRevision(
+    overlay,
+    { ...service, spec: withStopMark(service.spec, row) },
+    {
+      revision: service.status.revision + 1,
+      repeats: originOf(overlay, service),
+      ...(pullsImage === true ? { pullsImage } : { image: provenImageOf(row) }),
+    },
+  );
 }
+
+/** `spec` for a revision of level 3 that repeats `row`. */
+export const withStopMark = (spec: ServiceSpec, row: RevisionRow | undefined): ServiceSpec =>
+  row?.overridesImageSignal === true ? { ...spec, stop: { ...spec.stop, overridesImage: true } } : spec;
+
+/**
+ * `spec` as the current revision of `service` would hold it. One from below level 3 sends SIGTERM in any case, so that the mark of
+ * stop-signal.ts is no change to it. Its row keeps the mark for the revisions that repeat it.
+ */
+export function absorbStopMark(overlay: Overlay, service: Service, spec: ServiceSpec): ServiceSpec {
+  const row = currentOf(overlay, service);
+  if (overlay.level < 3 || spec.image === undefined || row?.level !== undefined) return spec;
+  const unmarked = withoutStopMark(spec);
+  if (!hasSameRevision(service.spec, unmarked)) return spec;
+  if (row === undefined) return unmarked;
+  const { overridesImageSignal, ...rest } = row;
+  if (overridesImageSignal !== spec.stop.overridesImage) {
+    overlay.putRevision(overridesImageSignal === true ? rest : { ...rest, overridesImageSignal: true });
+  }
+  return unmarked;
+}
+
+/** Whether a change from `before` to `after` needs no new revision. */
+export const hasSameRevision = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  before.placement.gpus === after.placement.gpus && same(workloadOf(before), workloadOf(after));
 
 /** The revision that an undo of `service` goes back to; undefined when none is kept. */
 export function revisionBefore(overlay: Overlay, service: Service): RevisionRow | undefined {

@@ -19,6 +19,7 @@ import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
+import { pinFor } from './image-pin.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
 import { withPublished } from './ports.ts';
 import { beginRevision, currentOf, currentWorkload } from './revision.ts';
@@ -143,6 +144,7 @@ function revert(
     repeats: target.repeats ?? target.revision,
     reverts,
     level: target.level ?? firstLevel,
+    image: target.image,
   });
   const begun = overlay.get('service', service.metadata.name) ?? before;
   const row = currentOf(overlay, begun);
@@ -169,7 +171,8 @@ function takeOver(overlay: Overlay, service: Service): void {
     if (other === undefined || (line.some(isReady) && !other.some(isReady))) chosen.set(index, line);
   }
   for (const row of [...chosen.values()].flat()) {
-    overlay.put('assignment', { ...row, spec: { ...row.spec, revision: status.revision } });
+    const pin = pinFor(currentOf(overlay, service), row.spec.node);
+    overlay.put('assignment', { ...row, spec: { ...row.spec, ...pin, revision: status.revision } });
   }
 }
 

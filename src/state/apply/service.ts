@@ -17,6 +17,7 @@ import {
   keepResult,
   repeatRevision,
   revisionBefore,
+  withStopMark,
 } from './revision.ts';
 import { keepScale } from './scaling.ts';
 import { keepStopped } from './stopping.ts';
@@ -67,7 +68,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
     scale !== undefined && earlier.scale === undefined ? 1 : 0,
   );
   const kept = keepScale({ ...earlier, replicas, ...(everyNode !== undefined && { everyNode }) });
-  const spec = keepStopped(kept, service.spec);
+  const spec = withStopMark(keepStopped(kept, service.spec), target);
   const issues = useIssues(overlay)(spec);
   if (issues.length > 0) {
     const message = `Revision ${target.revision} could not run with the settings that there are now.`;
@@ -80,7 +81,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   }
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
   const repeats = target.repeats ?? target.revision;
-  beginRevision(overlay, undone, { revision: revision + 1, repeats });
+  beginRevision(overlay, undone, { revision: revision + 1, repeats, image: target.image });
   return { kind: 'object', created: false, object: undone };
 }
 
@@ -102,7 +103,7 @@ export function restartService(overlay: Overlay, command: CommandOf<'service.res
   if (service.spec.stopped === true) {
     return refused('CONFLICT', `The service "${command.name}" is stopped: start it instead.`);
   }
-  repeatRevision(overlay, service);
+  repeatRevision(overlay, service, command.pull);
   return { kind: 'object', created: false, object: service };
 }
 

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { ReplicaHealth, type KnownHealth } from '../../../agent/checks/replica-health.ts';
+import type { ImageCheck } from '../../../agent/runtime.ts';
 import type { Health } from '../../../src/protocol/health.ts';
 import { FakeClock } from '../../lib/fake-clock.ts';
 import { broken, ok, ScriptedProbe } from './scripted-probe.ts';
@@ -16,6 +17,7 @@ function rig(
     ports?: boolean;
     canAsk?: boolean;
     isAwaited?: boolean;
+    imageCheck?: ImageCheck;
   } = {},
   clock = new FakeClock(),
 ) {
@@ -32,6 +34,7 @@ function rig(
     isAwaited: () => options.isAwaited === true,
     probeOf: () => (options.canAsk === false ? undefined : probe),
     portProbe: options.ports === false ? undefined : port,
+    imageCheck: options.imageCheck,
     ageMs: options.ageMs ?? 0,
     known: options.known ?? fresh,
     onReport: () => {
@@ -257,4 +260,40 @@ test('nothing is asked after the end', () => {
   clock.advance(1_000);
   replica.stop();
   expect([clock.timers, probe.open]).toEqual([0, 0]);
+});
+
+const imageCheck: ImageCheck = { check: { command: ['check'], everySeconds: 30 }, startSeconds: 120 };
+
+test("an image's check with a long interval finds a starting replica ready within 5 s", () => {
+  const { clock, probe, replica } = rig(undefined, { imageCheck });
+  clock.advance(100_000);
+  expect(replica.report).toMatchObject({ ready: false, isOverdue: false });
+  probe.answer = ok;
+  clock.advance(5_010);
+  expect(replica.report.ready).toBe(true);
+});
+
+test("a replica is restarted by its image's check only after it has passed, and not for a missing engine", () => {
+  const { clock, probe, replica, unhealthy } = rig(undefined, { imageCheck });
+  clock.advance(600_000);
+  expect([replica.report.isOverdue, unhealthy]).toEqual([true, []]);
+  probe.answer = ok;
+  clock.advance(31_000);
+  probe.answer = { ...broken, isInconclusive: true };
+  clock.advance(600_000);
+  expect([replica.report.ready, unhealthy]).toEqual([true, []]);
+  probe.answer = broken;
+  clock.advance(91_000);
+  expect(unhealthy).toEqual(["the image's HEALTHCHECK answered 503 three times"]);
+  expect(clock.timers).toBe(0);
+});
+
+test("a check in the manifest replaces the image's", () => {
+  const { clock, probe, port, replica } = rig(undefined, { imageCheck });
+  port.answer = ok;
+  clock.advance(1_000);
+  expect(replica.report.ready).toBe(false);
+  replica.change({ live: http });
+  clock.advance(1_000);
+  expect([replica.report.ready, probe.answer]).toEqual([true, broken]);
 });

@@ -22,7 +22,7 @@ afterAll(() => engine?.remove());
 process.env['CONTAINER_HOST'] = `unix://${engine?.socket}`;
 
 const make = (options: RuntimeOptions): ContainerRuntime =>
-  new ContainerRuntime(options, () => engine?.socket);
+  new ContainerRuntime(options, () => [engine?.socket ?? '']);
 
 const container = (workload: Partial<Workload>): Workload => {
   const { command: _command, ...rest } = script('', {

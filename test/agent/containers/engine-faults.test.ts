@@ -133,11 +133,12 @@ test('a hook that is ended while its container starts is stopped once it runs', 
 test('of a hook whose container cannot be made nothing is left', async () => {
   const { socket } = await play({
     '/_ping': saying('OK'),
+    '/containers/json': saying([]),
     '/images/': saying({}),
     '/containers/create': (response) => void response.writeHead(400).end('{"message":"no such folder"}'),
   });
   const make = (options: RuntimeRig['options']): ContainerRuntime =>
-    new ContainerRuntime(options, () => socket);
+    new ContainerRuntime(options, () => [socket]);
   const rig = new RuntimeRig(make, { ...workload, files: [{ setting: 'a', path: 'own', data: 'x' }] });
   const hook = { assigned: rig.assigned, ports: {}, argv: ['true'], variables: {}, logFile: '/dev/null' };
   const { words } = await make(rig.options).runHook(hook, new AbortController().signal);
@@ -171,7 +172,7 @@ test('an upload that its user breaks off ends at the engine, too', async () => {
 });
 
 test('a container is guarded while there is no engine', async () => {
-  const rig = new RuntimeRig((options) => new ContainerRuntime(options, () => undefined), workload);
+  const rig = new RuntimeRig((options) => new ContainerRuntime(options, () => []), workload);
   const child = spawn('sleep', ['1000'], { stdio: 'ignore' });
   onTestFinished(() => void child.kill('SIGKILL'));
   const ended = once(child, 'exit');
@@ -180,7 +181,7 @@ test('a container is guarded while there is no engine', async () => {
   writeRun(rig.options.runFileOf(rig.assigned.assignmentId), run);
   const leaseFile = join(rig.directory, 'lease');
   writeFileSync(leaseFile, '0\n');
-  new ContainerRuntime({ ...rig.options, leaseFile }, () => undefined).guard(rig.assigned, handle);
+  new ContainerRuntime({ ...rig.options, leaseFile }, () => []).guard(rig.assigned, handle);
   expect(await ended).toEqual([null, 'SIGKILL']);
 });
 

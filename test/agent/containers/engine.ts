@@ -70,6 +70,14 @@ export class TestEngine {
     return execFileSync('podman', [...this.#places, ...args], { env: this.#environment, encoding: 'utf8' });
   }
 
+  /** Builds `name` from the test image and further lines of a Dockerfile. */
+  build(name: string, ...lines: readonly string[]): void {
+    const context = mkdtempSync(join(this.folder, 'build-'));
+    writeFileSync(join(context, 'Dockerfile'), [`FROM ${image}`, ...lines].join('\n'));
+    // The OCI format has no HEALTHCHECK.
+    this.podman('build', '--quiet', '--format', 'docker', '--layers=false', '--tag', name, context);
+  }
+
   async serve(): Promise<void> {
     const args = [...this.#places, 'system', 'service', '--time', '0', `unix://${this.socket}`];
     // Its monitors leave files where it was started.

@@ -1,0 +1,19 @@
+// The containers of one agent at an engine.
+
+import { labelNames } from './container-body.ts';
+import type { Engine } from './engine.ts';
+
+export interface Listed {
+  readonly Id: string;
+  readonly State: string;
+  /** In seconds since 1970. */
+  readonly Created: number;
+  readonly Labels: Readonly<Record<string, string>>;
+}
+
+/** Includes those that have exited. Throws EngineError or EngineGone. */
+export async function listContainers(engine: Engine, agentId: string): Promise<readonly Listed[]> {
+  const filters = encodeURIComponent(JSON.stringify({ label: [`${labelNames.agent}=${agentId}`] }));
+  const all = await engine.ask<readonly Listed[]>({ path: `/containers/json?all=1&filters=${filters}` });
+  return all.filter(({ Labels }) => Labels[labelNames.agent] === agentId);
+}

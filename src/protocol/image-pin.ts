@@ -1,0 +1,40 @@
+// The image that a revision runs. Its first replica resolves the tag, and later ones run the same image wherever the tag points by then.
+
+import { z } from 'zod';
+
+export const imageDigestsMax = 4;
+
+export const imageIdSchema = z.strictObject({
+  id: z.string().max(160).describe('Id of the image at the container engine.'),
+  digests: z
+    .array(z.string().max(512))
+    .max(imageDigestsMax)
+    .describe(
+      'REPOSITORY@DIGEST, by which a registry serves it. Empty for an image that exists only locally.',
+    ),
+});
+
+export const replicaPinSchema = z.strictObject({
+  ...imageIdSchema.shape,
+  hasRunHere: z
+    .literal(true)
+    .optional()
+    .describe(
+      'The node has run this id. Absent: it may have its own build of an image that no registry has.',
+    ),
+});
+
+export type ImageId = z.infer<typeof imageIdSchema>;
+export type ReplicaPin = z.infer<typeof replicaPinSchema>;
+
+export interface RevisionPin extends ImageId {
+  /** The id that each node has run, by node. Local builds differ between nodes, and so do architectures. */
+  readonly nodes: Readonly<Record<string, string>>;
+  /** It was taken over from an earlier revision. */
+  readonly isInherited?: true;
+}
+
+/** The digest, or else the id, shortened as Docker does. */
+export function imageText({ id, digests }: ImageId): string {
+  return (digests[0] ?? id).replace(/^.*@/, '').slice(0, 'sha256:'.length + 12);
+}

@@ -1,0 +1,162 @@
+// Pins of images, and the stop signal of containers, in the replicated state.
+
+import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/protocol/command.ts';
+import { judgeFit, roomOf } from '../../src/protocol/fit.ts';
+import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
+import { withoutStopMarks } from '../../src/protocol/stop-signal.ts';
+import { Lab, ownCapabilities } from './lab.ts';
+
+function cluster(level: number): Lab {
+  const lab = new Lab();
+  lab.raiseLevel(level);
+  for (const node of ['a', 'b']) register(lab, node);
+  return lab;
+}
+
+function register(lab: Lab, node: string, engineProblem?: string): void {
+  lab.run({
+    kind: 'node.register',
+    fence: lab.fence,
+    node,
+    address: '127.0.0.1',
+    labels: {},
+    capacity: { cpu: 4, memory: 1_000 },
+    runtimes: engineProblem === undefined ? ['container'] : [],
+    capabilities: ownCapabilities,
+    facts: { arch: 'x64', gpus: [], disks: [], runtimes: [], engineProblem },
+    running: [],
+  });
+}
+
+function applying(fields: object, list = 'services'): CommandBody & { kind: 'manifest.apply' } {
+  const spec = { services: [], [list]: [{ name: 'web', path: '/', image: 'web:latest', ...fields }] };
+  const text = JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'shop' }, spec });
+  // As the command line sends it.
+  const manifests = parseManifests(renderManifests(parseManifests(text, 'json')), 'json');
+  return { kind: 'manifest.apply', manifests, prune: false };
+}
+
+const version = (name: string, fields: object = {}): CommandBody =>
+  applying({ args: [name], replicas: 4, ...fields });
+
+const imageOf = (id: string): { id: string; digests: string[] } => ({ id, digests: [`web@${id}`] });
+
+/** Places a replica, which then runs the image `id`. Returns the assignment's id. */
+function start(lab: Lab, { index = 0, node = 'a', id = 'good' } = {}): string {
+  const assignmentId = lab.place('web', index, node);
+  const report = { assignmentId, state: 'running', sequence: 1, ports: {}, restarts: 0 } as const;
+  lab.run({
+    kind: 'assignment.report',
+    fence: lab.fence,
+    node,
+    reports: [{ ...report, image: imageOf(id) }],
+  });
+  return assignmentId;
+}
+
+const nextPin = (lab: Lab, node = 'a', index = 3): unknown =>
+  lab.assignment(lab.place('web', index, node)).spec.pin;
+const good = { ...imageOf('good'), hasRunHere: true };
+
+function deployed(level = 3, fields: object = {}): { lab: Lab; replica: string } {
+  const lab = cluster(level);
+  lab.run(version('1', fields));
+  const replica = start(lab);
+  lab.run(lab.saying('web', 'complete'));
+  return { lab, replica };
+}
+
+test('the first image of a revision is the pin of later replicas, and each node keeps its own id', () => {
+  const { lab } = deployed();
+  expect(lab.assignment(start(lab, { index: 1, node: 'b', id: 'arm' })).spec.pin).toEqual(imageOf('good'));
+  expect(nextPin(lab, 'b', 2)).toEqual({ ...good, id: 'arm' });
+  expect(nextPin(lab)).toEqual(good);
+});
+
+test('a new revision resolves the tag again, and an undo and restarts return to the pin', () => {
+  const { lab } = deployed();
+  lab.run(version('2'));
+  expect(lab.assignment(start(lab, { id: 'bad' })).spec.pin).toBeUndefined();
+  for (const [at, kind] of (['service.undo', 'service.restart', 'service.restart'] as const).entries()) {
+    lab.run({ kind, name: 'web' });
+    expect(nextPin(lab, 'a', at + 1)).toEqual(good);
+  }
+  lab.run({ kind: 'service.restart', name: 'web', pull: true });
+  const { pin, pullsImage } = lab.assignment(lab.place('web', 0, 'a')).spec;
+  expect({ pin, pullsImage }).toEqual({ pin: undefined, pullsImage: true });
+});
+
+test('a restart does not keep an image that has never completed a rollout', () => {
+  const lab = cluster(3);
+  lab.run(version('1'));
+  start(lab, { id: 'bad' });
+  lab.run({ kind: 'service.restart', name: 'web' });
+  expect(nextPin(lab)).toBeUndefined();
+});
+
+test('`pull: always` is not pinned, and nothing is stored below level 3', () => {
+  expect(nextPin(deployed(3, { container: { pull: 'always' } }).lab)).toBeUndefined();
+  const { lab, replica } = deployed(2);
+  expect(JSON.stringify([lab.state.revisionsOf('web'), lab.assignment(replica)])).not.toContain('good');
+});
+
+test('a revision from before level 3 is pinned only once a revert returns to it', () => {
+  const { lab, replica } = deployed(2);
+  lab.raiseLevel(3);
+  start(lab, { index: 1 });
+  expect(nextPin(lab)).toBeUndefined();
+  lab.run(version('2'));
+  start(lab, { id: 'bad' });
+  lab.run({ kind: 'service.rollout', name: 'web', action: 'abort' });
+  expect(lab.assignment(replica).spec).toMatchObject({ revision: 3, pin: good });
+});
+
+const named = { stop: { signal: 'SIGTERM' } };
+const unchanged = { changes: [{ action: 'unchanged' }] };
+
+test.each([
+  { fields: {}, overridesImage: undefined },
+  { fields: named, overridesImage: true },
+])(
+  'a manifest with $fields from level 2 stays unchanged, and its next revision obeys it',
+  ({ fields, overridesImage }) => {
+    const lab = cluster(2);
+    const command = applying(fields);
+    lab.run({ ...command, manifests: command.manifests.map(withoutStopMarks) });
+    const before = lab.service('web');
+    expect(before.spec.stop).toEqual({ signal: 'SIGTERM', graceSeconds: 10 });
+    lab.raiseLevel(3);
+    expect(lab.run(command)).toMatchObject(unchanged);
+    expect(lab.service('web')).toEqual(before);
+    lab.run({ kind: 'service.restart', name: 'web' });
+    expect(lab.assignment(lab.place('web', 0, 'a')).spec.workload.stop.overridesImage).toBe(overridesImage);
+    expect(lab.run(command)).toMatchObject(unchanged);
+  },
+);
+
+test('naming SIGTERM is a new revision of a container at level 3', () => {
+  const lab = cluster(3);
+  lab.run(applying({}));
+  lab.run(applying(named));
+  expect(lab.service('web').status.revision).toBe(2);
+});
+
+test('a job from level 2 that names SIGTERM stays unchanged, and keeps that signal', () => {
+  const lab = cluster(3);
+  const command = applying(named, 'jobs');
+  lab.run({ ...command, manifests: command.manifests.map(withoutStopMarks) });
+  expect(lab.run(command)).toMatchObject(unchanged);
+  expect(lab.state.table('job').get('web')?.spec.stop.overridesImage).toBe(true);
+});
+
+test('a node whose engine is unusable says why, instead of asking for an installation', () => {
+  const lab = cluster(3);
+  lab.run(applying({}));
+  register(lab, 'a', 'Docker does not listen');
+  const node = lab.node('a');
+  const verdicts = judgeFit(lab.service('web'), node, roomOf(node, []));
+  expect(verdicts.filter(({ passed }) => !passed)).toMatchObject([
+    { remedy: 'on a, Docker does not listen' },
+  ]);
+});
