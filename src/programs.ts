@@ -2,6 +2,7 @@
 
 import { exitFailed, exitOk } from './cli/exit.ts';
 import { run } from './cli/run.ts';
+import { withWatchdog } from './lib/watchdog.ts';
 
 /** Runs the command line of this process, and ends the process. `mainFile`: the file that node runs as `orion`. */
 export async function main(mainFile: string): Promise<void> {
@@ -16,11 +17,13 @@ export async function main(mainFile: string): Promise<void> {
     colorDepth: 1, // colours are our own (colour.ts)
     programs: {
       mainFile,
-      startPeer: async (options) => (await import('./server.ts')).startPeer(options),
+      startPeer: (options) =>
+        withWatchdog('peer', async () => (await import('./server.ts')).startPeer(options)),
       debugLog: async (options) => (await import('./offline/debug-log.ts')).debugLog(options),
       restore: async (options) => (await import('./offline/restore.ts')).restoreBackup(options),
       recover: async (options) => (await import('./offline/recover.ts')).recover(options),
-      startAgent: async (options) => (await import('../agent/main.ts')).startAgent(options),
+      startAgent: (options) =>
+        withWatchdog('agent', async () => (await import('../agent/main.ts')).startAgent(options)),
       stopAgent: async (directory, options) =>
         (await import('../agent/stopping.ts')).stopAgent(directory, options),
       tui: async (options) => (await import('../tui/main.ts')).runTui({ ...options, mainFile }),

@@ -39,6 +39,7 @@ const rules: readonly Rule[] = [
     packages: ['node:http', 'node:https'],
   },
   { from: 'src/lib/lines.ts', may: [], packages: ['node:net'] },
+  { from: 'src/lib/watchdog.ts', may: ['src/lib/'], packages: ['node:child_process', 'node:net'] },
   { from: 'src/lib/proc-files.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/relay-port-file.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/sole-socket.ts', may: ['src/lib/'], packages: ['node:fs', 'node:net', 'node:path'] },

@@ -7,7 +7,6 @@
 // Y5. A proxy restores a socket file that was deleted. One that does not, such as one of release 0.2.0, is killed: it would hold the ports
 //     with outdated routes.
 
-import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import type * as net from 'node:net';
 import { extname } from 'node:path';
@@ -20,17 +19,12 @@ import { readLines } from '../../src/lib/lines.ts';
 import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
 import { soleSocketOf } from '../../src/lib/sole-socket.ts';
 import { parseTolerant } from '../../src/protocol/capabilities.ts';
-import {
-  adopterWord,
-  type FromProxy,
-  fromProxySchema,
-  proxyNodeFlags,
-  type ToProxy,
-} from '../../src/protocol/proxy-link.ts';
+import { type FromProxy, fromProxySchema, type ToProxy } from '../../src/protocol/proxy-link.ts';
 import type { AgentLog } from '../log.ts';
 import { hasProc } from '../process-table.ts';
-import { commandAs, type Users } from '../users.ts';
+import type { Users } from '../users.ts';
 import { killProxies, proxiesFor } from './other-proxies.ts';
+import { type Adoption, type ProxyCommand, spawnProxy, tryProxy } from './proxy-process.ts';
 import { connectTo, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.ts';
 import { takeOver } from './takeover.ts';
 
@@ -155,6 +149,10 @@ export class ProxyLink {
     }
   }
 
+  get #command(): ProxyCommand {
+    return { program: this.#options.program, user: this.#options.users?.proxy };
+  }
+
   get #uid(): number {
     return this.#options.users?.proxy?.uid ?? ownUid;
   }
@@ -179,11 +177,13 @@ export class ProxyLink {
   /** Y4, Y5. Throws why there is no proxy. */
   async #recover(closing: AbortSignal): Promise<net.Socket | undefined> {
     const { path, greeting, log } = this.#options;
-    const foreign = this.#proxies().find(({ uid }) => uid !== this.#uid);
+    const others = this.#proxies();
+    if (others.length > 0) await tryProxy(this.#command, startMs); // Outdated routes are better than none.
+    const foreign = others.find(({ uid }) => uid !== this.#uid);
     try {
       if (foreign !== undefined) {
         await takeOver(foreign, greeting(), async (channel) =>
-          (await this.#start(closing, channel))?.destroy(),
+          (await this.#start(closing, { channel, greeting: greeting() }))?.destroy(),
         );
       }
     } catch (error) {
@@ -213,44 +213,18 @@ export class ProxyLink {
     void killProxies(rivals, this.#options.log);
   }
 
-  /** Several agents may do this at once: one of their proxies stays. `channel`: see takeover.ts. Throws why there is none. */
-  async #start(closing: AbortSignal, channel?: net.Socket): Promise<net.Socket | undefined> {
-    const { program, users, greeting } = this.#options;
+  /** Several agents may do this at once: one of their proxies stays. Throws why there is none. */
+  async #start(closing: AbortSignal, adoption?: Adoption): Promise<net.Socket | undefined> {
     const path = this.#options.path();
-    const logFile = proxyLogOf(path);
-    const log = fs.openSync(logFile, 'a', 0o600);
-    const begin = fs.fstatSync(log).size;
-    let end: string | undefined;
-    try {
-      const { PATH, HOME, TZ } = process.env;
-      const env = { PATH, HOME: users?.proxy?.home ?? HOME, TZ };
-      const argv = [process.execPath, ...proxyNodeFlags, program, path, ...(channel ? [adopterWord] : [])];
-      const [command = '', ...args] = commandAs(users?.proxy, argv);
-      if (users?.proxy !== undefined) args.unshift('--bounding-set=-all,+net_bind_service');
-      const child = spawn(command, args, {
-        cwd: '/',
-        env: channel ? { ...env, NODE_CHANNEL_FD: '3' } : env,
-        stdio: channel ? ['pipe', log, log, channel] : ['ignore', log, log],
-        detached: true,
-      });
-      child.stdin?.on('error', () => {}).end(JSON.stringify(greeting()));
-      child.once('error', (error) => (end = messageOf(error)));
-      child.once('exit', (code, signal) => {
-        if (code !== 0) end = `it ended with ${signal ?? `code ${code}`}; ${lastLineOf(logFile, begin)}`;
-      });
-      child.unref();
-    } finally {
-      channel?.destroy();
-      fs.closeSync(log);
-    }
+    const proxy = spawnProxy(this.#command, path, adoption);
     for (const untilMs = performance.now() + startMs; performance.now() < untilMs && !closing.aborted;) {
       const socket = await connectTo(soleSocketOf(path), this.#uid);
       if (socket !== undefined) return socket;
-      if (end !== undefined) throw new Error(end);
+      if (proxy.failure() !== undefined) throw new Error(proxy.failure());
       await sleep(lookMs, undefined, { ref: false });
     }
     if (closing.aborted) return undefined;
-    throw new Error(`it did not answer within ${startMs / 1_000} s; ${lastLineOf(logFile, begin)}`);
+    throw new Error(`it did not answer within ${startMs / 1_000} s; ${proxy.lastLine()}`);
   }
 
   /** Until the connection ends. */
@@ -294,16 +268,4 @@ function parse(line: string): FromProxy | 'unknown' | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** Of what was written from `begin` on, for people. */
-function lastLineOf(file: string, begin: number): string {
-  let text = '';
-  try {
-    text = fs.readFileSync(file).subarray(begin).toString().trimEnd();
-  } catch {
-    // Another agent that left, or the system, has removed the file.
-  }
-  const line = text.slice(text.lastIndexOf('\n') + 1).slice(0, 200);
-  return line === '' ? `see ${file}` : `it wrote last: ${line}`;
 }

@@ -2,12 +2,14 @@
 
 import { json } from 'node:stream/consumers';
 import { messageOf } from '../lib/errors.ts';
+import { withWatchdog } from '../lib/watchdog.ts';
 import { adopterWord } from '../protocol/proxy-link.ts';
 import { adopt } from './adoption.ts';
 import { Proxy } from './proxy.ts';
 import { inheritFrom, successorWord } from './replacement.ts';
 
-const [path = '', word] = process.argv.slice(2);
+const [path, word] = process.argv.slice(2);
+if (path === undefined) process.exit(0); // The agent checks that this program loads.
 
 /** JSON, as the logs of peers and agents. */
 const log = (fields: object, message: string): void =>
@@ -20,9 +22,11 @@ for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => und
 
 try {
   const proxy = new Proxy({ path, log, onEnd: () => process.exit(0) });
-  if (word === successorWord) inheritFrom(process, proxy);
-  else if (word === adopterWord) inheritFrom(process, adopt(proxy, json(process.stdin)));
-  else await proxy.start();
+  await withWatchdog('proxy', async () => {
+    if (word === successorWord) inheritFrom(process, proxy);
+    else if (word === adopterWord) inheritFrom(process, adopt(proxy, json(process.stdin)));
+    else await proxy.start();
+  });
 } catch (error) {
   log({ error: messageOf(error) }, 'the proxy cannot start');
   process.exitCode = 1;
