@@ -1,0 +1,338 @@
+// A root agent with `--run-as nobody`, real processes, and a leader that the test plays.
+
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer, text } from 'node:stream/consumers';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { Machine } from '../../agent/machine.ts';
+import { memoryDirectoryOf } from '../../agent/memory-directory.ts';
+import { ProcessRuntime } from '../../agent/process-runtime.ts';
+import { Versions } from '../../agent/sources/versions.ts';
+import { splitDirectory } from '../../agent/split-directory.ts';
+import { commandAs, resolveUsers, type SystemUser } from '../../agent/users.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Workload } from '../../src/protocol/objects.ts';
+import { newBoxKeys } from '../../src/security/sealing.ts';
+import { sealSecretFor } from '../../src/security/secrets.ts';
+import { ArchivePeer } from '../agent/archive-peer.ts';
+import type { FakeGateway } from '../agent/fake-gateway.ts';
+import {
+  agentFor,
+  assigned,
+  forever,
+  gateway,
+  isPidAlive,
+  killServices,
+  quick,
+  script,
+  temporaryDirectory,
+} from '../agent/rig.ts';
+import { runtimeOptions } from '../agent/runtime-options.ts';
+import { builtFile } from '../lib/built.ts';
+import { until } from './until.ts';
+
+const agentProgram = builtFile(join(import.meta.dirname, '../agent/agent-process.ts'));
+const found = process.getuid?.() === 0 ? resolveUsers({ runAs: 'nobody' }).workloads : undefined;
+const nobody = (): SystemUser => present(found, 'the tests run as root');
+
+function runAsNobody(...argv: readonly string[]): {
+  readonly status: number | null;
+  readonly stdout: string;
+} {
+  const [program = '', ...args] = commandAs(nobody(), argv);
+  return spawnSync(program, args, { cwd: '/', encoding: 'utf8' });
+}
+
+/** The agent refuses a Node or a checkout that the user cannot read, or can write. */
+const canRun =
+  found !== undefined &&
+  [process.execPath, agentProgram].every(
+    (file) => runAsNobody('test', '-r', file, '-a', '!', '-w', file).status === 0,
+  );
+
+const box = newBoxKeys();
+const read = (...path: readonly string[]): string => fs.readFileSync(join(...path), 'utf8');
+const shell = (line: string, workload: Partial<Workload> = {}): Workload =>
+  script('', { command: ['sh', '-c', line], ...workload });
+
+function directoryOfNobody(): string {
+  const path = temporaryDirectory();
+  fs.chownSync(path, nobody().uid, nobody().gid);
+  return path;
+}
+
+async function leaderWithHooks(): Promise<FakeGateway> {
+  const leader = await gateway();
+  leader.capabilities = 'tolerant,health,hooks';
+  return leader;
+}
+
+async function splitAgent(
+  leader: FakeGateway,
+  options: Parameters<typeof agentFor>[1] = {},
+): Promise<string> {
+  onTestFinished(() => {
+    for (const id of leader.agentIds) fs.rmSync(memoryDirectoryOf(id), { recursive: true, force: true });
+  });
+  const { dataDir } = await agentFor(leader, { runAs: 'nobody', ...options });
+  writeKey(dataDir);
+  return dataDir;
+}
+
+/** After the start, so that agent and leader speak plain text. */
+const writeKey = (dataDir: string): void =>
+  fs.writeFileSync(join(dataDir, 'credentials.json'), JSON.stringify({ box }), { mode: 0o600 });
+
+/** The secret is in the variable TOKEN and in the file `token`. */
+function withSecret(replica: Assigned): Assigned {
+  const { version, data, key } = sealSecretFor(
+    { generation: 1, publicKey: box.publicKey },
+    'token',
+    Buffer.from("it's"),
+  );
+  const usedSecrets = {
+    env: { TOKEN: [{ secret: 'token' }] },
+    files: [{ secret: 'token', path: 'token' }],
+    versions: { token: version },
+    bytes: 0,
+  };
+  return {
+    ...replica,
+    workload: { ...replica.workload, usedSecrets },
+    secrets: { token: { version, data, key } },
+  };
+}
+
+const logged = (dataDir: string, id: string, last: string): Promise<string> =>
+  until(`${id} logs "${last}"`, () => {
+    const file = join(dataDir, 'logs', `${id}.log`);
+    return fs.existsSync(file) && read(file).includes(last) && read(file);
+  });
+
+/** The files and directories below `path` that the user can read or write, except versions, its home and the agent's pid. */
+function exposedIn(path: string): readonly string[] {
+  const names = fs
+    .readdirSync(path, { recursive: true, encoding: 'utf8' })
+    .filter((name) => !/^(LOCK|home|sources\/\w+)(\/|$)/.test(name));
+  const line =
+    'for f; do if [ -w "$0/$f" ] || { [ -f "$0/$f" ] && [ -r "$0/$f" ]; }; then echo "$f"; fi; done';
+  return runAsNobody('sh', '-c', line, path, '.', ...names)
+    .stdout.split('\n')
+    .filter(Boolean)
+    .toSorted();
+}
+
+describe.skipIf(!canRun)('--run-as', () => {
+  test('builds, hooks, services and checks run as the user, with their variables, files and secrets', async () => {
+    const [leader, peer] = await Promise.all([leaderWithHooks(), ArchivePeer.open()]);
+    const dataDir = await splitAgent(leader, { peers: [leader.url, peer.url] });
+    const report = (role: string): string =>
+      `touch "$HOME/${role}" ${role} && echo "${role} $(id -un) $USER $NAME $TOKEN" > /dev/stderr`;
+    const workload = shell(
+      `${report('service')}; cat config token; echo; env | grep -c ^ORION_ENV_; echo end; exec sleep 1000`,
+      {
+        path: '/',
+        source: await peer.take({ 'a/b': '' }),
+        build: `${report('build')} && npm --version > /dev/null`,
+        env: { NAME: 'a $b' },
+        files: [{ setting: 'config', path: 'config', data: 'setting ' }],
+      },
+    );
+    leader.desire({
+      ...withSecret(assigned('a', workload)),
+      hooks: { beforeStart: [{ command: ['sh', '-c', report('hook')] }] },
+      health: { ready: { command: ['sh', '-c', 'test -O service -a "$TOKEN" = "$(cat token)"'] } },
+    });
+    await leader.status('a', { state: 'running', ready: true });
+    const lines = (await logged(dataDir, 'a', 'end'))
+      .split('\n')
+      .filter((line) => !line.startsWith('[orion]'));
+    expect(lines).toEqual([
+      'build nobody nobody a $b ',
+      "hook nobody nobody a $b it's",
+      "service nobody nobody a $b it's",
+      "setting it's",
+      '0',
+      'end',
+      '',
+    ]);
+    expect(exposedIn(dataDir)).toEqual(['replicas/a.run.user']);
+    const version = present(
+      fs.readdirSync(join(dataDir, 'sources')).find((name) => !name.includes('.')),
+      'a version',
+    );
+    leader.desire();
+    await until(
+      'the link to the secret is gone',
+      () => !fs.readdirSync(join(dataDir, 'sources', version)).includes('token'),
+    );
+  });
+
+  test("a workload's variables reach no process of root", async () => {
+    const leader = await leaderWithHooks();
+    const dataDir = await splitAgent(leader);
+    const path = directoryOfNobody();
+    // The loader writes one file for each program that sees these variables.
+    const env = { LD_DEBUG: 'files', LD_DEBUG_OUTPUT: join(path, 'loader') };
+    leader.desire({
+      ...withSecret(assigned('a', shell('echo end; exec sleep 1000', { path, env }))),
+      hooks: { beforeStart: [{ command: ['/bin/true'] }] },
+      health: { ready: { command: ['/bin/true'] } },
+    });
+    await leader.status('a', { state: 'running', ready: true });
+    await logged(dataDir, 'a', 'end');
+    const owners = fs
+      .readdirSync(path)
+      .filter((name) => name.startsWith('loader'))
+      .map((name) => fs.statSync(join(path, name)).uid);
+    expect(new Set(owners)).toEqual(new Set([nobody().uid]));
+  });
+
+  test('a start that fails names the cause, and a message makes a service ready', async () => {
+    const leader = await leaderWithHooks();
+    await splitAgent(leader);
+    const [closed, path] = [temporaryDirectory(), directoryOfNobody()];
+    fs.writeFileSync(join(path, 'main.js'), `process.send('up'); ${forever}`);
+    const { command: _command, ...node } = script('', { path, runtime: 'node', entry: 'main.js' });
+    leader.desire(
+      assigned('missing', script('', { command: ['no-such-program'] })),
+      assigned('closed', shell('true', { path: closed }), 1),
+      assigned(
+        'setting',
+        shell('true', { files: [{ setting: 's', path: join(closed, 'file'), data: '' }] }),
+        2,
+      ),
+      assigned('code', shell('exit 127', { restart: 'never' }), 3),
+      { ...assigned('sends', node, 4), health: { ready: { message: 'up' } } },
+    );
+    expect((await leader.status('missing', { reason: 'SPAWN_FAILED' })).message).toContain(
+      'no-such-program was not found',
+    );
+    expect((await leader.status('closed', { reason: 'SPAWN_FAILED' })).message).toContain(
+      `may not enter the working directory ${closed}`,
+    );
+    expect((await leader.status('setting', { reason: 'FILE_FAILED' })).message).toContain('EACCES');
+    await leader.status('code', { reason: 'CRASHED', exitCode: 127 });
+    await leader.status('sends', { ready: true });
+    expect(fs.readdirSync(closed)).toEqual([]);
+  });
+
+  test('exec and cp have the permissions and groups of the user', async () => {
+    const directory = temporaryDirectory();
+    const user = { ...nobody(), groups: [nobody().gid, 4_242] };
+    const runtime = new ProcessRuntime({
+      ...runtimeOptions(directory),
+      machine: new Machine(directory, user),
+    });
+    const path = directoryOfNobody();
+    const replica = assigned('a', shell('', { path }));
+    const argv = ['sh', '-c', 'echo $(id -G) $(pwd) > /dev/stderr'];
+    const terminal = { columns: 80, rows: 24, term: 'dumb' };
+    const attached = await runtime.attach({ assigned: replica, ports: {}, argv, terminal });
+    expect((await text(attached.output)).trim()).toBe(`${user.gid} 4242 ${path}`);
+
+    fs.mkdirSync(join(path, 'from'));
+    const content = Buffer.alloc(3_000_000, 'orion');
+    fs.writeFileSync(join(path, 'from/file'), content);
+    const archive = await buffer(await runtime.readPath(replica, 'from/file'));
+    await runtime.writePath(replica, '.', Readable.from([archive]));
+    expect(fs.statSync(join(path, 'file')).uid).toBe(user.uid);
+    expect(fs.readFileSync(join(path, 'file')).equals(content)).toBe(true);
+    expect(await runtime.isFolder(replica, 'from')).toBe(true);
+    await expect(runtime.writePath(replica, 'from', Readable.from([archive]))).rejects.toThrow(
+      /EACCES|permission/,
+    );
+    fs.writeFileSync(join(directory, 'key'), 'private');
+    await expect(runtime.readPath(replica, join(directory, 'key'))).rejects.toMatchObject({
+      code: 'NOT_FOUND',
+    });
+  });
+
+  test('runtimes in the home directory of the user are probed as the user', async () => {
+    const home = directoryOfNobody();
+    const bin = join(home, '.nvm/versions/node/v99.0.0/bin');
+    fs.mkdirSync(bin, { recursive: true });
+    fs.writeFileSync(join(bin, 'node'), '#!/bin/sh\necho "v99.0.$(id -u)/../.."', { mode: 0o755 });
+    const { interpreters } = new Machine(temporaryDirectory(), { ...nobody(), home });
+    await interpreters.search();
+    expect(interpreters.choose('node', '99')?.version).toBe(`99.0.${nobody().uid}`);
+  });
+
+  test('a root agent takes over the directory and the running replicas of an agent that ran as the user', async () => {
+    const leader = await leaderWithHooks();
+    const [dataDir, path, outside] = [directoryOfNobody(), directoryOfNobody(), temporaryDirectory()];
+    const options = { peers: [leader.url], nodeId: 'node-1', dataDir, labels: {}, timing: quick };
+    const [program = '', ...args] = commandAs(nobody(), [
+      process.execPath,
+      agentProgram,
+      JSON.stringify(options),
+    ]);
+    const old = spawn(program, args, { cwd: '/', stdio: 'ignore' });
+    onTestFinished(() => {
+      old.kill('SIGKILL');
+      killServices(leader);
+    });
+    await until('the old agent is connected', () => leader.hellos.length > 0);
+    writeKey(dataDir);
+    fs.chownSync(join(dataDir, 'credentials.json'), nobody().uid, nobody().gid);
+    const line = 'echo first; until [ -e go ]; do sleep 0.05; done; cat token; echo " second"; exit 7';
+    leader.desire({
+      ...withSecret(assigned('a', shell(line, { path, restart: 'never' }))),
+      onIsolation: 'stop',
+    });
+    const { pid = 0 } = await leader.status('a', { state: 'running' });
+    await logged(dataDir, 'a', 'first');
+    await expect(splitAgent(leader, { dataDir })).rejects.toMatchObject({ code: 'DIRECTORY_LOCKED' });
+    old.kill('SIGTERM');
+    await once(old, 'exit');
+
+    fs.rmSync(join(dataDir, 'credentials.json'));
+    fs.writeFileSync(join(outside, 'file'), 'untouched');
+    for (const name of ['identity.json.new', 'logs/b.log', 'logs/previous', 'access']) {
+      runAsNobody('ln', '-s', join(outside, name.includes('.') ? 'file' : ''), join(dataDir, name));
+    }
+    const seen = leader.statuses.length;
+    await splitAgent(leader, { dataDir });
+    await leader.status('a', { state: 'running', pid }, seen);
+    expect(exposedIn(dataDir)).toEqual(['logs/a.log', 'replicas/a.run']);
+    const [agentId = ''] = leader.agentIds;
+    expect(fs.readdirSync('/dev/shm').filter((name) => name.startsWith(`orion-lease-${agentId}`))).toEqual(
+      [],
+    );
+    expect(isPidAlive(pid)).toBe(true);
+    fs.writeFileSync(join(path, 'go'), '');
+    await leader.status('a', { exitCode: 7 }, seen);
+    expect(await logged(dataDir, 'a', 'second')).toContain("first\nit's second\n");
+    leader.desire(assigned('b', shell('echo end; exec sleep 1000')));
+    await logged(dataDir, 'b', 'end');
+    expect([fs.readdirSync(outside), read(outside, 'file')]).toEqual([['file'], 'untouched']);
+  });
+
+  test('a version that a root agent unpacked goes to the user, and unused files are removed as their owner', async () => {
+    const dataDir = temporaryDirectory();
+    const outside = directoryOfNobody();
+    fs.writeFileSync(join(outside, 'file'), '');
+    const version = join(dataDir, 'sources/unused');
+    for (const path of [join(dataDir, 'replicas'), join(version, 'cache')])
+      fs.mkdirSync(path, { recursive: true });
+    fs.symlinkSync(outside, join(version, 'cache/link'));
+    fs.chmodSync(join(version, 'cache'), 0o555);
+    splitDirectory(dataDir, nobody());
+    expect(fs.statSync(join(version, 'cache')).uid).toBe(nobody().uid);
+    await new Versions(dataDir, () => {}, { isSplit: true }).clear([]);
+    expect([fs.readdirSync(join(dataDir, 'sources')), fs.readdirSync(outside)]).toEqual([[], ['file']]);
+  });
+
+  test('a data directory that the user could replace, or that holds other files, is refused', async () => {
+    const leader = await gateway();
+    const parent = directoryOfNobody();
+    await expect(splitAgent(leader, { dataDir: join(parent, 'agent') })).rejects.toThrow(
+      `can modify ${parent}`,
+    );
+    await expect(splitAgent(leader, { dataDir: parent })).rejects.toThrow('contains other files');
+  });
+});
