@@ -61,6 +61,8 @@ export interface BodyOptions {
   readonly agentId: string;
   /** B2. */
   readonly ulimits: readonly Ulimit[];
+  /** Those of the workload, verified (mount-guard.ts). */
+  readonly mounts: readonly Mounted[];
   /** Settings and secrets. */
   readonly files: readonly Mounted[];
   /** For its label. */
@@ -96,7 +98,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
     command: run,
   } = options;
   const { service, index, assignmentId, workload } = assigned;
-  const { path, command, args, container, mounts = [], resources } = workload;
+  const { path, command, args, container, resources } = workload;
   const { cpu, memory } = resources.limits ?? {};
   return {
     Image: image,
@@ -121,13 +123,15 @@ export function bodyOf(options: BodyOptions): ContainerBody {
       ...hostNetworkOf(options),
       Mounts: [
         ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
-        ...[...mounts, ...files].map(({ source, target, readOnly = false }) => ({
+        ...[...options.mounts, ...files].map(({ source, target, readOnly = false }) => ({
           Type: 'bind',
           Source: source,
           Target: target,
           ReadOnly: readOnly,
         })),
       ],
+      // A device file in a mount would give process services the disks of the node.
+      ...(assigned.mountRules !== undefined && { CapDrop: ['MKNOD'] }),
       Ulimits: ulimits,
       ...gpusOf(assigned),
       ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),

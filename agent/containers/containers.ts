@@ -8,6 +8,7 @@ import type { Assigned } from '../../src/protocol/agent.ts';
 import { jobNameOf } from '../../src/protocol/jobs.ts';
 import { inputOf } from '../attempt.ts';
 import type { Owner } from '../mount-directories.ts';
+import { MountGuard } from '../mount-guard.ts';
 import { variablesOf } from '../process.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process-table.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
@@ -61,6 +62,7 @@ export class Containers {
   readonly #images: Images;
   readonly #volumes: ImageVolumes;
   readonly #options: RuntimeOptions;
+  readonly #mountGuard: MountGuard;
   /** Of this agent's process: commands end with it. */
   readonly #id = randomHex(8);
   #adoption: Promise<void> | undefined;
@@ -71,6 +73,7 @@ export class Containers {
     this.#images = images;
     this.#volumes = volumes;
     this.#options = options;
+    this.#mountGuard = new MountGuard(options.agentId);
   }
 
   /** Takes over what earlier agents left at the engine. Throws EngineError or EngineGone. */
@@ -216,6 +219,7 @@ export class Containers {
   }
 
   removeFiles(assignmentId: string): void {
+    this.#mountGuard.release(assignmentId);
     fs.rmSync(this.#folderOf(assignmentId), { recursive: true, force: true });
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
     fs.rmSync(this.#useFileOf(assignmentId), { force: true });
@@ -313,6 +317,7 @@ export class Containers {
       variables,
       agentId,
       ulimits,
+      mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
       files: files.mounted,
       command,
     });

@@ -53,7 +53,7 @@ function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
   const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
     spec;
-  const { pin, pullsImage } = spec;
+  const { pin, pullsImage, mountRules } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -70,5 +70,6 @@ function assigned(assignment: Assignment): Assigned {
     ...(pullsImage !== undefined && { pullsImage }),
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
+    ...(mountRules !== undefined && { mountRules }),
   };
 }

@@ -7,6 +7,7 @@
 
 import { z } from 'zod';
 import { replicaDataSchema } from './data-schema.ts';
+import { mountRulesSchema } from './container-schema.ts';
 import { healthSchema } from './health.ts';
 import { hookEndSchema, hookRunSchema, hooksSchema } from './hooks.ts';
 import { replicaPinSchema } from './image-pin.ts';
@@ -160,6 +161,8 @@ export const assignedSchema = z.strictObject({
   urls: z.record(z.string(), z.string()).optional(),
   /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
+  /** Only to agents with `mountRules`. */
+  mountRules: mountRulesSchema.optional(),
   /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
   pin: replicaPinSchema.optional(),
   pullsImage: z.literal(true).optional(),

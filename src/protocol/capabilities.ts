@@ -33,6 +33,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
  * `images`: it reports the images of replicas, runs pinned ones, and uses their stop signals and health checks.
  * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
+ * `mountRules`: it verifies where the mounts of containers resolve.
  */
 const capabilities = [
   'tolerant',
@@ -54,6 +55,7 @@ const capabilities = [
   'data',
   'images',
   'holding',
+  'mountRules',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

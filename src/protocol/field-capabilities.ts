@@ -17,6 +17,7 @@ const fieldCapabilities = {
   hooks: 'hooks',
   secrets: 'secrets',
   knownData: 'data',
+  mountRules: 'mountRules',
   pin: 'images',
   pullsImage: 'images',
 } as const satisfies Partial<Record<keyof ServiceSpec | keyof Assigned, Capability>>;

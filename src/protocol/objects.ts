@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { bindingsSchema, leftDataSchema, replicaDataSchema } from './data-schema.ts';
 import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
-import { containerSchema, mountSchema } from './container-schema.ts';
+import { containerSchema, mountRulesSchema, mountSchema } from './container-schema.ts';
 import { hookRunSchema, hooksSchema } from './hooks.ts';
 import { imageIdSchema, replicaPinSchema } from './image-pin.ts';
 import {
@@ -481,6 +481,9 @@ const assignmentSchema = z.strictObject({
       unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
       pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
       pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
+      mountRules: mountRulesSchema
+        .optional()
+        .describe('What its agent verifies of its mounts. Absent: nothing.'),
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),

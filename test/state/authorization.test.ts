@@ -178,6 +178,22 @@ test('a service from before the upgrade stays open, with the mounts that it had 
   expect(asDeveloper(lab, { kind: 'service.undo', name: 'web' })).toBe('FORBIDDEN');
 });
 
+test('replicas get rules for their agent only in a secure cluster, where old mounts may follow old links', () => {
+  const lab = secure(3, 'converting');
+  lab.register('pi-1', { runtimes: ['container'] });
+  lab.run(web({ ...mounting('/srv/a', '/etc'), replicas: 2 }));
+  expect(lab.assignment(lab.place('web', 0, 'pi-1')).spec.mountRules).toBeUndefined();
+  lab.run({ kind: 'security.lock' });
+  lab.run(applying('other', { db: mounting('/srv/db') }));
+  const directories = permittedDirectories();
+  expect(lab.assignment(lab.place('db', 0, 'pi-1')).spec.mountRules).toEqual({ directories });
+  expect(lab.assignment(lab.place('web', 1, 'pi-1')).spec.mountRules).toEqual({
+    directories,
+    inherited: { at: expect.any(String), sources: ['/srv/a'] },
+  });
+  expect(asDeveloper(lab, { kind: 'service.restart', name: 'web' })).toBe('FORBIDDEN');
+});
+
 test('orion-mounts takes lines and lists of absolute paths, and nothing else', () => {
   for (const text of [
     '/data\n/opt/a b # apps\n',

@@ -29,6 +29,7 @@ import { recordEvent } from './event.ts';
 import { pinFor, recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './judge.ts';
+import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
 import { succeed, withdrawn } from './succession.ts';
 
@@ -93,6 +94,7 @@ function placeReplica(
       ...(replaces !== undefined && { replaces }),
       ...(held === true ? { held } : gpusFor(overlay, node, spec.placement)),
       ...knownDataFor(service, { index, node }),
+      ...mountRulesFor(overlay, service),
       ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },

@@ -30,6 +30,7 @@ import { timestamp } from '../timestamp.ts';
 import { knownDataFor } from './binding.ts';
 import { putRun, stopping } from './job-run.ts';
 import { type CommandOf, stale } from './judge.ts';
+import { mountRulesFor } from './privileges.ts';
 import { workloadNow } from './uses.ts';
 
 type Progress = Omit<Attempt, 'assignment' | 'task' | 'number' | 'node'>;
@@ -70,6 +71,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       workload: workloadOf(overlay, job, run, revision),
       fence: overlay.nextFence(),
       ...knownDataFor(owner, command),
+      ...mountRulesFor(overlay, job),
       ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
       ...(gpus !== undefined && { gpus: room.gpus.slice(0, gpus) }),
     },

@@ -1,0 +1,74 @@
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { MountGuard } from '../../agent/mount-guard.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import type { MountRules } from '../../src/protocol/container-schema.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
+import { assigned, script } from './rig.ts';
+
+const isRoot = process.getuid?.() === 0;
+const canMount = isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0;
+
+/** A node with the permitted directory `srv`, which is itself a link, and the forbidden one `etc`. */
+async function node(engine: 'root' | 'rootless' = 'rootless') {
+  const root = fs.realpathSync(await tempDirectory());
+  const at = (path: string): string => join(root, path);
+  for (const directory of ['disk/app/data', 'etc/keys']) fs.mkdirSync(at(directory), { recursive: true });
+  fs.symlinkSync('disk', at('srv'));
+  fs.writeFileSync(at('socket'), '');
+  if (isRoot && engine === 'rootless') fs.chownSync(at('socket'), 1, 1);
+  const guard = new MountGuard('agent', at('pins'));
+  const replica = (source: string, rules: Partial<MountRules> = {}): Assigned => ({
+    ...assigned('web-0', { ...script(''), mounts: [{ source: at(source), target: '/data' }] }),
+    mountRules: { directories: [at('srv')], ...rules },
+  });
+  const sourceOf = (one: Assigned): string => guard.mountsOf(one, at('socket'))[0]?.source ?? '';
+  return { at, guard, replica, sourceOf };
+}
+
+test('a mount may follow links within the permitted directories, and none that leads out', async () => {
+  const { at, replica, sourceOf } = await node();
+  fs.symlinkSync('data', at('srv/app/current'));
+  fs.symlinkSync('../../etc', at('srv/app/out'));
+  expect(sourceOf(replica('srv/app/current'))).toBe(at('disk/app/data'));
+  for (const source of ['srv/app/out', 'srv/app/out/keys'])
+    expect(() => sourceOf(replica(source))).toThrow(`link to ${at('etc')}`);
+  const nested = { directories: [at('srv'), at('srv/app/out')] };
+  expect(() => sourceOf(replica('srv/app/out', nested))).toThrow('symbolic link');
+  expect(sourceOf(replica('etc'))).toBe(at('etc'));
+  const { mountRules: _rules, ...unchecked } = replica('srv/app/out');
+  expect(sourceOf(unchecked)).toBe(at('srv/app/out'));
+});
+
+test('an inherited mount follows only links that are older than the rules', async () => {
+  const { at, replica, sourceOf } = await node();
+  fs.symlinkSync(at('etc'), at('srv/app/out'));
+  const linkedMs = fs.lstatSync(at('srv/app/out')).ctimeMs;
+  const since = (ms: number): Partial<MountRules> => ({
+    inherited: { at: new Date(ms).toISOString(), sources: [at('srv/app/out')] },
+  });
+  expect(sourceOf(replica('srv/app/out', since(linkedMs + 2)))).toBe(at('etc'));
+  expect(() => sourceOf(replica('srv/app/out/keys', since(linkedMs + 2)))).toThrow('symbolic link');
+  expect(() => sourceOf(replica('srv/app/out', since(linkedMs - 2)))).toThrow('symbolic link');
+});
+
+test.skipIf(!canMount)(
+  'a link that appears after the check has no effect, and releasing leaves the data (needs root)',
+  async () => {
+    const { at, guard, replica, sourceOf } = await node('root');
+    fs.writeFileSync(at('srv/app/data/row'), 'kept');
+    const [directory, file] = [replica('srv/app/data'), replica('srv/app/data/row')];
+    onTestFinished(() => guard.release(directory.assignmentId));
+    const [pin, filePin] = [sourceOf(directory), sourceOf(file)];
+    expect(sourceOf(directory)).toBe(pin);
+    fs.renameSync(at('srv/app/data'), at('srv/app/moved'));
+    fs.symlinkSync(at('etc'), at('srv/app/data'));
+    expect(fs.readdirSync(pin)).toEqual(['row']);
+    expect(fs.readFileSync(filePin, 'utf8')).toBe('kept');
+    guard.release(directory.assignmentId);
+    expect(fs.readdirSync(at('pins/agent'))).toEqual([]);
+    expect(fs.readFileSync(at('srv/app/moved/row'), 'utf8')).toBe('kept');
+  },
+);
