@@ -455,6 +455,10 @@ export const commands: readonly CommandEntry[] = [
     load: async () => (await import('../install/doctor-command.ts')).DoctorCommand,
   },
   {
+    path: 'upgrade',
+    load: async () => (await import('../install/upgrade-command.ts')).UpgradeCommand,
+  },
+  {
     path: 'uninstall',
     load: async () => (await import('../install/uninstall-command.ts')).UninstallCommand,
   },

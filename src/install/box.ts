@@ -3,6 +3,7 @@
 //   cluster.toml   of its peer (src/config/cluster.ts); a box that runs an agent alone has none
 //   orion.env      its name, its cluster, and where peers are: variables for the units of systemd, too
 //   peer/ agent/   data
+//   home/          of the user that runs services (accounts.ts)
 //   logs/          of both, where they run in a terminal
 //
 // B1. `unfinished` stands beside the data while a box is made. What is found beside it was begun and not finished, by a command that died:
@@ -35,9 +36,10 @@ export interface Place {
 export const urlOf = (api: Address): string => `https://${formatAddress(api)}`;
 
 export const clusterFile = (folder: string): string => join(folder, 'cluster.toml');
-const variablesFile = (folder: string): string => join(folder, 'orion.env');
+export const variablesFile = (folder: string): string => join(folder, 'orion.env');
 export const peerFolder = (folder: string): string => join(folder, 'peer');
 export const agentFolder = (folder: string): string => join(folder, 'agent');
+export const homeFolder = (folder: string): string => join(folder, 'home');
 export const logFolder = (folder: string): string => join(folder, 'logs');
 const beginningFile = (folder: string): string => join(folder, 'unfinished');
 
@@ -76,6 +78,9 @@ export function readBox(folder: string): Box | undefined {
   throw new OrionError('CONFIG_INVALID', message);
 }
 
+export const isSetUpByHand = (folder: string): boolean =>
+  existsSync(variablesFile(folder)) && !/^ORION_ROLE=/m.test(readText(variablesFile(folder)));
+
 function readText(file: string): string {
   try {
     return readFileSync(file, 'utf8');
@@ -95,6 +100,7 @@ export function beginBox(folder: string): void {
     throw new OrionError('CONFLICT', message);
   }
   try {
+    process.umask(0o022); // The peer's user reads the files that describe the box.
     makeDirectories(folder);
     writeFileSync(beginningFile(folder), 'a command that sets this box up runs, or was killed\n');
     for (const own of [peerFolder(folder), agentFolder(folder)]) makeDirectories(own, 0o700);
@@ -128,7 +134,7 @@ export const finishBox = (folder: string): void => rmSync(beginningFile(folder),
 
 /** Removes the files that describe the box, and its data. */
 export function clearBox(folder: string): void {
-  const own = [clusterFile, variablesFile, peerFolder, agentFolder, logFolder];
+  const own = [clusterFile, variablesFile, peerFolder, agentFolder, homeFolder, logFolder];
   // A process that was just killed may have made one more file.
   const patience = { maxRetries: 10, retryDelay: 100 };
   for (const pathIn of own) rmSync(pathIn(folder), { recursive: true, force: true, ...patience });

@@ -1,4 +1,4 @@
-// What `orion doctor` looks at on this machine: each check answers what it found, and how to mend what is wrong.
+// The checks of `orion doctor` for every machine, with or without systemd.
 
 import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
@@ -10,37 +10,11 @@ import { buildOf } from '../lib/build.ts';
 import { messageOf } from '../lib/errors.ts';
 import { version } from '../protocol/version.ts';
 import { CredentialFile } from '../security/credentials.ts';
-import { agentFolder, type Box, peerFolder } from './box.ts';
-import type { Neighbour } from './neighbours.ts';
+import { agentFolder, peerFolder } from './box.ts';
+import { type Check, type Examined, type Finding, good, runChecks } from './finding.ts';
 import { ownPlace } from './own-name.ts';
-import { copyFolder, isCopy } from './program.ts';
 import { folderOfServices } from './services.ts';
-import type { System } from './system.ts';
-import { startedUnits } from './units.ts';
-
-interface Judgement {
-  /** `warning`: it works, but not for ever, or not well. */
-  readonly state: 'good' | 'warning' | 'wrong';
-  readonly found: string;
-  /** Of anything but `good`. */
-  readonly remedy?: string;
-}
-
-export interface Finding extends Judgement {
-  readonly check: string;
-}
-
-export interface Examined {
-  /** Undefined: nothing is set up here yet. */
-  readonly box: Box | undefined;
-  readonly folder: string;
-  readonly neighbours: readonly Neighbour[];
-  readonly system: System;
-}
-
-type Check = (examined: Examined) => Promise<Judgement> | Judgement;
-
-const good = (found: string): Judgement => ({ state: 'good', found });
+import { daemonsOf, startedUnits } from './units.ts';
 
 /** A write to a log takes as long as its disk takes to be sure of it, in milliseconds. */
 const slowMs = 20;
@@ -50,24 +24,16 @@ const clockMs = 5_000;
 const roomBytes = 1024 ** 3;
 const dayMs = 86_400_000;
 
-const versions: Check = ({ system }) => {
-  const own = buildOf(version);
-  const copy = system.root + copyFolder;
-  const installed = isCopy(copy)
-    ? `${version}+${fs.readFileSync(join(copy, 'dist/src/build-stamp'), 'utf8')}`
-    : own;
-  if (installed === own) return good(`orion ${own}, node ${process.versions.node}`);
-  const remedy = '`orion cluster init` replaces the copy, and restarts peer and agent';
-  return { state: 'warning', found: `services run ${installed} from ${copy}, this is ${own}`, remedy };
-};
+const versions: Check<Examined> = () => good(`orion ${buildOf(version)}, node ${process.versions.node}`);
 
-const services: Check = ({ box, folder, system }) => {
+const services: Check<Examined> = ({ box, folder, system }) => {
   if (box === undefined)
     return good('nothing is set up here yet: `orion cluster init` or `orion cluster join`');
   if (folderOfServices(system) !== folder) {
     return good(`${box.name} in cluster ${box.cluster} runs in a terminal, and not as a service`);
   }
-  const ended = startedUnits(box).filter((unit) => {
+  const units = startedUnits(daemonsOf(box, folder));
+  const ended = units.filter((unit) => {
     try {
       system.run('systemctl', 'is-active', unit);
       return false;
@@ -75,14 +41,13 @@ const services: Check = ({ box, folder, system }) => {
       return true;
     }
   });
-  if (ended.length === 0)
-    return good(`${box.name} in cluster ${box.cluster}: ${startedUnits(box).join(', ')}`);
+  if (ended.length === 0) return good(`${box.name} in cluster ${box.cluster}: ${units.join(', ')}`);
   const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it ended`;
   return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
 };
 
 /** Before the box is set up, its ports must be free; later its peer answers there. */
-const ports: Check = async ({ box, neighbours }) => {
+const ports: Check<Examined> = async ({ box, neighbours }) => {
   if (box === undefined) {
     try {
       const { api, raft } = await ownPlace(undefined);
@@ -98,7 +63,7 @@ const ports: Check = async ({ box, neighbours }) => {
   return { state: silent.length === neighbours.length ? 'wrong' : 'warning', found, remedy };
 };
 
-const clock: Check = ({ neighbours }) => {
+const clock: Check<Examined> = ({ neighbours }) => {
   const [worst] = neighbours
     .flatMap(({ url, aheadMs }) => (aheadMs === undefined ? [] : [{ url, offMs: Math.abs(aheadMs) }]))
     .toSorted((a, b) => b.offMs - a.offMs);
@@ -108,7 +73,7 @@ const clock: Check = ({ neighbours }) => {
   return { state: 'warning', found, remedy: '`timedatectl set-ntp true`, here or there' };
 };
 
-const disk: Check = ({ folder }) => {
+const disk: Check<Examined> = ({ folder }) => {
   const place = existing(folder);
   const { bavail, bsize } = fs.statfsSync(place);
   const free = `${((bavail * bsize) / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
@@ -124,7 +89,7 @@ const disk: Check = ({ folder }) => {
 /** Median of a few. */
 function syncedWriteMs(folder: string): number {
   const path = join(folder, `.orion-doctor-${process.pid}`);
-  const file = fs.openSync(path, 'w', 0o600);
+  const file = fs.openSync(path, 'wx', 0o600);
   try {
     const times = Array.from({ length: 15 }, () => {
       const startMs = performance.now();
@@ -141,7 +106,7 @@ function syncedWriteMs(folder: string): number {
 
 const existing = (path: string): string => (fs.existsSync(path) ? path : existing(dirname(path)));
 
-const permissions: Check = ({ box, folder }) => {
+const permissions: Check<Examined> = ({ box, folder }) => {
   if (box === undefined) return good('no keys and no data yet');
   const folders = box.role === 'agent' ? [agentFolder(folder)] : [peerFolder(folder), agentFolder(folder)];
   for (const own of folders) {
@@ -151,7 +116,8 @@ const permissions: Check = ({ box, folder }) => {
       const found = `other users can read the keys in ${own}`;
       return { state: 'wrong', found, remedy: `\`chmod 600 ${own}/credentials.json\`` };
     }
-    const strange = fs.readdirSync(own).find((name) => fs.statSync(join(own, name)).uid !== uid);
+    if (uid === 0) continue; // A root agent gives some entries to services.
+    const strange = fs.readdirSync(own).find((name) => fs.lstatSync(join(own, name)).uid !== uid);
     if (strange === undefined) continue;
     const remedy = `\`chown -R --reference=${own} ${own}\``;
     return {
@@ -160,10 +126,10 @@ const permissions: Check = ({ box, folder }) => {
       remedy,
     };
   }
-  return good('keys and data belong to the user of the services alone');
+  return good('only their owners can read the keys');
 };
 
-const certificates: Check = ({ box, folder }) => {
+const certificates: Check<Examined> = ({ box, folder }) => {
   if (box === undefined) return good('none yet');
   const { certificates: [own = ''] = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
   const endMs = Date.parse(new X509Certificate(own).validTo);
@@ -173,7 +139,7 @@ const certificates: Check = ({ box, folder }) => {
   return { state: 'warning', found, remedy };
 };
 
-const names: Check = async ({ neighbours }) => {
+const names: Check<Examined> = async ({ neighbours }) => {
   const hosts = [...new Set(neighbours.map(({ url }) => apiAddress(url)?.host ?? ''))].filter(
     (host) => isIP(host) === 0,
   );
@@ -189,7 +155,7 @@ const names: Check = async ({ neighbours }) => {
   return good(hosts.length === 0 ? 'peers are known by their addresses' : `${hosts.join(', ')} are found`);
 };
 
-const checks: Readonly<Record<string, Check>> = {
+const checks: Readonly<Record<string, Check<Examined>>> = {
   version: versions,
   services,
   ports,
@@ -200,15 +166,5 @@ const checks: Readonly<Record<string, Check>> = {
   names,
 };
 
-export async function examine(examined: Examined): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
-  for (const [check, judge] of Object.entries(checks)) {
-    try {
-      findings.push({ check, ...(await judge(examined)) });
-    } catch (error) {
-      const remedy = `see to it that this user can read and write ${examined.folder}`;
-      findings.push({ check, state: 'wrong', found: messageOf(error), remedy });
-    }
-  }
-  return findings;
-}
+export const examine = (examined: Examined): Promise<readonly Finding[]> =>
+  runChecks(checks, examined, `make sure that this user can read and write ${examined.folder}`);

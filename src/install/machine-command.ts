@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Option } from 'clipanion';
 import { OrionCommand } from '../cli/orion-command.ts';
-import { folderOfServices } from './services.ts';
+import { folderLeftBehind, folderOfServices } from './services.ts';
 import { type System, thisSystem } from './system.ts';
 import { defaultFolder } from './units.ts';
 
@@ -17,10 +17,16 @@ export abstract class MachineCommand extends OrionCommand {
 
   /** Of the box that is here, or would be made. */
   protected get folder(): string {
+    const services = this.isAboutServices
+      ? (folderOfServices(this.system) ?? folderLeftBehind(this.system))
+      : undefined;
+    return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultFolder : this.userFolder));
+  }
+
+  /** Where a user who is not root runs a box in a terminal. */
+  protected get userFolder(): string {
     const { env } = this.context;
-    const own = join(env['XDG_DATA_HOME'] || join(env['HOME'] ?? homedir(), '.local', 'share'), 'orion');
-    const services = this.isAboutServices ? folderOfServices(this.system) : undefined;
-    return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultFolder : own));
+    return join(env['XDG_DATA_HOME'] || join(env['HOME'] ?? homedir(), '.local', 'share'), 'orion');
   }
 
   /** Whether this is about the services of the machine, if it has some, and not about what runs in a terminal of this user. */

@@ -32,6 +32,7 @@ import {
   writeBox,
 } from './box.ts';
 import { assertReady } from './neighbours.ts';
+import { agentProcess } from './processes.ts';
 import type { Runner } from './runner.ts';
 
 /** How long a new peer may take until it answers, on a small board with other work, in milliseconds. */
@@ -192,11 +193,25 @@ export function firstToken(site: Site, box: Box, user: string): Promise<string> 
 export const untilReady = (site: Site, box: Box): Promise<void> =>
   untilTakesPart(site, () => assertReady(box, site.folder));
 
+/** Resolves once a restarted agent holds its directory. Throws what {@link untilTakesPart} throws. */
+export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =>
+  untilTakesPart(
+    { runner },
+    async () => {
+      if (agentProcess(dataDir) === undefined) throw new Error(`no process holds ${dataDir}`);
+    },
+    'the agent of this machine does not start',
+  );
+
 /**
  * What `ask` answers as soon as the peer of this box takes part in its cluster. Throws INTERNAL when it ends at its start, and UNREACHABLE when
  * it does not come so far.
  */
-async function untilTakesPart<T>({ runner }: Site, ask: () => Promise<T>): Promise<T> {
+async function untilTakesPart<T>(
+  { runner }: Pick<Site, 'runner'>,
+  ask: () => Promise<T>,
+  problem = 'the peer of this machine has not joined its cluster yet',
+): Promise<T> {
   const deadlineMs = performance.now() + answerMs;
   for (;;) {
     const failure = runner.failure();
@@ -205,7 +220,7 @@ async function untilTakesPart<T>({ runner }: Site, ask: () => Promise<T>): Promi
       return await ask();
     } catch (error) {
       if (performance.now() > deadlineMs) {
-        const message = `the peer of this box does not take part in a cluster yet: ${messageOf(error)}; ${runner.logs}`;
+        const message = `${problem}: ${messageOf(error)}; ${runner.logs}`;
         throw new OrionError('UNREACHABLE', message, { cause: error });
       }
     }

@@ -1,13 +1,14 @@
 // `orion uninstall`: removes from this machine what `orion cluster init` and `orion cluster join` have put there.
 
-import { readdirSync, rmdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { Option } from 'clipanion';
 import { confirm } from '../cli/confirm.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
-import { agentFolder, clearBox, isUnfinished, readBox } from './box.ts';
+import { removeAccounts } from './accounts.ts';
+import { agentFolder, clearBox, homeFolder, isUnfinished, readBox, variablesFile } from './box.ts';
 import { MachineCommand } from './machine-command.ts';
 import { isPeerHere } from './neighbours.ts';
-import { Services } from './services.ts';
+import { folderLeftBehind, Services } from './services.ts';
 
 export class UninstallCommand extends MachineCommand {
   static override paths = [['uninstall']];
@@ -20,9 +21,16 @@ export class UninstallCommand extends MachineCommand {
   };
 
   data = Option.Boolean('--data', false, {
-    description: 'Also remove the data: state of the peer, keys, logs of services',
+    description: 'Also remove the data: state of the peer, keys, logs and home directory of services',
   });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  /** Also after the units are gone, unless this user has data of their own. */
+  protected override get isAboutServices(): boolean {
+    if (super.isAboutServices) return true;
+    if (this.dataDir !== undefined || existsSync(variablesFile(this.userFolder))) return false;
+    return folderLeftBehind(this.system) !== undefined;
+  }
 
   protected override async run(): Promise<void> {
     if (this.hasRunAsRoot()) return;
@@ -46,10 +54,12 @@ export class UninstallCommand extends MachineCommand {
     await programs.stopAgent(agentFolder(folder), { services: true });
     if (installed.length > 0) await services.remove();
     if (!hasData) return;
+    // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
+    this.system.run('rm', '-rf', '--', homeFolder(folder), agentFolder(folder));
     clearBox(folder);
     if (readdirSync(folder).length === 0) rmdirSync(folder);
     try {
-      if (this.system.isRoot) services.removeUser();
+      if (this.system.isRoot) removeAccounts(folder, this.system);
     } catch (error) {
       this.say(`warning: ${messageOf(error)}`);
     }

@@ -63,10 +63,11 @@ test('the unit of an agent starts one that knows all peers, and a stop of it lea
       nodeId: 'pi-1',
       dataDir: '/var/lib/orion/agent',
       insecure: true,
+      runAs: 'orion',
+      proxyAs: 'orion-proxy',
     },
   ]);
   expect(assignmentsOf(read('orion-agent.service'))).toMatchObject({
-    AmbientCapabilities: 'CAP_NET_BIND_SERVICE',
     KillMode: 'process',
     OOMPolicy: 'continue',
   });
@@ -83,10 +84,12 @@ test('the unit of a shutdown stops the agent of the other unit with its services
     '--data-dir /var/lib/orion/agent',
   );
   expect(assignmentsOf(read('orion-agent.service'))['Wants']).toContain('orion-shutdown.service');
-  expect(assignmentsOf(read('orion-shutdown.service'))['After']).toContain('orion-agent.service');
+  expect(read('orion-shutdown.service')).toMatch(/^After=.*orion-agent\.service/m);
 });
 
-test.skipIf(!canVerify).each(['orion-peer.service', 'orion-agent.service', 'orion-shutdown.service'])(
+test
+  .skipIf(!canVerify)
+  .each(['orion-peer.service', 'orion-agent.service', 'orion-shutdown.service', 'orion-replicas.service'])(
   'systemd has nothing to say about %s',
   (unit) => {
     const directory = mkdtempSync(join(tmpdir(), 'orion-unit-'));

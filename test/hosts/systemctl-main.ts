@@ -63,7 +63,7 @@ function supervise(unit: string): void {
   const [, , uid, gid] = readFileSync('/etc/passwd', 'utf8')
     .split('\n')
     .map((line) => line.split(':'))
-    .find(([name]) => name === service.get('User')) as [string, string, string, string];
+    .find(([name]) => name === (service.get('User') ?? 'root')) as [string, string, string, string];
   const owner = { uid: Number(uid), gid: Number(gid) };
   const state = service.get('StateDirectory');
   if (state !== undefined) {

@@ -1,16 +1,18 @@
-// What is installed for systemd: seen through a system that only writes down what it is asked to do.
+// The units of an installed machine, the conversion of earlier ones, and the copy of the program.
 
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { agentArguments, type Box, peerArguments } from '../../src/install/box.ts';
 import { forServices } from '../../src/install/program.ts';
-import { assertUsable, Services } from '../../src/install/services.ts';
+import { assertUsable } from '../../src/install/services.ts';
 import type { System } from '../../src/install/system.ts';
-import { unitsOf } from '../../src/install/units.ts';
+import { filesOfUnit, unitPath, valuesOf } from '../../src/install/unit-files.ts';
+import { assertCanRunAsRoot, writeUnit } from '../../src/install/unit-writer.ts';
+import { agentUnit, daemonsOf, installedDaemons, peerUnit, unitsOf } from '../../src/install/units.ts';
 import { mainFile, projectRoot } from '../e2e/program.ts';
-import { tempDirectory } from '../storage/temp-directory.ts';
+import { fakeSystem, put } from './fake-system.ts';
 
 const box: Box = {
   role: 'member',
@@ -18,34 +20,40 @@ const box: Box = {
   cluster: 'home',
   peers: ['https://10.0.0.2:6060', 'https://10.0.0.1:6060'],
 };
+const program = { node: process.execPath, mainFile };
 const canVerify = spawnSync('systemd-analyze', ['--version']).status === 0;
+const users = ['--run-as', 'orion', '--proxy-as', 'orion-proxy'];
 
-/** The arguments of `orion` in a unit, with its variables filled in. */
-function argumentsIn(text = ''): readonly string[] {
-  const [, , ...words] = /^ExecStart=(.*)$/m.exec(text)?.[1]?.split(' ') ?? [];
-  const variables: Readonly<Record<string, string>> = {
-    ORION_ID: box.name,
-    ORION_PEERS: box.peers.join(','),
-  };
-  return words.map((word) => word.replace(/\$\{(\w+)\}/, (_, name: string) => variables[name] ?? ''));
+const valuesIn = (system: System, unit: string, key: string): readonly string[] =>
+  valuesOf(filesOfUnit(unit, system), key);
+
+function upgrade(system: System): void {
+  for (const [name, text] of unitsOf(installedDaemons(system), program)) writeUnit(name, text, system);
 }
 
 test.each(['/var/lib/orion', '/mnt/ssd/orion'])(
   'units start what a terminal would, with data in %s',
   async (folder) => {
-    const copy = join(await tempDirectory(), 'copy'); // needed where this folder's name has a space
-    const program = forServices({ node: process.execPath, mainFile }, copy);
-    const units = unitsOf(box, { folder, program, systemd: 252 });
-    expect(argumentsIn(units.get('orion-peer.service'))).toEqual(peerArguments(box, folder));
-    expect(argumentsIn(units.get('orion-agent.service'))).toEqual(agentArguments(box, folder));
+    const system = await fakeSystem();
+    const units = unitsOf(daemonsOf(box, folder), program);
+    for (const [name, text] of units) writeUnit(name, text, system);
+    const { peer, agent } = installedDaemons(system);
+    const filled = (args = ''): readonly string[] =>
+      args.replace('${ORION_ID}', box.name).replace('${ORION_PEERS}', box.peers.join(',')).split(' ');
+    expect(filled(peer?.args)).toEqual(peerArguments(box, folder));
+    expect(filled(agent?.args)).toEqual([...agentArguments(box, folder), ...users]);
+    expect([valuesIn(system, peerUnit, 'User'), valuesIn(system, agentUnit, 'User')]).toEqual([
+      ['orion-peer'],
+      [],
+    ]);
     const all = [...units.values()].join('\n');
     expect(all).not.toMatch(/insecure|\/etc\/orion|\/opt\/orion/);
     expect(all.includes('StateDirectory=orion/peer')).toBe(folder === '/var/lib/orion');
     expect(all.includes('ReadWritePaths=/mnt/ssd/orion/peer')).toBe(folder !== '/var/lib/orion');
-    const directory = await tempDirectory();
-    for (const [name, text] of units) writeFileSync(join(directory, name), text);
     if (!canVerify) return;
-    const paths = [...units.keys()].map((name) => join(directory, name));
+    const paths = [...units.keys()]
+      .filter((name) => name.endsWith('.service'))
+      .map((name) => unitPath(name, system));
     const { stderr } = spawnSync('systemd-analyze', ['verify', '--recursive-errors=no', ...paths], {
       encoding: 'utf8',
     });
@@ -53,65 +61,110 @@ test.each(['/var/lib/orion', '/mnt/ssd/orion'])(
   },
 );
 
-test('services get a user, their data and a start at boot; the box of an agent has no peer', async () => {
-  const root = await tempDirectory();
-  mkdirSync(join(root, 'etc/systemd/system'), { recursive: true });
-  mkdirSync(join(root, 'opt'));
-  const done: string[] = [];
-  const system: System = {
-    root,
-    isRoot: true,
-    hasSystemd: true,
-    run: (...words) => {
-      done.push(words.join(' '));
-      if (words[0] === 'id') throw new Error('no such user');
-      return words[1] === '--version' ? 'systemd 255 (255.4-1)' : '';
-    },
-    asRoot: () => 1,
-  };
-  const services = new Services({ folder: '/var/lib/orion', mainFile, system });
-  await services.start({ ...box, role: 'agent' });
-  expect(done).toEqual([
-    'id -u orion',
-    'useradd --system --user-group --home-dir /var/lib/orion --shell /usr/sbin/nologin orion',
-    'chown -R orion:orion /var/lib/orion/peer /var/lib/orion/agent',
-    'systemctl --version',
-    'systemctl daemon-reload',
-    'systemctl enable orion-agent.service',
-    'systemctl restart orion-agent.service',
-  ]);
-  const folder = join(root, 'etc/systemd/system');
-  expect(readdirSync(folder)).toEqual(['orion-agent.service', 'orion-shutdown.service']);
-  expect(readFileSync(join(folder, 'orion-agent.service'), 'utf8')).toContain('\nDelegateSubgroup=agent\n');
-  done.length = 0;
-  await services.remove();
-  expect([done, readdirSync(folder), readdirSync(join(root, 'opt'))]).toEqual([
-    ['systemctl disable --now orion-agent.service', 'systemctl daemon-reload'],
-    [],
-    [],
-  ]);
+test('a machine that only runs services has no peer, and data cannot be in a home directory', () => {
+  expect([...unitsOf(daemonsOf({ ...box, role: 'agent' }, '/var/lib/orion'), program).keys()]).not.toContain(
+    peerUnit,
+  );
   expect(() => assertUsable('/home/ann/orion')).toThrow(/outside of homes/);
 });
 
-test('a program that only its owner can read is copied with its packages, and the copy runs', async () => {
-  const home = await tempDirectory();
-  const target = join(await tempDirectory(), 'orion');
-  const node = join(home, 'node');
-  writeFileSync(node, `#!/bin/sh\nexec "${process.execPath}" "$@"\n`);
-  chmodSync(node, 0o755);
-  chmodSync(home, 0o700);
-  const copy = forServices({ node, mainFile }, target);
+/** The example of the first release, as an administrator might have changed it. */
+const editedUnit = `[Unit]
+Description=orion agent
+Wants=network-online.target
+After=network-online.target mnt-ssd.mount
+[Service]
+User=orion
+EnvironmentFile=/etc/orion/orion.env
+Environment=CONTAINER_HOST=unix:///run/user/997/podman/podman.sock
+StateDirectory=orion/agent
+ExecStart=/usr/bin/node /opt/orion/dist/src/main.js agent start --peers \${ORION_PEERS} \\
+  --data-dir /var/lib/orion/agent --insecure
+Restart=always
+LimitNOFILE=1000000
+`;
+
+test("an upgrade keeps the arguments and settings of an administrator's unit, and changes nothing the second time", async () => {
+  const system = await fakeSystem();
+  put(unitPath(agentUnit, system), editedUnit);
+  upgrade(system);
+  expect(installedDaemons(system)).toEqual({
+    peer: undefined,
+    agent: {
+      args: `agent start --peers \${ORION_PEERS} --data-dir /var/lib/orion/agent --insecure ${users.join(' ')}`,
+      dataDir: '/var/lib/orion/agent',
+      environmentFile: '/etc/orion/orion.env',
+    },
+  });
+  const values = (key: string): readonly string[] => valuesIn(system, agentUnit, key);
+  expect(values('Environment')).toContain('CONTAINER_HOST=unix:///run/user/997/podman/podman.sock');
+  expect(values('After').join(' ')).toContain('mnt-ssd.mount');
+  expect([values('LimitNOFILE').at(-1), values('User'), values('StateDirectory')]).toEqual([
+    '1000000',
+    [],
+    [],
+  ]);
+  const once = filesOfUnit(agentUnit, system);
+  upgrade(system);
+  expect(filesOfUnit(agentUnit, system)).toEqual(once);
+});
+
+test('no drop-in starts a root agent without --run-as, or delegates its cgroup', async () => {
+  const system = await fakeSystem();
+  put(unitPath(agentUnit, system), editedUnit);
+  const start = 'ExecStart=\nExecStart=/usr/bin/orion agent start --data-dir=/srv/agent --label a=b';
+  put(
+    unitPath(`${agentUnit}.d/override.conf`, system),
+    `[Service]\n${start}\nDelegate=yes\nUser = orion\nNice=5\n`,
+  );
+  upgrade(system);
+  expect(['ExecStart', 'Delegate', 'User', 'Nice'].map((key) => valuesIn(system, agentUnit, key))).toEqual([
+    [`${program.node} ${mainFile} agent start --data-dir=/srv/agent --label a=b ${users.join(' ')}`],
+    [],
+    [],
+    ['5'],
+  ]);
+});
+
+test.each([
+  '/usr/local/bin/my-agent',
+  "/bin/sh -c 'orion agent start --data-dir /srv/agent -v'",
+  '/usr/bin/orion agent start --data-dir ${DIR}',
+])('a unit that runs `%s` is not converted', async (line) => {
+  const system = await fakeSystem();
+  put(unitPath(agentUnit, system), `[Service]\nExecStart=${line}\n`);
+  expect(() => installedDaemons(system)).toThrow(/change its ExecStart/);
+});
+
+test("an administrator's command does not become root's without their consent", async () => {
+  const system = await fakeSystem();
+  put(unitPath(agentUnit, system), `${editedUnit}ExecStartPre=+/usr/bin/mount /srv\n`);
+  assertCanRunAsRoot(agentUnit, system);
+  put(unitPath(agentUnit, system), `${editedUnit}ExecStartPre=-/srv/prepare.sh\n`);
+  expect(() => assertCanRunAsRoot(agentUnit, system)).toThrow('ExecStartPre=-/srv/prepare.sh');
+});
+
+test('a program in a home directory is copied with npm and its packages, and the copy runs', async () => {
+  const system = await fakeSystem();
+  const node = join(system.root, 'home/nvm/bin/node');
+  put(node, `#!/bin/sh\nexec "${process.execPath}" "$@"\n`, 0o700);
+  put(join(dirname(node), '../lib/node_modules/npm/bin/npm-cli.js'), '', 0o777);
+  put(join(system.root, 'opt/orion/README.md'), "an administrator's clone");
+  const target = join(system.root, 'usr/local/lib/orion');
+  const copy = forServices({ node, mainFile }, system);
   expect(copy).toEqual({ node: join(target, 'node'), mainFile: join(target, 'dist/src/main.js') });
+  const modes = ['node', 'npm'].map((name) => fs.statSync(join(target, name)).mode & 0o722);
+  expect(modes).toEqual([0o700, 0o700]);
   const { stdout, stderr } = spawnSync(copy.node, [copy.mainFile, 'get', '--help'], { encoding: 'utf8' });
   expect([stdout.split('\n')[0], stderr]).toEqual([expect.stringMatching(/\S/), '']);
-  const needed = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')) as {
+  const needed = JSON.parse(fs.readFileSync(join(projectRoot, 'package.json'), 'utf8')) as {
     dependencies: object;
   };
   const missing = Object.keys(needed.dependencies).filter(
-    (name) => !existsSync(join(target, 'node_modules', name)),
+    (name) => !fs.existsSync(join(target, 'node_modules', name)),
   );
-  expect([missing, existsSync(join(target, 'node_modules/vitest'))]).toEqual([[], false]);
-  // A folder that somebody else has made stays.
-  const other = await tempDirectory();
-  expect(() => forServices({ node, mainFile }, other)).toThrow(/is there already/);
+  expect([missing, fs.existsSync(join(target, 'node_modules/vitest'))]).toEqual([[], false]);
+  // A directory that orion did not create is never replaced.
+  fs.rmSync(join(target, 'copied-by-orion'));
+  expect(() => forServices({ node, mainFile }, system)).toThrow(/no place for a copy/);
 });
