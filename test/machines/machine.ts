@@ -1,0 +1,77 @@
+// A machine with a real systemd (machines.sh), and programs of the host in the machines' network.
+
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { projectRoot } from '../e2e/program.ts';
+
+const script = join(projectRoot, 'test/machines/machines.sh');
+
+export const directory = process.env['MACHINES_DIR'] ?? '/var/tmp/orion-machines';
+/** Every machine sees it as /share. */
+export const share = join(directory, 'share');
+/** Of the host, in the machines' network. */
+export const hostAddress = '10.77.0.1';
+
+export interface Outcome {
+  readonly isOk: boolean;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Only ends a command that hangs. */
+const timeout = 15 * 60_000;
+
+function attempt(command: string, args: readonly string[], cwd?: string): Promise<Outcome> {
+  return new Promise((resolve) => {
+    const child = execFile(
+      command,
+      args,
+      { cwd, timeout, maxBuffer: 64 * 1024 ** 2 },
+      (error, stdout, stderr) => resolve({ isOk: error === null, stdout, stderr }),
+    );
+    child.stdin?.end();
+  });
+}
+
+/** Runs a program on the host, and returns its standard output. Throws with its output if it fails. */
+export async function run(command: string, args: readonly string[], cwd?: string): Promise<string> {
+  const { isOk, stdout, stderr } = await attempt(command, args, cwd);
+  if (isOk) return stdout.trim();
+  throw new Error(`${[command, ...args].join(' ')} failed:\n${(stdout + stderr).slice(-3_000)}`);
+}
+
+export const control = (...args: readonly string[]): Promise<string> => run(script, args);
+
+export const spawnInNetwork = (...argv: readonly string[]): ChildProcessWithoutNullStreams =>
+  spawn(script, ['lan', ...argv]);
+
+export class Machine {
+  readonly name: string;
+  readonly address: string;
+  readonly #number: string;
+
+  constructor(number: number) {
+    this.#number = String(number);
+    this.name = `pi-${number}`;
+    this.address = `10.77.0.${10 + number}`;
+  }
+
+  power(verb: 'up' | 'off' | 'pull' | 'wipe'): Promise<string> {
+    return control(verb, this.#number);
+  }
+
+  /** Runs a shell script as root. */
+  root(lines: string): Promise<string> {
+    return control('root', this.#number, 'sh', '-ec', lines);
+  }
+
+  /** Runs a line as the user `tester`, who may use sudo. */
+  type(line: string): Promise<string> {
+    return control('user', this.#number, line);
+  }
+
+  /** Like `type`, for a line that may fail. */
+  attempt(line: string): Promise<Outcome> {
+    return attempt(script, ['user', this.#number, line]);
+  }
+}

@@ -1,0 +1,65 @@
+// Installs orion on three machines with a real systemd, and runs an Express app and PostgreSQL on them:
+//   npm run test:machines [-- fresh | upgrade] [--keep]
+// Needs root, and the Debian packages debootstrap and postgresql. `--keep` leaves the machines on, for test/machines/machines.sh.
+// Ends with a line "N passed, N failed", and exits with status 1 after a failure.
+
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { messageOf } from '../../src/lib/errors.ts';
+import { first, machines, onAll } from './fleet.ts';
+import { control, directory, hostAddress, spawnInNetwork } from './machine.ts';
+import { fresh, type Scenario, upgrade } from './scenarios.ts';
+import { prepareSupplies, registryDirectory, registryPort } from './supplies.ts';
+import { Writer } from './writer.ts';
+
+const { values, positionals } = parseArgs({ options: { keep: { type: 'boolean' } }, allowPositionals: true });
+const counts = { passed: 0, failed: 0 };
+const write = (line: string): boolean => process.stdout.write(`${line}\n`);
+
+async function play(title: string, scenario: Scenario): Promise<void> {
+  const writer = new Writer(first);
+  for (const [name, step] of Object.entries(scenario(writer))) {
+    const startedMs = performance.now();
+    const failure = await step().then(() => undefined, messageOf);
+    const seconds = Math.round((performance.now() - startedMs) / 1_000);
+    if (failure !== undefined) await writeJournals();
+    write(`${title}: ${name} (${seconds} s): ${failure === undefined ? 'passed' : `failed: ${failure}`}`);
+    counts[failure === undefined ? 'passed' : 'failed'] += 1;
+    if (failure !== undefined) break;
+  }
+  await writer.stop();
+  write(`${title}: ${writer.acknowledged.length} rows were acknowledged`);
+}
+
+async function writeJournals(): Promise<void> {
+  for (const machine of machines) {
+    const journal = machine.root(`journalctl -q -n 25 -o cat -u 'orion-*' | cut -c-300`);
+    write(`── journal of ${machine.name}\n${await journal.catch(messageOf)}`);
+  }
+}
+
+await control('build');
+await prepareSupplies();
+// `npm ci` asks a registry only for the tarballs in its lock file.
+const registry = spawnInNetwork(
+  join(directory, 'base/bin/busybox'),
+  'httpd',
+  '-f',
+  '-p',
+  `${hostAddress}:${registryPort}`,
+  '-h',
+  registryDirectory,
+);
+try {
+  for (const [title, scenario] of Object.entries({ fresh, upgrade })) {
+    if (positionals.length === 0 || positionals.includes(title)) await play(title, scenario);
+  }
+} finally {
+  registry.kill();
+  if (values.keep !== true) {
+    await onAll((machine) => machine.power('wipe'));
+    await control('down');
+  }
+}
+write(`${counts.passed} passed, ${counts.failed} failed`);
+process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;

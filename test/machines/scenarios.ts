@@ -1,0 +1,197 @@
+// What happens to the three machines, step by step. Each step builds on the ones before it.
+
+import assert from 'node:assert/strict';
+import { until } from '../e2e/until.ts';
+import {
+  apply,
+  assertIsolated,
+  database,
+  dataOf,
+  faultsOf,
+  first,
+  formCluster,
+  installBuild,
+  onAll,
+  provision,
+  rebootDatabaseMachine,
+  replicasOf,
+  second,
+  shop,
+  third,
+  untilDoctorIsContent,
+  untilResponds,
+  untilThreeVote,
+} from './fleet.ts';
+import type { Machine } from './machine.ts';
+import type { Writer } from './writer.ts';
+
+/** Steps by name, in order. */
+export type Scenario = (writer: Writer) => Record<string, () => Promise<void>>;
+
+async function assertServing(writer: Writer): Promise<void> {
+  await writer.assertNothingLost();
+  await untilResponds(3_000, 'express');
+  await onAll(async (machine) => {
+    if (machine !== second) assert.equal(await machine.root('ls -A /srv/db 2>/dev/null || true'), '');
+  });
+}
+
+async function updateDatabase(writer: Writer, times: number): Promise<void> {
+  for (let revision = 1; revision <= times; revision += 1) {
+    await apply(database(revision));
+    await writer.assertNothingLost();
+  }
+}
+
+export const fresh: Scenario = (writer) => ({
+  'init and two joins': async () => {
+    await provision('current');
+    await second.root('systemctl disable -q --now podman.socket podman.service'); // as most distributions install it
+    await formCluster();
+  },
+  'an Express app is built on every machine': async () => {
+    await apply(shop);
+    await untilResponds(3_000, 'express');
+  },
+  'PostgreSQL runs in a container with a mount': async () => {
+    await apply(database(0));
+    await writer.start();
+    await assertServing(writer);
+  },
+  'services reach neither keys nor engine, and doctor finds nothing': async () => {
+    await assertIsolated('shop');
+    await untilDoctorIsContent();
+  },
+  'ten updates of the database under inserts': () => updateDatabase(writer, 10),
+  'a drain': async () => {
+    await first.type(`orion node drain ${second.name}`);
+    await until('the database has left its node', async () => (await replicasOf('db')).length === 0);
+    assert.match((await first.attempt('orion why db')).stdout, /uncordon/);
+    await untilResponds(3_000, 'express');
+    await first.type(`orion node uncordon ${second.name}`);
+    await assertServing(writer);
+  },
+  'a reboot': async () => {
+    await rebootDatabaseMachine();
+    await assertServing(writer);
+  },
+  'a pulled plug': async () => {
+    await second.power('pull');
+    await until('the node is down', () =>
+      first.type(`orion wait node ${second.name} --for status.state=down --timeout 10s`),
+    );
+    await untilResponds(3_000, 'express', [first, third]);
+    await second.power('up');
+    await assertServing(writer);
+  },
+  'uninstall, and then uninstall --data': async () => {
+    await third.type('orion uninstall --yes');
+    await third.root(`test -e ${dataOf(third)}/peer/credentials.json`);
+    await third.type('orion uninstall --data --yes');
+    assert.equal(
+      await third.root(`find /etc/systemd /mnt /opt -name '*orion*'; grep orion /etc/passwd || true`),
+      '',
+    );
+  },
+});
+
+/** The release cannot build an app with a dependency. */
+const hello = {
+  name: 'hello',
+  runtime: 'node',
+  path: '/srv/hello',
+  entry: 'server.cjs',
+  everyNode: true,
+  ports: [{ name: 'http', publish: 3_001 }],
+};
+
+/** What users of the release did by hand. */
+async function workAround(): Promise<void> {
+  await onAll((machine) =>
+    machine.root(`mkdir -p /srv/hello /srv/db
+      echo "require('http').createServer((_, response) => response.end('hello')).listen(process.env.PORT)" > /srv/hello/server.cjs`),
+  );
+  await second.root(`cd /etc/systemd/system; mkdir podman.socket.d orion-agent.service.d
+    chmod 755 /run/podman; groupadd docker; usermod -aG docker orion
+    printf '[Socket]\\nSocketGroup=docker\\n' > podman.socket.d/override.conf
+    printf '[Service]\\nEnvironment=CONTAINER_HOST=unix:///run/podman/podman.sock\\nExecStart=\\n%s --label rack=a\\n' \\
+      "$(grep ^ExecStart= orion-agent.service)" > orion-agent.service.d/override.conf
+    systemctl daemon-reload; systemctl stop podman.service; systemctl restart podman.socket orion-agent`);
+  await third.root(`chown -R orion: ${dataOf(third)}`);
+}
+
+const processesOfReplicas = (machine: Machine): Promise<string> =>
+  machine.root(`pgrep -f '[s]erver.cjs|[b]in/postgres -D'`);
+
+export const upgrade: Scenario = (writer) => {
+  let before: readonly string[] = [];
+  return {
+    'the release runs a service and the database': async () => {
+      await provision('released');
+      await formCluster();
+      await workAround();
+      await apply(hello);
+      await apply(database(0));
+      await writer.start();
+      await untilResponds(3_001, 'hello');
+      before = await onAll(processesOfReplicas);
+    },
+    'doctor finds its faults': async () => {
+      const found = await onAll(async (machine) =>
+        Object.keys(await faultsOf(machine, 'node /share/current/dist/src/main.js')).toSorted(),
+      );
+      const everywhere = ['builds', 'engine', 'limits', 'proxy', 'shutdown', 'users'];
+      assert.deepEqual(found, [
+        [...everywhere, 'home', 'npm'].toSorted(),
+        [...everywhere, 'home'].toSorted(),
+        everywhere,
+      ]);
+    },
+    'the new build works with the old units': async () => {
+      await installBuild(second, 'current');
+      await second.root('systemctl restart orion-peer orion-agent');
+      await until('the agent runs the new build', async () => !('builds' in (await faultsOf(second))));
+      await writer.assertNothingLost();
+    },
+    'upgrade follows no link of a service': async () => {
+      await installBuild(third, 'current');
+      const data = dataOf(third);
+      await third.root(`mkdir -m 700 /etc/private; touch /etc/private/key; cd ${data}
+        runuser -u orion -- sh -ec 'ln -s /etc/private home; ln -s /etc/private peer/planted; ln -s /etc/private agent/planted'`);
+      assert.match((await third.attempt('orion upgrade')).stderr, /home is a link to \/etc\/private/);
+      await third.root(`rm ${data}/home`);
+      await third.type('orion upgrade');
+      assert.equal(await third.root('stat -c %U /etc/private /etc/private/key'), 'root\nroot');
+    },
+    'an interrupted upgrade is repeated': async () => {
+      await untilThreeVote();
+      // It is killed once it has stopped the peer.
+      await second.root(`printf '#!/bin/sh\\n/bin/systemctl "$@" || exit\\n[ "$1" != stop ] || kill -9 $PPID\\n' > /usr/local/sbin/systemctl
+        chmod +x /usr/local/sbin/systemctl`);
+      assert.equal((await second.attempt('orion upgrade')).isOk, false);
+      assert.equal(
+        await second.root('rm /usr/local/sbin/systemctl; systemctl is-active orion-peer || true'),
+        'inactive',
+      );
+      await second.type('orion upgrade');
+    },
+    'the upgrade restarts no replica, and keeps the settings': async () => {
+      await installBuild(first, 'current');
+      await first.type('orion upgrade');
+      await untilDoctorIsContent();
+      await writer.assertNothingLost();
+      await untilResponds(3_001, 'hello');
+      assert.deepEqual(await onAll(processesOfReplicas), before);
+      assert.equal(await first.type('orion get nodes -l rack=a -o name'), `node/${second.name}`);
+    },
+    'an Express app is built, and reaches neither keys nor engine': async () => {
+      await apply(shop);
+      await assertIsolated('shop');
+    },
+    'updates of the database, and a reboot': async () => {
+      await updateDatabase(writer, 2);
+      await rebootDatabaseMachine();
+      await assertServing(writer);
+    },
+  };
+};

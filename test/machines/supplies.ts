@@ -1,0 +1,137 @@
+// What the machines find in /share: Node, two builds of orion, an Express app with its packages, and an image of PostgreSQL.
+
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { present } from '../../src/lib/assert.ts';
+import { projectRoot } from '../e2e/program.ts';
+import { directory, hostAddress, run, share } from './machine.ts';
+
+/** The first release with `orion cluster init`. */
+const release = 'a25ab301adbbd37448a1ea687ad8678ec36a779f';
+
+export const registryPort = 4_873;
+export const registryDirectory = join(share, 'registry');
+
+/** The programs of the host's PostgreSQL (Debian package postgresql). */
+export function postgresPrograms(): string {
+  const [newest] = readdirSync('/usr/lib/postgresql').toSorted().toReversed();
+  return `/usr/lib/postgresql/${present(newest, 'PostgreSQL is installed')}/bin`;
+}
+
+export async function prepareSupplies(): Promise<void> {
+  rmSync(share, { recursive: true, force: true });
+  mkdirSync(share, { recursive: true });
+  await Promise.all([
+    supplyNode(),
+    supplyOrion(projectRoot, 'current'),
+    supplyRelease(),
+    supplyApp(),
+    supplyImage(),
+  ]);
+}
+
+/** In the layout of Node's own tarball. */
+async function supplyNode(): Promise<void> {
+  const npm = join(realpathSync(await run('sh', ['-c', 'command -v npm'])), '../..');
+  cpSync(process.execPath, join(share, 'node/bin/node'));
+  cpSync(npm, join(share, 'node/lib/node_modules/npm'), { recursive: true, verbatimSymlinks: true });
+  for (const name of ['npm', 'npx']) {
+    symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, join(share, 'node/bin', name));
+  }
+}
+
+interface LockFile {
+  readonly packages: Record<string, { readonly version: string; readonly dev?: boolean; resolved: string }>;
+}
+
+const readLockFile = (folder: string): LockFile =>
+  JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as LockFile;
+
+/** A built checkout, as `npm install --global` leaves it. */
+async function supplyOrion(checkout: string, name: string): Promise<void> {
+  const { files } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as {
+    readonly files: readonly string[];
+  };
+  const packages = Object.entries(readLockFile(checkout).packages)
+    .filter(([path, { dev }]) => path !== '' && dev !== true && existsSync(join(checkout, path)))
+    .map(([path]) => path);
+  const target = join(share, name);
+  mkdirSync(target);
+  await run('cp', ['-RLf', '--parents', 'package.json', ...files, ...packages, target], checkout);
+  await run('chmod', ['+x', join(target, 'dist/src/main.js')]);
+}
+
+async function supplyRelease(): Promise<void> {
+  const checkout = join(directory, release);
+  if (!existsSync(join(checkout, 'dist/bundle-inputs'))) {
+    mkdirSync(checkout, { recursive: true });
+    await run('git', ['archive', '--output', `${checkout}.tar`, release], projectRoot);
+    await run('tar', ['-xf', `${checkout}.tar`], checkout);
+    await run('npm', ['ci', '--no-audit', '--no-fund'], checkout); // Its script `prepare` builds it.
+  }
+  await supplyOrion(checkout, 'released');
+}
+
+const server = `import express from 'express';
+const app = express();
+app.get('/', (_request, response) => response.send('express'));
+app.listen(process.env.PORT);
+`;
+
+/** The app's lock file leads to the test's registry, which serves the tarballs that the real one has. */
+async function supplyApp(): Promise<void> {
+  const app = join(share, 'shop');
+  for (const path of [app, registryDirectory]) mkdirSync(path);
+  writeFileSync(join(app, 'package.json'), JSON.stringify({ name: 'shop', type: 'module' }));
+  writeFileSync(join(app, 'server.js'), server);
+  await run('npm', ['install', '--package-lock-only', '--no-audit', '--no-fund', 'express@5'], app);
+  const lock = readLockFile(app);
+  const packages = Object.entries(lock.packages).filter(([path]) => path !== '');
+  const specs = packages.map(([path, { version }]) => `${path.split('node_modules/').at(-1)}@${version}`);
+  await run('npm', ['pack', '--silent', '--prefer-offline', ...specs], registryDirectory);
+  for (const [index, [, entry]] of packages.entries()) {
+    const file = `${specs[index]?.replace(/^@/, '').replaceAll(/[/@]/g, '-')}.tgz`;
+    entry.resolved = `http://${hostAddress}:${registryPort}/${file}`;
+  }
+  writeFileSync(join(app, 'package-lock.json'), JSON.stringify(lock));
+  writeFileSync(join(app, '.npmrc'), 'audit=false\nfund=false\nupdate-notifier=false\n');
+}
+
+/** Like the entry point of the official image: it initialises an empty directory without a word. */
+const entryPoint = (bin: string): string => `#!/bin/sh -e
+chown postgres /data && chmod 700 /data
+as='/usr/bin/setpriv --reuid=999 --regid=999 --clear-groups'
+if [ ! -e /data/PG_VERSION ]; then
+  $as ${bin}/initdb --auth=trust --locale=C /data
+  echo 'host all all all trust' >> /data/pg_hba.conf
+fi
+exec $as ${bin}/postgres -D /data -c listen_addresses='*' -c unix_socket_directories= -c jit=off
+`;
+
+/** The root file system of the image: PostgreSQL, its libraries, and busybox. */
+async function supplyImage(): Promise<void> {
+  const root = join(directory, 'image');
+  const bin = postgresPrograms();
+  rmSync(root, { recursive: true, force: true });
+  for (const path of ['bin', 'etc', 'data']) mkdirSync(join(root, path), { recursive: true });
+  const modules = ['plpgsql', 'dict_snowball'].map((name) => join(dirname(bin), `lib/${name}.so`));
+  const programs = [`${bin}/initdb`, `${bin}/postgres`, '/usr/bin/setpriv', ...modules];
+  const libraries = new Set((await run('ldd', programs)).match(/\/\S+(?= \(0x)/g));
+  const data = [dirname(bin).replace('/lib/', '/share/'), '/usr/share/zoneinfo/UTC'];
+  await run('cp', ['-RL', '--parents', ...programs, ...libraries, ...data, root]);
+  cpSync(join(directory, 'base/bin/busybox'), join(root, 'bin/busybox'));
+  for (const name of ['sh', 'chown', 'chmod']) symlinkSync('busybox', join(root, 'bin', name));
+  writeFileSync(join(root, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/data:/bin/sh\n');
+  writeFileSync(join(root, 'start'), entryPoint(bin), { mode: 0o755 });
+  await run('tar', ['-cf', join(share, 'postgres.tar'), '.'], root);
+}
