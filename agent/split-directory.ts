@@ -41,7 +41,10 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
     // Running Node services load the recorder for each new thread.
     if (!isDirectory(entry)) takeTree(entry, basename(entry) === 'lag-recorder.cjs' ? 0o644 : 0o600);
   }
-  takeTree(join(path, 'access'));
+  for (const name of ['access', 'volumes']) {
+    for (const entry of take(join(path, name), { mode: 0o700 }))
+      if (!isDirectory(entry)) takeTree(entry, 0o600);
+  }
   for (const entry of take(join(path, 'programs'), { mode: 0o755 })) takeDirectory(entry, { mode: 0o755 });
   for (const entry of take(join(path, 'sources'), { mode: 0o750, gid: user.gid })) {
     if (!isDirectory(entry)) takeTree(entry, 0o600);

@@ -1,9 +1,11 @@
 // Files of a service for its container: settings and secrets stand in folders of the agent, and are mounted where the service wants them.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
+import { takeDirectory } from '../ownership.ts';
+import type { SystemUser } from '../users.ts';
 import { placeInContainer, type Mounted } from './container-body.ts';
 
 export interface ContainerFiles {
@@ -39,4 +41,16 @@ export function writeContainerFiles(
   const secretFiles = usedSecrets?.files ?? [];
   const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretFolder, path) }));
   return { mounted, secrets };
+}
+
+/** A rootless engine of the user of `--run-as` must reach the files to mount them. Their directories stay root's. */
+export function shareWithEngine(
+  { mounted }: ContainerFiles,
+  socket: string,
+  user: SystemUser | undefined,
+): void {
+  if (user === undefined || fs.statSync(socket, { throwIfNoEntry: false })?.uid !== user.uid) return;
+  for (const directory of new Set(mounted.map(({ source }) => dirname(source)))) {
+    takeDirectory(directory, { mode: 0o710, gid: user.gid });
+  }
 }

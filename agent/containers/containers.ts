@@ -20,7 +20,7 @@ import {
   type Ulimit,
   type VolumeNames,
 } from './container-body.ts';
-import { writeContainerFiles } from './container-files.ts';
+import { shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
 import { type ContainerRun, type ImageUse, readImageUse, writeImageUse } from './container-run.ts';
 import { type Engine, EngineError, EngineGone, isStatus } from './engine.ts';
@@ -323,6 +323,7 @@ export class Containers {
     });
     const path = `/containers/create?name=${this.#nameOf(assigned, place)}`;
     const opening = secrets.writeRequest(assigned);
+    shareWithEngine(files, this.#engine.socket, this.#options.machine.user);
     if (opening === undefined) {
       return (await this.#engine.ask<Made>({ method: 'POST', path, body })).Id;
     }

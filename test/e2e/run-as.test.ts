@@ -295,6 +295,7 @@ describe.skipIf(!canRun)('--run-as', () => {
     for (const name of ['identity.json.new', 'logs/b.log', 'logs/previous', 'access']) {
       runAsNobody('ln', '-s', join(outside, name.includes('.') ? 'file' : ''), join(dataDir, name));
     }
+    runAsNobody('sh', '-c', 'cd "$0" && mkdir -p volumes && touch volumes/db-0.json', dataDir);
     const seen = leader.statuses.length;
     await splitAgent(leader, { dataDir });
     await leader.status('a', { state: 'running', pid }, seen);
