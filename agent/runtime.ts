@@ -20,7 +20,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
 import type { Check } from '../src/protocol/health.ts';
-import type { ImageId } from '../src/protocol/image-pin.ts';
+import type { ReplicaImage } from '../src/protocol/image-pin.ts';
 import type { TerminalSize } from '../src/protocol/tunnel.ts';
 import type { ControlGroups } from './control-groups.ts';
 import type { EventLoops } from './event-loops.ts';
@@ -176,7 +176,7 @@ export interface Runtime {
   /** Paths of the image's volumes that it keeps for a replica which was started or found. Absent: it keeps none. */
   imageVolumesOf?(assigned: Assigned): readonly string[];
   /** The image of a replica that was started or found. */
-  imageOf?(assigned: Assigned): ImageId | undefined;
+  imageOf?(assigned: Assigned): ReplicaImage | undefined;
   /** The check of that image, if it applies. */
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */

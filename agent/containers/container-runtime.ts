@@ -13,7 +13,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
-import type { ImageId } from '../../src/protocol/image-pin.ts';
+import type { ReplicaImage } from '../../src/protocol/image-pin.ts';
 import { mebibytes } from '../../src/protocol/quantity.ts';
 import { isErrno } from '../files.ts';
 import { endGuard, startGuard } from '../guard.ts';
@@ -128,11 +128,14 @@ export class ContainerRuntime implements Runtime {
   }
 
   async createMountSource(assigned: Assigned, path: string): Promise<void> {
-    createDirectory(path, await this.#containers.ownerOf(assigned));
+    const { uid, gid } = fs.statSync(this.#engine.socket);
+    // A rootless engine maps its own user to root, and the other ids of an image to ids that the agent does not know.
+    createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
   }
 
-  imageOf({ assignmentId }: Assigned): ImageId | undefined {
-    return this.#containers.useOf(assignmentId)?.image;
+  imageOf({ assignmentId }: Assigned): ReplicaImage | undefined {
+    const use = this.#containers.useOf(assignmentId);
+    return use?.healthcheck === undefined ? use?.image : { ...use.image, hasCheck: true };
   }
 
   imageVolumesOf({ assignmentId }: Assigned): readonly string[] {

@@ -1,6 +1,6 @@
 // Keeps the data under an image's VOLUME paths: one volume of the engine for each replica (service and index) and path.
 //
-// W1. The agent never deletes such a volume, nor its record in `volumes/`.
+// W1. The agent never deletes such a volume, nor its record in `image-volumes/`.
 // W2. The engine silently creates a volume that is missing. So the agent first verifies each one that the replica has used before.
 // W3. Released agents left these paths to anonymous volumes. Those are adopted under their own names, without copying.
 // W4. Attempts of jobs keep anonymous volumes, which are removed with their containers.
@@ -34,7 +34,7 @@ export class ImageVolumes {
   constructor(engine: Engine, options: Options) {
     this.#engine = engine;
     this.#options = options;
-    this.#directory = join(options.directory, 'volumes');
+    this.#directory = join(options.directory, 'image-volumes');
   }
 
   get hasAny(): boolean {

@@ -55,7 +55,8 @@ const parseTime = rememberLast(Date.parse);
 
 export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging): RolloutProgress {
   const { metadata, spec, status } = service;
-  const rules = rolloutRules(spec, view.level);
+  const current = currentOf(slots);
+  const rules = rolloutRules(spec, view.level, current.some(hasImageCheck));
   const timeOf: TimeOf = (text) => {
     const timeMs = text === undefined ? 0 : parseTime(text);
     if (timeMs <= wallMs) return timeMs;
@@ -71,7 +72,6 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
     const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
     return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);
   };
-  const current = currentOf(slots);
 
   const isHealthy = (one: Assignment): boolean => {
     if (view.level < 2 || !isReady(one) || (isOver && one.spec.replaces === undefined)) return isSettled(one);
@@ -110,10 +110,14 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging
   return { rules, revision, isOver, isHealthy, isCanary, hold, delay, lookAgainMs };
 }
 
+const hasImageCheck = ({ spec, status }: Assignment): boolean =>
+  status.image?.hasCheck === true && (spec.health?.ready ?? spec.health?.live) === undefined;
+
 /** P1. It became ready so late only because its port stays closed. */
 function hasClosedPort(one: Assignment): boolean {
   const { metadata, spec, status } = one;
-  if (spec.health?.ready !== undefined || spec.workload.ports.length === 0) return false;
+  if (spec.health?.ready !== undefined || hasImageCheck(one) || spec.workload.ports.length === 0)
+    return false;
   return Date.parse(status.readySince ?? '') - Date.parse(metadata.createdAt) >= limits.closedPortMs;
 }
 

@@ -14,6 +14,11 @@ export const imageIdSchema = z.strictObject({
     ),
 });
 
+export const replicaImageSchema = z.strictObject({
+  ...imageIdSchema.shape,
+  hasCheck: z.literal(true).optional().describe('It has a HEALTHCHECK that the service does not disable.'),
+});
+
 export const replicaPinSchema = z.strictObject({
   ...imageIdSchema.shape,
   hasRunHere: z
@@ -25,6 +30,7 @@ export const replicaPinSchema = z.strictObject({
 });
 
 export type ImageId = z.infer<typeof imageIdSchema>;
+export type ReplicaImage = z.infer<typeof replicaImageSchema>;
 export type ReplicaPin = z.infer<typeof replicaPinSchema>;
 
 export interface RevisionPin extends ImageId {

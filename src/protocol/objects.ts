@@ -7,7 +7,7 @@ import { healthSchema } from './health.ts';
 import { certificateSpecSchema, certificateStatusShape } from './certificate-schema.ts';
 import { containerSchema, mountRulesSchema, mountSchema } from './container-schema.ts';
 import { hookRunSchema, hooksSchema } from './hooks.ts';
-import { imageIdSchema, replicaPinSchema } from './image-pin.ts';
+import { replicaImageSchema, replicaPinSchema } from './image-pin.ts';
 import {
   jobShape,
   jobStatusSchema,
@@ -427,7 +427,7 @@ export const replicaReportShape = {
     .enum(['progressing', 'done'])
     .optional()
     .describe('progressing: its download, pull or build advances; done: it is held, and ready to start.'),
-  image: imageIdSchema.optional().describe('The image of its container.'),
+  image: replicaImageSchema.optional().describe('The image of its container.'),
   data: replicaDataSchema
     .optional()
     .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),

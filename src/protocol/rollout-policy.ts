@@ -72,10 +72,11 @@ const firstRules: RolloutRules = {
   canary: undefined,
 };
 
-/** How the replicas of `spec` are replaced while `level` is active. */
+/** How the replicas of `spec` are replaced while `level` is active. `hasImageCheck`: their ready check is that of their image. */
 export function rolloutRules(
   { rollout, health }: { readonly rollout?: RolloutPolicy | undefined; readonly health?: Health | undefined },
   level: number,
+  hasImageCheck = false,
 ): RolloutRules {
   if (level < 2) return firstRules;
   const defaults = rolloutDefaults;
@@ -85,7 +86,7 @@ export function rolloutRules(
     unavailable: rollout?.unavailable ?? defaults.unavailable,
     healthySeconds: rollout?.healthySeconds ?? defaults.healthySeconds,
     deadlineSeconds: rollout?.deadlineSeconds ?? defaults.deadlineSeconds,
-    onFailure: rollout?.onFailure ?? (health?.ready === undefined ? 'stop' : 'revert'),
+    onFailure: rollout?.onFailure ?? (health?.ready === undefined && !hasImageCheck ? 'stop' : 'revert'),
     canary: rollout?.canary,
   };
 }

@@ -1,6 +1,8 @@
 // Pins of images, and the stop signal of containers, in the replicated state.
 
 import { expect, test } from 'vitest';
+import { progressOf } from '../../src/control/rollout-progress.ts';
+import { slotsOf } from '../../src/control/slots.ts';
 import type { CommandBody } from '../../src/protocol/command.ts';
 import { judgeFit, roomOf } from '../../src/protocol/fit.ts';
 import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
@@ -43,14 +45,14 @@ const version = (name: string, fields: object = {}): CommandBody =>
 const imageOf = (id: string): { id: string; digests: string[] } => ({ id, digests: [`web@${id}`] });
 
 /** Places a replica, which then runs the image `id`. Returns the assignment's id. */
-function start(lab: Lab, { index = 0, node = 'a', id = 'good' } = {}): string {
+function start(lab: Lab, { index = 0, node = 'a', id = 'good', hasCheck = false } = {}): string {
   const assignmentId = lab.place('web', index, node);
   const report = { assignmentId, state: 'running', sequence: 1, ports: {}, restarts: 0 } as const;
   lab.run({
     kind: 'assignment.report',
     fence: lab.fence,
     node,
-    reports: [{ ...report, image: imageOf(id) }],
+    reports: [{ ...report, image: { ...imageOf(id), ...(hasCheck && { hasCheck }) } }],
   });
   return assignmentId;
 }
@@ -110,6 +112,19 @@ test('a revision from before level 3 is pinned only once a revert returns to it'
   start(lab, { id: 'bad' });
   lab.run({ kind: 'service.rollout', name: 'web', action: 'abort' });
   expect(lab.assignment(replica).spec).toMatchObject({ revision: 3, pin: good });
+});
+
+test.each([
+  { hasCheck: true, onFailure: 'revert' },
+  { hasCheck: false, onFailure: 'stop' },
+])('a failed rollout of an image with hasCheck $hasCheck ends in a $onFailure', ({ hasCheck, onFailure }) => {
+  const lab = cluster(3);
+  lab.run(version('1'));
+  start(lab, { hasCheck });
+  const service = lab.service('web');
+  const slots = slotsOf(service, lab.state.assignmentsOfService('web'));
+  const { rules } = progressOf({ service, slots, view: lab.state, wallMs: lab.time, ledSinceMs: 0 });
+  expect(rules.onFailure).toBe(onFailure);
 });
 
 const named = { stop: { signal: 'SIGTERM' } };

@@ -11,19 +11,22 @@ import type { RevisionRow } from '../../protocol/records.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** I1. */
-export function recordImage(overlay: Overlay, { spec }: Assignment, image: ImageId): void {
+export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digests }: ImageId): void {
   if (spec.workload.container?.pull === 'always') return; // I3
   const row = overlay
     .revisionsOf(spec.service)
     .find(({ serviceUid, revision }) => serviceUid === spec.serviceUid && revision === spec.revision);
-  if (row === undefined || row.image?.nodes[spec.node] === image.id) return;
+  if (row === undefined || row.image?.nodes[spec.node] === id) return;
   const pinned = isPinned(row) ? row.image : undefined;
-  const nodes = { ...row.image?.nodes, [spec.node]: image.id };
-  overlay.putRevision({ ...row, image: { ...(pinned ?? image), nodes } });
+  const nodes = { ...row.image?.nodes, [spec.node]: id };
+  overlay.putRevision({ ...row, image: { ...(pinned ?? { id, digests }), nodes } });
 }
 
 /** For a replica of `row` on `node`. */
-export function pinFor(row: RevisionRow | undefined, node: string): Pick<Assignment['spec'], 'pin' | 'pullsImage'> {
+export function pinFor(
+  row: RevisionRow | undefined,
+  node: string,
+): Pick<Assignment['spec'], 'pin' | 'pullsImage'> {
   if (row === undefined || !isPinned(row)) return {};
   if (row.image === undefined) return row.pullsImage === true ? { pullsImage: true } : {};
   const { id, digests, nodes } = row.image;
@@ -38,4 +41,5 @@ export const provenImageOf = (row: RevisionRow | undefined): RevisionPin | undef
     : undefined;
 
 /** I3. */
-const isPinned = ({ level, image }: RevisionRow): boolean => level !== undefined || image?.isInherited === true;
+const isPinned = ({ level, image }: RevisionRow): boolean =>
+  level !== undefined || image?.isInherited === true;

@@ -25,9 +25,6 @@ test("a HEALTHCHECK has Docker's defaults, and runs in the shell of its image", 
     check: { command: ['bash', '-c', 'a || b'], everySeconds: 30, timeoutSeconds: 30, failures: 3 },
     startSeconds: 90,
   });
-  expect(imageCheckOf({ ...workload, container: { healthcheck: false } }, facts)).toBeUndefined();
-  expect(imageCheckOf({ ...workload, level: undefined }, facts)).toBeUndefined();
-  expect(imageCheckOf(workload, { Id: 'i', Config: { Healthcheck: { Test: ['NONE'] } } })).toBeUndefined();
   const direct = {
     Id: 'i',
     Config: { Healthcheck: { Test: ['CMD', 'a', 'b c'], Timeout: 5e9, Retries: 1 } },
@@ -37,6 +34,14 @@ test("a HEALTHCHECK has Docker's defaults, and runs in the shell of its image", 
     timeoutSeconds: 5,
     failures: 1,
   });
+});
+
+test('a HEALTHCHECK can be disabled by the manifest or the image, and does not apply to older revisions', () => {
+  const facts = { Id: 'i', Config: { Healthcheck: { Test: ['CMD', 'a'] } } };
+  expect(imageCheckOf(workload, facts)).toBeDefined();
+  expect(imageCheckOf({ ...workload, container: { healthcheck: false } }, facts)).toBeUndefined();
+  expect(imageCheckOf({ ...workload, level: undefined }, facts)).toBeUndefined();
+  expect(imageCheckOf(workload, { Id: 'i', Config: { Healthcheck: { Test: ['NONE'] } } })).toBeUndefined();
 });
 
 test("a pin has only the digests of the manifest's repository", () => {

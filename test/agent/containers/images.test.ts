@@ -155,7 +155,7 @@ describe.skipIf(obstacle !== undefined)(
       expect(statSync(source)).toMatchObject({ uid: 1_000, gid: 1_000 });
       writeFileSync(join(source, 'go'), '');
       const { image: reported } = await leader.status('checked', { ready: true });
-      expect(reported).toEqual({ id: expect.stringMatching(/^sha256:/), digests: [] });
+      expect(reported).toEqual({ id: expect.stringMatching(/^sha256:/), digests: [], hasCheck: true });
       rmSync(join(source, 'healthy'));
       const { message } = await leader.status('checked', { reason: 'UNHEALTHY' });
       expect(message).toContain("the image's HEALTHCHECK exited with code 1 twice");
