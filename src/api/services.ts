@@ -111,6 +111,7 @@ function revisionView(row: RevisionRow): RevisionView {
     serviceUid: _uid,
     index: _index,
     isFailureTold: _isTold,
+    level: _level,
     pullsImage: _pulls,
     overridesImageSignal: _overrides,
     image,

@@ -154,7 +154,8 @@ function headline({ kind, name, missing, replicas, nodes, conditions }: Why): st
   const sleeping = conditions.find(({ reason }) => reason === sleepingReason);
   if (kind === 'Service' && sleeping !== undefined) return `${what}: ${sleeping.message}`;
   if (missing.length > 0) {
-    const held = new Set(replicas.filter(({ desired }) => desired === 'running').map(({ index }) => index));
+    const live = replicas.filter(({ desired, state }) => desired === 'running' && state !== 'lost');
+    const held = new Set(live.map(({ index }) => index));
     const old = missing.filter((index) => held.has(index));
     const absent = missing.filter((index) => !held.has(index));
     const fitting = nodes.filter(({ fits }) => fits).length;

@@ -71,7 +71,7 @@ export function sharesData(service: Bindable, replica: Assignment): boolean {
 
 /** How to get a replica going whose node cannot take it. */
 export const unbindHint = ({ metadata: { name } }: Pick<Service, 'metadata'>): string =>
-  `copy the data to another node and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without it`;
+  `stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`;
 
 /** One line for each bound replica, for `why` and `describe`. */
 export function bindingLines(service: Service): readonly string[] {

@@ -1,6 +1,6 @@
 // Rollouts of a real service under constant requests: to a version that works, and to one that never becomes ready.
 
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
@@ -87,4 +87,36 @@ test('rollouts during which a leader and an agent are killed go on, and no reque
   }
   expect(load.failures).toEqual([]);
   expect([...load.answers].toSorted()).toEqual(['v0', 'v1', 'v2', 'v3']);
+});
+
+test('a stop-first rollout keeps the old replica through a failed build, and outlasts its deadline during a slow one', async () => {
+  cluster = await Cluster.start({ peers: 1, agents: 1 });
+  await cluster.atHighestLevel();
+  const shell = new Shell(cluster);
+  const source = join(cluster.folder, 'app');
+  mkdirSync(source);
+  writeFileSync(join(source, 'main.js'), 'setInterval(() => {}, 1000)');
+  const deploy = (build: string): ReturnType<Shell['run']> => {
+    const file = join(cluster.folder, 'app.json');
+    const rollout = { strategy: 'recreate', deadlineSeconds: 10, healthySeconds: 0 };
+    const spec = { services: [{ name: 'app', source, entry: 'main.js', build, rollout }] };
+    writeFileSync(
+      file,
+      JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'app' }, spec }),
+    );
+    return shell.run('apply', '-f', file, '--wait');
+  };
+  expect((await deploy('true')).exitCode).toBe(0);
+  const [old] = await cluster.untilRuns('app', 1);
+
+  const failed = await deploy('echo syntax error; false');
+  expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('syntax error') });
+
+  // The build fails if the old process ends before it does.
+  const slow = await deploy(
+    `for step in $(seq 13); do echo $step; sleep 1; done; kill -0 ${old?.status.pid}`,
+  );
+  expect(slow.exitCode).toBe(0);
+  const revisions = await cluster.get<{ items: RevisionView[] }>('/api/services/app/revisions');
+  expect(revisions.body.items.map(({ result }) => result)).toEqual(['complete', 'failed', 'complete']);
 });

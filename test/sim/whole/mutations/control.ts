@@ -18,9 +18,7 @@ export const controlMutations: readonly Mutation[] = [
     name: 'a replica of a recreated service starts beside the old ones',
     source: 'A8 of state/apply/assignment.ts',
     file: 'src/protocol/recreate.ts',
-    edits: [
-      { find: 'if (!isRecreated(service)) return [];', replace: 'if (siblings.length > 0) return [];' },
-    ],
+    edits: [{ find: 'if (!isRecreated(service)) {', replace: 'if (siblings.length > 0) {' }],
   },
   {
     name: 'replicas that are apart share a node',
