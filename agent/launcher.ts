@@ -9,6 +9,7 @@ import { lateness } from './attempt.ts';
 import type { Hooks } from './hooks/hooks.ts';
 import type { Logs } from './logs.ts';
 import { prepareMounts } from './mount-directories.ts';
+import { mountProblem } from './mount-guard.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import type { Handle, StartOptions } from './runtime.ts';
@@ -73,7 +74,8 @@ export class Launcher {
       hasStarted: records.hasStarted(assigned.assignmentId),
       create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
     });
-    return problem === undefined ? undefined : failed('SPAWN_FAILED', problem);
+    const refusal = problem ?? mountProblem(assigned);
+    return refusal === undefined ? undefined : failed('SPAWN_FAILED', refusal);
   }
 
   /**

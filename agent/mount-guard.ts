@@ -9,6 +9,7 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
+import { messageOf } from '../src/lib/errors.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import type { Mount, MountRules } from '../src/protocol/container-schema.ts';
 import { isWithin, mountsSetting } from '../src/protocol/privileges.ts';
@@ -74,6 +75,20 @@ export class MountGuard {
     if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
     run('mount', ['--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin], file);
     return pin;
+  }
+}
+
+/** Why {@link MountGuard.mountsOf} would refuse the replica now. Lets a rollout fail before the old replica stops. */
+export function mountProblem({ workload, mountRules }: Assigned): string | undefined {
+  if (mountRules === undefined) return undefined;
+  try {
+    for (const { source } of workload.mounts ?? []) {
+      if (isWithin(source, mountRules.directories))
+        assertPermitted(source, fs.realpathSync(source), mountRules);
+    }
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
   }
 }
 

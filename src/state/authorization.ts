@@ -4,7 +4,7 @@
 // rather than at its kind, so that every way to write is covered.
 
 import type { CommandBody, CommandResult } from '../protocol/command.ts';
-import { serviceNameOf } from '../protocol/jobs.ts';
+import { jobNameOf, serviceNameOf } from '../protocol/jobs.ts';
 import type { Job, Service } from '../protocol/objects.ts';
 import {
   containerMounts,
@@ -70,8 +70,13 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
   if (!('name' in command)) return undefined;
-  if (command.kind.startsWith('service.')) return protectionOf(view, view.services.get(command.name));
-  if (command.kind.startsWith('job.')) return protectionOf(view, view.table('job').get(command.name));
+  if (command.kind.startsWith('service.')) {
+    const job = jobNameOf(command.name);
+    return protectionOf(
+      view,
+      job === undefined ? view.services.get(command.name) : view.table('job').get(job),
+    );
+  }
   const isReserved =
     command.kind.startsWith('setting.') && isAdminSetting(command.name, view.settings.get(command.name));
   return isReserved

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MountGuard } from '../../agent/mount-guard.ts';
+import { MountGuard, mountProblem } from '../../agent/mount-guard.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { MountRules } from '../../src/protocol/container-schema.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -35,6 +35,8 @@ test('a mount may follow links within the permitted directories, and none that l
   expect(sourceOf(replica('srv/app/current'))).toBe(at('disk/app/data'));
   for (const source of ['srv/app/out', 'srv/app/out/keys'])
     expect(() => sourceOf(replica(source))).toThrow(`link to ${at('etc')}`);
+  expect(mountProblem(replica('srv/app/current'))).toBeUndefined();
+  expect(mountProblem(replica('srv/app/out'))).toContain('symbolic link');
   const nested = { directories: [at('srv'), at('srv/app/out')] };
   expect(() => sourceOf(replica('srv/app/out', nested))).toThrow('symbolic link');
   expect(sourceOf(replica('etc'))).toBe(at('etc'));

@@ -215,7 +215,20 @@ test('repeated guesses from one address wait longer and longer, and valid caller
   expect((await guess).statusCode).toBe(401);
 });
 
-test('a watch ends with the token that began it', async () => {
+function forgetFirstSecret(): void {
+  const rest = { domain: '', authorities: [], authorityKey: '', crosses: [], recoveryKey: '' };
+  peer.view.security.put({
+    kind: 'Security',
+    mode: 'locked',
+    ...rest,
+    secrets: [{ generation: 2, sealed: {} }],
+  });
+}
+
+test.each([
+  ['the token that began it', () => peer.view.tableOf('token').rows.delete('a-readonly')],
+  ['the key that signed its token', forgetFirstSecret],
+])('a watch ends with %s', async (_cause, end) => {
   const authorization = await bearer('readonly');
   const address = await app.listen({ host: '127.0.0.1', port: 0 });
   const [watch] = (await once(get(`${address}/api/watch`, { headers: { authorization } }), 'response')) as [
@@ -225,7 +238,7 @@ test('a watch ends with the token that began it', async () => {
   watch.resume();
   clock.advance(limits.tokenLookMs);
   expect(watch.destroyed).toBe(false);
-  peer.view.tableOf('token').rows.delete('a-readonly');
+  end();
   clock.advance(limits.tokenLookMs);
   expect(await ended).toMatchObject({ code: 'ECONNRESET' });
 });

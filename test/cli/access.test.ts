@@ -52,7 +52,7 @@ test('tokens are listed with role and end, and revoked by name', async () => {
   });
   const env = { ORION_PEERS: api.url };
   const { stdout } = await orion(['token', 'ls'], env);
-  expect(stdout).toMatch(/^NAME +ROLE +EXPIRES +AGE\nci +developer +2020-01-01 /);
+  expect(stdout).toMatch(/^NAME +ROLE +EXPIRES +AGE +MACHINE\nci +developer +2020-01-01 /);
   expect((await orion(['token', 'revoke', 'ci'], env)).stdout).toBe('token/ci revoked\n');
   expect((await orion(['whoami'], env)).stdout).toBe('ci (developer)\n');
 });

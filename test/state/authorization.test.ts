@@ -5,7 +5,7 @@ import type { CommandBody } from '../../src/protocol/command.ts';
 import type { Mount } from '../../src/protocol/container-schema.ts';
 import type { JobSpec, ServiceSpec } from '../../src/protocol/objects.ts';
 import { checkMountsSetting, openToDevelopers, permittedDirectories } from '../../src/protocol/privileges.ts';
-import { protectionOf } from '../../src/state/authorization.ts';
+import { protectionOf, refusalForDeveloper } from '../../src/state/authorization.ts';
 import { applying, Lab, spec } from './lab.ts';
 
 function secure(level = 3, mode: 'locked' | 'converting' = 'locked'): Lab {
@@ -144,6 +144,7 @@ test('a developer may run a privileged job only as it is', () => {
   ];
   expect(commands.map((body) => asDeveloper(lab, body))).toEqual(commands.map(() => 'FORBIDDEN'));
   expect(asDeveloper(lab, { kind: 'job.run', name: 'backup' })).toBe('OK');
+  expect(refusalForDeveloper(lab.state, { kind: 'service.unbind', name: 'job/backup' }, [])).toBeDefined();
 });
 
 test('settings named orion-… need admin, unless developers had them before', () => {
