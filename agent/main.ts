@@ -44,6 +44,7 @@ import { hasProc } from './process-table.ts';
 import { AccessLogs } from './network/access-logs.ts';
 import { Records } from './records.ts';
 import { createRuntimes } from './runtimes.ts';
+import { Masking } from './secrets/masking.ts';
 import { SecretOpening } from './secrets/opening.ts';
 import { Session } from './session.ts';
 import { Sources } from './sources/sources.ts';
@@ -163,10 +164,13 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   });
   await inventory.start();
   const nextSequence = createSequence(start);
+  const masking = new Masking(directory.path, log);
   const onStatus = (status: Status): void => {
     network.onReplicas();
     tunnels.onReplicas();
-    session.send(session.capabilities.has('health') ? status : withoutReadiness(status));
+    masking.status(status, supervisor.placeOf(status.assignmentId)?.assigned, (masked) =>
+      session.send(session.capabilities.has('health') ? masked : withoutReadiness(masked)),
+    );
   };
   const lookups = new LookupProcess();
   const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
@@ -180,6 +184,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     send: (message) => session.capabilities.has('hooks') && session.send(message),
     fraction: () => prng.fraction(),
     secrets,
+    masking,
     runtimes,
     machine,
     log,
@@ -380,6 +385,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
       const told = departure.begin();
       await supervisor.stopAll({ isReplaced: true });
       await network.leave();
+      await masking.flush();
       await told;
       await session.stop();
       close();

@@ -14,6 +14,7 @@ import { assignmentVariable } from '../process-table.ts';
 import type { Machine } from '../machine.ts';
 import { environmentOf, secretNamesOf } from '../process.ts';
 import type { Runtimes } from '../runtimes.ts';
+import type { Masking } from '../secrets/masking.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import { invocationAs } from '../unprivileged.ts';
 import { type Ended, runActions } from './actions.ts';
@@ -44,6 +45,7 @@ export interface HooksOptions {
   readonly send: (message: EndMessage) => boolean;
   readonly fraction: () => number;
   readonly secrets: SecretOpening;
+  readonly masking: Masking;
   readonly runtimes: Runtimes;
   readonly machine: Machine;
   readonly log: AgentLog;
@@ -171,7 +173,7 @@ export class Hooks {
       fraction,
     });
     note(`${end.hasPassed ? 'passed' : 'failed'} after ${end.seconds} s: ${end.words}`);
-    return end;
+    return this.#options.masking.hookEnd(end, assigned);
   }
 
   #variablesOf({ assigned, ports }: Place, occasion: Occasion): Record<string, string> {

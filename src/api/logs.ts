@@ -11,6 +11,7 @@ import { type LogLevel, logLevels } from '../protocol/log-level.ts';
 import { lineTestOf, type LogSelection } from '../protocol/log-selection.ts';
 import { type LogLine, type LogRequest, logSubjectOf } from '../protocol/logs.ts';
 import type { View } from '../state/view.ts';
+import { callerOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { passOn } from './pass-on.ts';
 import { absent } from './reading.ts';
@@ -39,12 +40,17 @@ function logRoute(
     if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
     assertExists(controlPlane.view, logRequest);
+    const isReadonly = callerOf(request.raw).role === 'readonly';
+    const isHidden = (): boolean => isReadonly && mayContainSecrets(controlPlane.view, logRequest);
+    if (isHidden()) throw hidden();
     const asJson = wantsJson(request.headers.accept);
     const type = asJson ? ndjson : plain;
     if (isHead) return reply.header('content-type', type).send();
     const stream = new ReplyStream(request, reply, context.clients);
     const close = logs.open(logRequest, {
-      onLines: (lines) => stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
+      // A rollout may add secrets while the stream is open.
+      onLines: async (lines) =>
+        isHidden() ? stream.end(hidden()) : stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
       onEnd: (error) => stream.end(error),
     });
     stream.start(200, { 'content-type': type }, close);
@@ -125,6 +131,24 @@ function assertExists(view: View, { service, replica, previous }: LogRequest): v
   const message = `Service ${service} has no replica ${replica}: it has ${row.status.desired}, counted from 0.`;
   throw new OrionError('NOT_FOUND', message);
 }
+
+/** Logs are not masked. A developer can get the secrets of a service anyway. */
+function mayContainSecrets(view: View, { service, access }: LogRequest): boolean {
+  if (access === true) return false;
+  const { kind, name } = logSubjectOf(service);
+  if (kind !== 'Service') {
+    const job = view.table('job').get(kind === 'Job' ? name : (view.table('run').get(name)?.spec.job ?? ''));
+    return job === undefined || job.spec.secrets !== undefined;
+  }
+  const row = view.services.get(name); // Of a deleted one, nothing is known.
+  return row === undefined || [row, ...view.revisionsOf(name)].some(({ spec }) => spec.secrets !== undefined);
+}
+
+const hidden = (): OrionError =>
+  new OrionError(
+    'FORBIDDEN',
+    'These logs may contain secrets. Reading them needs the role developer or admin.',
+  );
 
 const wantsJson = (accept: string | undefined): boolean =>
   /\bapplication\/(x-)?ndjson\b|\bapplication\/json\b/.test(accept ?? '');

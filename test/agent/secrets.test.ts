@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readFileSync,
   readlinkSync,
+  renameSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
@@ -18,7 +19,7 @@ import { newBoxKeys } from '../../src/security/sealing.ts';
 import { sealSecretFor } from '../../src/security/secrets.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
-import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
+import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDirectory } from './rig.ts';
 
 const box = newBoxKeys();
 
@@ -136,13 +137,13 @@ test('commands beside a replica have its secrets also while the agent cannot wri
   leader.desire(using('a', script(writes('ran', "'1'"), { path }), { db: 'pass' }, used));
   await written(join(path, 'ran'));
   mkdirSync(join(dataDir, 'replicas', 'a.secrets.new'));
-  const actions = [{ command: ['/bin/sh', '-c', 'echo "$DB"'] as [string, ...string[]] }];
+  const actions = [{ command: ['/bin/sh', '-c', 'echo "$DB" | tr a-z A-Z'] as [string, ...string[]] }];
   const run = { id: 'r1', hook: 'afterDeploy', revision: 1, actions } as const;
   leader.broadcast({ type: 'hook.run', service: 'web', assignmentId: 'a', run });
   const { end } = await until('the hook has ended', () =>
     leader.messages.find((message) => message.type === 'hook.end'),
   );
-  expect(end).toMatchObject({ hasPassed: true, output: 'pass' });
+  expect(end).toMatchObject({ hasPassed: true, output: 'PASS' });
 });
 
 test.each([
@@ -168,4 +169,52 @@ test.each([
   );
   expect(failed).toMatchObject({ reason: 'SPAWN_FAILED', message: expect.stringMatching(message) });
   expect(existsSync(join(path, 'ran'))).toBe(false);
+});
+
+const password = { texts: { db: 'hunter2/hunter3' }, used: { env: { DB: [{ secret: 'db' }] } } };
+const printing = (exitCode: number): [string, ...string[]] => [
+  '/bin/sh',
+  '-c',
+  `echo "with $DB"; exit ${exitCode}`,
+];
+
+test('secrets are masked in the results of hooks, in health checks, and in the end that the next agent finds', async () => {
+  const leader = await gateway();
+  leader.capabilities = 'tolerant,health,hooks';
+  const path = temporaryDirectory();
+  const first = await agentFor(leader);
+  const credentials = join(first.dataDir, 'credentials.json');
+  writeFileSync(credentials, JSON.stringify({ box }));
+  const source = `setInterval(() => { if (require('fs').existsSync('crash')) { console.log('with', encodeURIComponent(process.env.DB)); process.exit(3); } }, 10)`;
+  leader.desire({
+    ...using('a', script(source, { path, restart: 'never' }), password.texts, password.used),
+    hooks: { beforeStart: [{ command: printing(0) }] },
+    health: { ready: { command: printing(1), everySeconds: 1 } },
+  });
+  await until('the check has failed', () =>
+    leader.messages.some((one) => one.type === 'status' && one.message?.endsWith('\nwith ***')),
+  );
+  expect(leader.messages.find((one) => one.type === 'hook.end')).toMatchObject({
+    end: { output: 'with ***' },
+  });
+
+  await first.stop();
+  const { pid = 0 } = await leader.status('a', { state: 'running' });
+  writeFileSync(join(path, 'crash'), '');
+  await until('it has crashed', () => !isPidAlive(pid));
+  // With credentials, the next agent would speak TLS. It reads them before its first await.
+  renameSync(credentials, `${credentials}.away`);
+  const starting = agentFor(leader, { dataDir: first.dataDir });
+  renameSync(`${credentials}.away`, credentials);
+  await starting;
+  expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/);
+  expect(JSON.stringify(leader.messages)).not.toContain('hunter');
+});
+
+test('output is withheld when the secrets cannot be opened any more', async () => {
+  const { leader, dataDir } = await agentWithKey();
+  const source = `require('fs').rmSync(${JSON.stringify(join(dataDir, 'credentials.json'))}); console.log(process.env.DB); process.exit(3)`;
+  leader.desire(using('a', script(source, { restart: 'never' }), password.texts, password.used));
+  expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/^exited with code 3.*\n\(withheld.*$/);
+  expect(JSON.stringify(leader.messages)).not.toContain('hunter');
 });

@@ -212,3 +212,44 @@ test('secrets stay readable when all keys of the cluster are replaced', async ()
   const told = digest(readFileSync(join(cluster.folder, 'given'), 'utf8'));
   await cluster.until('it has the secret', async () => (await lastLine()) === `${told} ${told}`);
 });
+
+test('a secret that a crashing service or job prints reaches neither peers nor the role readonly', async () => {
+  const secret = newSecret();
+  await client.putSecret('printed', secret);
+  const variables = { PASSWORD: '${secrets.printed}' };
+  const program = {
+    path: '/',
+    runtime: 'command',
+    command: ['/bin/sh', '-c', 'echo "refused $PASSWORD"; exit 1'],
+  };
+  const spec = {
+    services: [
+      { name: 'loud', ...program, env: variables },
+      { name: 'plain', ...program },
+    ],
+    jobs: [{ name: 'loud', ...program, env: variables }],
+  };
+  await client.apply(
+    JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'loud' }, spec }),
+    { format: 'json' },
+  );
+  await client.runJob('loud');
+  for (const collection of ['assignments', 'runs'] as const) {
+    await cluster.until(`${collection} have the output`, async () =>
+      JSON.stringify((await client.listAll(collection)).items).includes('refused ***'),
+    );
+  }
+  expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, secret))).toEqual([]);
+
+  const { token } = await client.createToken({ name: 'viewer', role: 'readonly' });
+  const view = (...args: string[]): Promise<Outcome> =>
+    orion([...args, '--peers', cluster.peerUrls().join(',')], { ...env, ORION_TOKEN: token });
+  for (const subject of ['loud', 'job/loud', 'run/loud-1']) {
+    expect(await view('logs', subject)).toMatchObject({
+      stdout: '',
+      stderr: expect.stringContaining('may contain secrets'),
+    });
+  }
+  expect(await view('logs', 'plain')).toMatchObject({ exitCode: 0 });
+  expect((await run(['logs', 'loud'])).stdout).toContain(secret);
+});

@@ -1,0 +1,145 @@
+// Replaces secrets in a text. Only for the short process that has them in plain text (masker-main.ts).
+//
+// M1. A secret is found as it is, in base64 and in hex, and behind the escapes of URLs and JSON. The text is decoded for that, since encoders
+//     disagree about what they escape.
+// M2. A program may print a part of a secret: one of its lines, the value of `NAME=VALUE`, or the password of a URL.
+// M3. Length limits cut secrets. Any piece of `pieceBytes` is masked, and at the edge of a line any end of `edgeBytes`.
+//
+// Strings here have one character for each byte.
+
+import { cutMark } from '../log-cut.ts';
+
+const mark = '***';
+const pieceBytes = 12;
+const edgeBytes = 4;
+/** Shorter lines and values of a larger secret, such as `true`, are no secrets by themselves. */
+const partBytesMin = 6;
+
+/** A decoded text. `offsets`: where each of its bytes begins in the original, and where the last one ends. */
+interface View {
+  readonly text: string;
+  readonly offsets: readonly number[];
+}
+
+type Range = readonly [from: number, to: number];
+
+const bytesOf = (text: string): string => Buffer.from(text).toString('latin1');
+/** Forms encode a space as a plus. */
+const withoutPlus = (text: string): string => text.replaceAll('+', ' ');
+
+export function mask(text: string, secrets: readonly Buffer[]): string {
+  const bytes = bytesOf(text);
+  const needles = [...new Set(secrets.flatMap(needlesOf))];
+  const plain: View = { text: bytes, offsets: Array.from({ length: bytes.length + 1 }, (_, at) => at) };
+  const unescaped = withoutBackslashes(plain);
+  const views = [
+    plain,
+    unescaped,
+    withoutBackslashes(unescaped),
+    withoutPercents(plain),
+    withoutPercents(unescaped),
+  ];
+  const isSecret = new Uint8Array(bytes.length);
+  for (const view of new Map(views.map((one) => [one.text, one])).values()) {
+    for (const [from, to] of rangesIn(withoutPlus(view.text), needles)) {
+      isSecret.fill(1, view.offsets[from], view.offsets[to]);
+    }
+  }
+  const masked = bytes.replaceAll(/[^]/g, (byte, at: number) => {
+    if (isSecret[at] === 0) return byte;
+    return isSecret[at - 1] === 1 ? '' : mark;
+  });
+  return Buffer.from(masked, 'latin1').toString();
+}
+
+// M1, M2
+function needlesOf(secret: Buffer): readonly string[] {
+  const whole = bytesOf(secret.toString().trim()); // Output that is not UTF-8 was decoded in the same way.
+  const lines = whole.split(/[\r\n]+/).map((line) => line.replace(/^[ \t]+|[ \t]+$/g, ''));
+  const values = [
+    /:\/\/[^:/@ \n]*:([^ \n]+)@/g,
+    /^[\w .-]+[=:] *["']?(.*?)["']?$/gm,
+    /": *"((?:[^"\\]|\\.)*)"/g,
+  ]
+    .flatMap((pattern) => Array.from(whole.matchAll(pattern)))
+    .map(([, value = '']) => value);
+  const parts = [...lines, ...values].filter((part) => part.length >= partBytesMin);
+  const encoded = [secret, ...[whole, ...values].map((one) => Buffer.from(one, 'latin1'))]
+    .flatMap(encodingsOf)
+    .filter((one) => one.length >= partBytesMin);
+  return [whole, ...parts, ...encoded].filter((needle) => needle !== '').map(withoutPlus);
+}
+
+/** Within a longer text, as in `USER:PASSWORD`, base64 has three forms, each without the characters that its neighbours share. */
+function encodingsOf(bytes: Buffer): readonly string[] {
+  const shifted = (['base64', 'base64url'] as const).flatMap((encoding) =>
+    [0, 1, 2].map((shift) => {
+      const text = Buffer.concat([Buffer.alloc(shift), bytes]).toString(encoding);
+      return text.slice(Math.ceil((shift * 4) / 3), Math.floor(((shift + bytes.length) * 4) / 3));
+    }),
+  );
+  const hex = bytes.toString('hex');
+  return [bytes.toString('base64'), ...shifted, hex, hex.toUpperCase()];
+}
+
+// M3
+function* rangesIn(text: string, needles: readonly string[]): Generator<Range> {
+  const pieces = new Set<string>();
+  for (let at = 0; at + pieceBytes <= text.length; at += 1) pieces.add(text.slice(at, at + pieceBytes));
+  const found = new Set<string>();
+  const [heads, tails] = [new Set<string>(), new Set<string>()];
+  for (const needle of needles) {
+    if (needle.length < pieceBytes) yield* occurrences(text, needle);
+    for (let at = 0; at + pieceBytes <= needle.length; at += 1) {
+      const piece = needle.slice(at, at + pieceBytes);
+      if (pieces.has(piece)) found.add(piece);
+    }
+    for (let length = edgeBytes; length < pieceBytes; length += 1) {
+      heads.add(needle.slice(0, length));
+      tails.add(needle.slice(-length));
+    }
+  }
+  for (const piece of found) yield* occurrences(text, piece);
+  const cuts = ['\n', cutMark, bytesOf('…'), bytesOf('\ufffd')].flatMap((cut) =>
+    Array.from(occurrences(text, cut)),
+  );
+  for (const [end, start] of [[text.length, 0] as const, ...cuts]) {
+    for (let length = edgeBytes; length < pieceBytes; length += 1) {
+      if (end >= length && heads.has(text.slice(end - length, end))) yield [end - length, end];
+      if (start + length <= text.length && tails.has(text.slice(start, start + length)))
+        yield [start, start + length];
+    }
+  }
+}
+
+function* occurrences(text: string, needle: string): Generator<Range> {
+  for (let at = text.indexOf(needle); at !== -1; at = text.indexOf(needle, at + 1))
+    yield [at, at + needle.length];
+}
+
+const withoutPercents = (view: View): View =>
+  decode(view, /%[\da-f]{2}/gi, (escape) => String.fromCharCode(Number.parseInt(escape.slice(1), 16)));
+
+const controls: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
+
+const withoutBackslashes = (view: View): View =>
+  decode(view, /\\ud[89ab][\da-f]{2}\\u[\da-f]{4}|\\u[\da-f]{4}|\\x[\da-f]{2}|\\./gi, (escape) => {
+    if (escape.length === 2) return controls[escape.slice(1)] ?? escape.slice(1);
+    const codes = escape
+      .split('\\')
+      .slice(1)
+      .map((digits) => Number.parseInt(digits.slice(1), 16));
+    return escape.length === 4 ? String.fromCharCode(...codes) : bytesOf(String.fromCharCode(...codes));
+  });
+
+function decode(view: View, escapes: RegExp, meaningOf: (escape: string) => string): View {
+  const offsets: number[] = [];
+  let done = 0;
+  const text = view.text.replaceAll(escapes, (escape, at: number) => {
+    const meaning = meaningOf(escape);
+    offsets.push(...view.offsets.slice(done, at), ...Array.from(meaning, () => view.offsets[at] ?? 0));
+    done = at + escape.length;
+    return meaning;
+  });
+  return { text, offsets: [...offsets, ...view.offsets.slice(done)] };
+}

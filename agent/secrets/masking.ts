@@ -1,0 +1,130 @@
+// Masks a replica's secrets in what the agent reports about it. Reports reach the Raft log, events, backups and the role `readonly`.
+//
+// K1. The agent has secrets only in sealed form (opening.ts), so a short process does the masking. One runs at a time, and only for a new text
+//     of a replica with secrets.
+// K2. The reports of a replica keep their order: the leader ignores one that was overtaken. Of more than `waitingMax`, the oldest are dropped.
+// K3. Text that cannot be masked is withheld.
+
+import { execFile } from 'node:child_process';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Assigned } from '../../src/protocol/agent.ts';
+import { fileNameOfCredentials } from '../../src/security/credentials.ts';
+import type { Ended } from '../hooks/actions.ts';
+import type { AgentLog } from '../log.ts';
+import type { Status } from '../status.ts';
+import type { OpeningRequest } from './opening.ts';
+
+const masker = fileURLToPath(
+  new URL(
+    extname(import.meta.url) === '.ts' ? '../../dist/agent/secrets/masker-main.js' : './masker-main.js',
+    import.meta.url,
+  ),
+);
+
+/** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
+export interface MaskingRequest extends Pick<OpeningRequest, 'credentials' | 'used' | 'secrets'> {
+  readonly texts: readonly string[];
+}
+
+const waitingMax = 16;
+const timeoutMs = 60_000;
+/** Replicas whose last message is remembered. */
+const rememberedMax = 256;
+const withheld = '(withheld, because its secrets could not be masked; see `orion logs`)';
+
+export class Masking {
+  readonly #credentials: string;
+  readonly #log: AgentLog;
+  /** By assignment. */
+  readonly #waiting = new Map<string, Status[]>();
+  readonly #last = new Map<string, { readonly message: string; readonly masked: string }>();
+  #turn: Promise<unknown> = Promise.resolve();
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, log: AgentLog) {
+    this.#credentials = join(directory, fileNameOfCredentials);
+    this.#log = log;
+  }
+
+  /** Calls `send` at once if there is nothing to mask. `assigned` is undefined for a replica that is not on this node. */
+  status(status: Status, assigned: Assigned | undefined, send: (status: Status) => void): void {
+    const waiting = this.#waiting.get(status.assignmentId);
+    if (waiting !== undefined) {
+      if (waiting.push(status) > waitingMax) waiting.shift(); // K2
+    } else if (status.message === undefined || assigned?.workload.usedSecrets === undefined) send(status);
+    else void this.#drain([status], assigned, send);
+  }
+
+  async hookEnd(end: Ended, assigned: Assigned): Promise<Ended> {
+    if (assigned.workload.usedSecrets === undefined) return end;
+    const masked = await this.#mask([end.words, end.output], assigned, limits.hookReportChars);
+    // The words are the agent's own, about the manifest's actions.
+    const [words = end.words, output = end.output === '' ? '' : withheld] = masked ?? [];
+    return { ...end, words, output };
+  }
+
+  /** Resolves when the statuses so far were sent. */
+  async flush(): Promise<void> {
+    while (this.#waiting.size > 0) await this.#turn.then(() => new Promise(setImmediate));
+  }
+
+  async #drain(waiting: Status[], assigned: Assigned, send: (status: Status) => void): Promise<void> {
+    this.#waiting.set(assigned.assignmentId, waiting);
+    for (let status = waiting.shift(); status !== undefined; status = waiting.shift()) {
+      const { message } = status;
+      send(message === undefined ? status : { ...status, message: await this.#message(message, assigned) });
+    }
+    this.#waiting.delete(assigned.assignmentId);
+  }
+
+  async #message(message: string, assigned: Assigned): Promise<string> {
+    const last = this.#last.get(assigned.assignmentId);
+    if (last?.message === message) return last.masked;
+    const texts = await this.#mask([message], assigned, limits.agentReportChars);
+    // K3. Without its secrets, no replica starts and no engine gets them: the first line is then the agent's own, and says so.
+    if (texts === null) return message.replace(/\n[^]*/, `\n${withheld}`).slice(0, limits.agentReportChars);
+    const [masked] = texts ?? [];
+    if (masked === undefined) return withheld;
+    if (this.#last.size >= rememberedMax) this.#last.clear();
+    this.#last.set(assigned.assignmentId, { message, masked });
+    return masked;
+  }
+
+  /** Null: the secrets cannot be opened. Undefined: the process failed. */
+  #mask(
+    texts: readonly string[],
+    { assignmentId, workload, secrets = {} }: Assigned,
+    charsMax: number,
+  ): Promise<readonly string[] | null | undefined> {
+    const request = JSON.stringify({
+      credentials: this.#credentials,
+      used: workload.usedSecrets,
+      secrets,
+      texts,
+    });
+    const result = this.#turn
+      .then(() => runMasker(request))
+      .then((masked) => masked?.map((text) => text.slice(0, charsMax)) ?? null)
+      .catch((error: unknown) => {
+        this.#log({ assignment: assignmentId, error: messageOf(error) }, 'cannot mask secrets');
+        return undefined;
+      });
+    this.#turn = result;
+    return result;
+  }
+}
+
+async function runMasker(request: string): Promise<readonly string[] | null> {
+  const running = promisify(execFile)(process.execPath, [masker], {
+    env: {},
+    cwd: '/',
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+  });
+  running.child.stdin?.on('error', () => {}).end(request);
+  return JSON.parse((await running).stdout) as readonly string[] | null;
+}
