@@ -52,6 +52,7 @@ const ending = '.tar.br';
 
 export const home = {
   folder,
+  address: `${host}:${ports.api}`,
   api: `http://${host}:${ports.api}`,
   peerId: 'pi-1',
   configFile: join(folder, 'cluster.toml'),
@@ -91,8 +92,8 @@ export const releases = readdirSync(join(projectRoot, 'test/released'))
 const archiveOf = (version: string): string => join(projectRoot, 'test/released', `${version}${ending}`);
 
 /** Answers the size of the archive in bytes. Its parts repeat each other over more bytes than gzip looks back. */
-export function pack(version: string): number {
-  const tar = execFileSync('tar', ['--owner=0', '--group=0', '-c', '-C', folder, ...parts], {
+export function pack(version: string, names: readonly string[] = parts): number {
+  const tar = execFileSync('tar', ['--owner=0', '--group=0', '-c', '-C', folder, ...names], {
     maxBuffer: 64 * 2 ** 20,
   });
   const bytes = brotliCompressSync(tar, { params: { [constants.BROTLI_PARAM_LGWIN]: 24 } });

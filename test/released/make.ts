@@ -2,14 +2,12 @@
 //   npm run released:add -- [COMMIT]
 // Runs a small cluster of this build, or of a commit of the history, and writes test/released/VERSION.tar.br.
 
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { OrionClient } from '../../src/client/index.ts';
-import { asPeerId } from '../../raft/types.ts';
-import { assert, present } from '../../src/lib/assert.ts';
-import { openStorage } from '../../src/storage/open.ts';
+import { assert } from '../../src/lib/assert.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import type { Program } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
@@ -17,6 +15,7 @@ import { collectionOf, objectKinds } from '../../src/protocol/kinds.ts';
 import { headerIn } from '../upgrade/states.ts';
 import { type Build, buildOf, currentBuild } from './build.ts';
 import { type Expected, type Held, home, pack, takeHome } from './home.ts';
+import { stateIn } from './state-in.ts';
 
 const web = `import http from 'node:http';
 console.log('grüße aus', process.env.TOWN);
@@ -100,17 +99,6 @@ async function startPeer(peer: Program): Promise<void> {
 async function cutPower(agent: Program): Promise<void> {
   await agent.kill('SIGKILL');
   for (const pid of pidsWritingBelow(agent.dataDir)) killHard(pid);
-}
-
-/** The last entry in the state on disk, and its hash, as the peer wrote them down. */
-async function stateIn(directory: string): Promise<{ readonly index: number; readonly hash: string }> {
-  const copy = home.path('copy');
-  cpSync(home.path(directory), copy, { recursive: true });
-  const storage = await openStorage({ directory: copy, peerId: asPeerId(home.peerId) });
-  const { index, hash } = present((await storage.state.load()).snapshot, 'it was flushed');
-  await storage.close();
-  rmSync(copy, { recursive: true });
-  return { index, hash };
 }
 
 async function make(build: Build): Promise<void> {

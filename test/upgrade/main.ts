@@ -1,4 +1,5 @@
-// An upgrade from the released build, at the desk and in CI:
+// Upgrades from each release, at the desk and in CI: from 0.1.0 under load (run.ts), and from 0.2.0 with all its data (installed.ts).
+//
 //   npm run test:upgrade -- [--pairs N]
 // Ends with the figures and a line "N passed, N failed", with ", N skipped" behind it if something was; exit code 1 on a failure.
 //
@@ -7,6 +8,7 @@
 
 import { parseArgs } from 'node:util';
 import { buildOf, currentBuild, isInHistory, releasedCommit } from '../released/build.ts';
+import { runInstalledUpgrade } from './installed.ts';
 import { comparePace } from './pace.ts';
 import { runUpgrade } from './run.ts';
 
@@ -25,7 +27,12 @@ const isThere = isInHistory(releasedCommit);
 const released = isThere ? await buildOf(releasedCommit) : currentBuild;
 if (isThere) write(`the release ${releasedCommit.slice(0, 7)} is built (${seconds()} s)`);
 
-const { passed, failures, skipped, writes, longestGapMs } = await runUpgrade(released, write);
+const { writes, longestGapMs, ...first } = await runUpgrade(released, write);
+const second = await runInstalledUpgrade();
+write(`the installed cluster of 0.2.0: ${second.passed} checks passed (${seconds()} s)`);
+const passed = first.passed + second.passed;
+const failures = [...first.failures, ...second.failures];
+const skipped = [...first.skipped, ...second.skipped];
 if (!isThere) {
   skipped.push(`the release: the history here does not go back to ${releasedCommit} (git fetch --unshallow)`);
 }

@@ -1,0 +1,85 @@
+// An installed machine of release 0.2.0, with a secure cluster and every kind of data, opens in this build (released/make-installed.ts).
+
+import { readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { OrionClient } from '../../src/client/index.ts';
+import { agentArguments, peerArguments, readBox } from '../../src/install/box.ts';
+import { present } from '../../src/lib/assert.ts';
+import { restoreBackup } from '../../src/offline/restore.ts';
+import { supportedLevel } from '../../src/protocol/level.ts';
+import { currentBuild } from '../released/build.ts';
+import { home, takeHome, unpack } from '../released/home.ts';
+import { accessTo, clientFor, Machine } from '../released/installed.ts';
+import {
+  applySample,
+  callWebhook,
+  contentsOf,
+  publishedPort,
+  untilReplicas,
+  webResponse,
+} from '../released/sample.ts';
+import { stateIn } from '../released/state-in.ts';
+import { freePorts } from './ports.ts';
+import { Program } from './program.ts';
+import { until } from './until.ts';
+
+const machine = new Machine({ root: home.folder, id: home.peerId, address: home.address });
+const { directory } = machine;
+let leave: () => Promise<void>;
+let expected: { readonly contents: Record<string, unknown>; readonly last: object };
+
+beforeAll(async () => {
+  leave = await takeHome();
+  unpack('installed/0.2.0');
+  expected = JSON.parse(readFileSync(home.path('expected.json'), 'utf8')) as typeof expected;
+});
+afterAll(() => leave());
+
+function run(id: 'peer' | 'agent', more: readonly string[] = []): Program {
+  const box = present(readBox(directory), 'it is an installed machine');
+  const args = [...(id === 'peer' ? peerArguments : agentArguments)(box, directory), ...more];
+  const program = new Program({ id, args, dataDir: join(directory, id), logFile: home.path(`${id}.out`) });
+  program.start();
+  onTestFinished(() => program.kill(id === 'peer' ? 'SIGTERM' : 'SIGUSR2'));
+  return program;
+}
+
+/** Resolves once the peer is at the level of this build, and has all that the release stored. */
+async function expectContents(): Promise<OrionClient> {
+  const client = clientFor(accessTo(home.folder, [machine]));
+  await until('the level has risen', async () => (await client.cluster()).level?.active === supportedLevel);
+  expect(await contentsOf(client)).toMatchObject(expected.contents);
+  return client;
+}
+
+test('the state is read whole, and its log leads to the same hash', async () => {
+  expect(await stateIn('pi-1/peer')).toEqual(expected.last);
+  expect(await stateIn('pi-1/peer', { fromLog: true })).toEqual(expected.last);
+});
+
+test('peer and agent continue with their data, and the manifest is unchanged', async () => {
+  run('peer');
+  const client = await expectContents();
+  const [http, https, dns] = await freePorts(3);
+  run('agent', ['--http-port', `${http}`, '--https-port', `${https}`, '--dns-port', `${dns}`]);
+  const published = `http://127.0.0.1:${publishedPort}`;
+  await until('the service responds', async () => (await (await fetch(published)).text()) === webResponse);
+  await untilReplicas(client, 5);
+  expect(await applySample(currentBuild, home.folder)).toMatch(/^(\S+ unchanged\n){13}$/);
+  expect(await callWebhook(accessTo(home.folder, [machine]))).toBe(201);
+});
+
+test('the backup and the recovery key become a cluster with the same data', async () => {
+  const dataDir = join(directory, 'peer');
+  renameSync(dataDir, home.path('lost'));
+  await restoreBackup({
+    backupFile: home.path('home.backup'),
+    keyFile: home.path('recovery.key'),
+    configFile: join(directory, 'cluster.toml'),
+    id: machine.id,
+    dataDir,
+  });
+  run('peer');
+  await expectContents();
+});
