@@ -305,8 +305,9 @@ export class Containers {
       workingFolder: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
     const ulimits = await this.#ulimitsOf(place);
-    // From level 3 on, the agent runs that check itself, or another one.
-    const disablesCheck = workload.level !== undefined && (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
+    // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
+    const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
+    const disablesCheck = hasCheck && workload.level !== undefined && !(await this.#engine.isPodman());
     const body = bodyOf({
       assigned,
       image: facts.Id,

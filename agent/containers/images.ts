@@ -9,7 +9,7 @@ import { type ImageId, imageText, type ReplicaPin } from '../../src/protocol/ima
 import type { SecretOpening } from '../secrets/opening.ts';
 import { type Engine, EngineGone, isStatus } from './engine.ts';
 import { parseImageName } from './image-name.ts';
-import { isNative, pinOf } from './image-pins.ts';
+import { idOf, isNative, pinOf } from './image-pins.ts';
 import { callWithSecrets } from './secret-call.ts';
 
 /** What the engine says of an image. */
@@ -125,15 +125,24 @@ export class Images {
       if ((await this.#findPinned(pin)) !== undefined) return undefined;
       failures.push(failure ?? `the image ${digest} is for another architecture`);
     }
-    // No registry has the pinned image, so it is a local build, and each node has its own. A registry that is down proves nothing.
-    const isLocal = failures.every((failure) => notServed.test(failure));
-    if (pin.hasRunHere === true || !isLocal) return pinnedIsGone(assigned, pin, failures[0]);
-    const { image = '' } = assigned.workload;
-    if (failures.length > 0 && (await this.find(image)) === undefined) {
+    if (pin.hasRunHere === true || (failures.length > 0 && !(await this.#isLocalBuild(replica, failures)))) {
       return pinnedIsGone(assigned, pin, failures[0]);
     }
+    const { image } = assigned.workload;
     replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
     return this.#obtainTag(replica);
+  }
+
+  /**
+   * Podman lists digests for local builds, too. It is one if the registry serves neither the pinned image (`failures`) nor the one that has
+   * the tag here. A registry that is down proves nothing.
+   */
+  async #isLocalBuild(replica: Waiting, failures: readonly string[]): Promise<boolean> {
+    const { image = '' } = replica.assigned.workload;
+    const own = await this.find(image);
+    if (own === undefined || !failures.every((failure) => notServed.test(failure))) return false;
+    const [digest] = idOf(own, image).digests;
+    return digest === undefined || notServed.test((await this.#join(replica, digest)) ?? '');
   }
 
   async #obtainTag(replica: Waiting): Promise<string | undefined> {

@@ -178,7 +178,7 @@ describe.skipIf(obstacle !== undefined)(
       expect(await run(rig, { assignmentId: `${assignmentId}-moved` })).toBe('broken');
     });
 
-    test('a pinned image that was pruned is pulled by its digest, and nothing replaces it while the registry is down', async () => {
+    test('a pinned image that was pruned is pulled by its digest, and only a local build replaces another', async () => {
       const registry = await Registry.open(engine().files);
       onTestFinished(() => registry.close());
       const image = `${registry.address}/public/tool:1`;
@@ -186,7 +186,14 @@ describe.skipIf(obstacle !== undefined)(
       const { assignmentId } = rig.assigned;
       expect(await run(rig)).toBe('pulled');
       const pin = present(make(rig.options).imageOf(rig.assigned), 'it has started');
-      engine().build(image, 'ENV BUILD=broken');
+      const unserved = {
+        id: `sha256:${'1'.repeat(64)}`,
+        digests: [`${registry.address}/public/tool@sha256:${'2'.repeat(64)}`],
+      };
+      const deleted = await run(rig, { assignmentId: `${assignmentId}-deleted`, pin: unserved });
+      expect(deleted).toContain('this node does not have');
+      engine().build(image, 'ENV BUILD=own');
+      expect(await run(rig, { assignmentId: `${assignmentId}-built` })).toBe('own');
       engine().podman('rmi', '--force', pin.id);
       expect(await run(rig, { assignmentId: `${assignmentId}-moved`, pin })).toBe('pulled');
       engine().podman('rmi', '--force', pin.id);
