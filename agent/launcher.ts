@@ -10,6 +10,7 @@ import type { Hooks } from './hooks/hooks.ts';
 import type { Logs } from './logs.ts';
 import { prepareMounts } from './mount-directories.ts';
 import { mountProblem } from './mount-guard.ts';
+import { findUnmounted } from './mount-points.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import type { Handle, StartOptions } from './runtime.ts';
@@ -20,6 +21,8 @@ import type { Waits } from './waits.ts';
 type Ports = Readonly<Record<string, number>>;
 
 export interface LauncherOptions {
+  /** The agent's. */
+  readonly directory: string;
   readonly runtimes: Runtimes;
   readonly ports: PortBook;
   readonly logs: Logs;
@@ -64,17 +67,18 @@ export class Launcher {
     const image = runtimes[workload.runtime].obtain?.(assigned, isWanted, onProgress);
     const missing = image && (await this.#waits.during(assignmentId, 'its image', image));
     if (!isWanted()) return unwanted();
-    return missing === undefined ? this.#prepareMounts(assigned) : failed('IMAGE_FAILED', missing);
+    if (missing !== undefined) return failed('IMAGE_FAILED', missing);
+    return this.#prepareMounts(assigned).catch((error: unknown) => failed('SPAWN_FAILED', messageOf(error)));
   }
 
   /** Runs in `prepare`, so that a rollout fails before the old replica stops, and again just before the start. */
   async #prepareMounts(assigned: Assigned): Promise<Failed | undefined> {
-    const { records, runtimes } = this.#options;
+    const { directory, records, runtimes } = this.#options;
     const problem = await prepareMounts(assigned, {
       hasStarted: records.hasStarted(assigned.assignmentId),
       create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
     });
-    const refusal = problem ?? mountProblem(assigned);
+    const refusal = problem ?? mountProblem(assigned) ?? findUnmounted(directory, assigned.workload);
     return refusal === undefined ? undefined : failed('SPAWN_FAILED', refusal);
   }
 

@@ -202,6 +202,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     log,
   });
   const supervisor = new Supervisor({
+    directory: directory.path,
     runtimes,
     hooks,
     sources,

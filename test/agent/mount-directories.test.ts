@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDirectoryAs, prepareMounts } from '../../agent/mount-directories.ts';
+import { findUnmounted } from '../../agent/mount-points.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import type { Mount } from '../../src/protocol/container-schema.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
@@ -36,6 +37,19 @@ test('read-only and shared sources, sockets, and those of older revisions are no
   ];
   for (const one of [...all, older]) expect(await prepare(one)).toMatch(/does not exist on this node$/);
   expect(readdirSync(directory)).toEqual([]);
+});
+
+test('a source that was a mount point is refused while nothing is mounted there', () => {
+  const directory = realpathSync(temporaryDirectory());
+  const source = join(directory, 'my disk');
+  mkdirSync(source);
+  const find = (mountInfo: string): string | undefined =>
+    findUnmounted(directory, replica(source).workload, () => mountInfo);
+  const mounted = `36 25 8:17 / ${directory}/my\\040disk rw - ext4 /dev/sdb1 rw\n`;
+  expect([find(''), find(mounted), find(mounted)]).toEqual([undefined, undefined, undefined]);
+  const [, marker = ''] = /^nothing is mounted at .* delete (\S+)/.exec(find('') ?? '') ?? [];
+  rmSync(marker);
+  expect(find('')).toBeUndefined();
 });
 
 test.skipIf(process.getuid?.() !== 0)('root creates nothing behind a link', async () => {
