@@ -64,9 +64,9 @@ export const fresh: Scenario = (writer) => ({
   },
   'ten updates of the database under inserts': () => updateDatabase(writer, 10),
   'a drain': async () => {
-    await first.type(`orion node drain ${second.name}`);
+    await first.type(`orion node drain ${second.name} --deadline 2s`);
     await until('the database has left its node', async () => (await replicasOf('db')).length === 0);
-    assert.match((await first.attempt('orion why db')).stdout, /uncordon/);
+    assert.match((await first.attempt('orion why db')).stdout, /orion unbind db/);
     await untilResponds(3_000, 'express');
     await first.type(`orion node uncordon ${second.name}`);
     await assertServing(writer);
