@@ -114,8 +114,10 @@ test.skipIf(!canHost)(
     await untilThreeVote(first);
     await untilRuns(first);
 
-    const checked = await type(first, 'orion doctor');
+    // These machines have no engine and no cgroups of their own: test/machines covers the other checks.
+    const checked = await first.type('orion doctor');
     expect(checked.stdout).toContain('3 of 3 peers answer');
+    expect(checked.stdout).toMatch(/^users +good/m);
     await type(worker, 'orion uninstall --data --yes');
     expect(worker.files('/etc/systemd/system', '/var/lib', '/opt')).toEqual([
       'multi-user.target.wants',
