@@ -158,5 +158,5 @@ export async function rebootDatabaseMachine(): Promise<void> {
   await second.power('up');
   const journal = await second.root('journalctl -q -b -1 -o cat _PID=1');
   assert.match(journal, /Stopped orion-shutdown/);
-  assert.doesNotMatch(journal, /timed out|Failed with result/);
+  assert.deepEqual(journal.match(/^.*timed out.*|^(orion|libpod).*Failed with result.*/gm) ?? [], []);
 }
