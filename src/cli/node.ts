@@ -78,8 +78,9 @@ export class NodeDrainCommand extends NodeCommand {
       this.deadline === undefined ? undefined : Math.ceil(parseDuration(this.deadline, '--deadline') / 1_000);
     const client = this.client();
     const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
+    const services = this.wait ? [] : (await client.listAll('services')).items;
     await this.tell(client.drain(this.name, { deadlineSeconds }), `is drained from now on${more}`);
-    if (!this.wait) return this.#listBound((await client.listAll('services')).items);
+    if (!this.wait) return this.#listBound(services);
     const say = (text: string): void => this.say(text);
     const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
     if (end === 'drained') return;

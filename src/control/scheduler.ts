@@ -20,7 +20,7 @@
 // D11. A bound replica goes only to the node that has its data; a released one goes there if it fits (protocol/binding.ts).
 
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../protocol/avoidance.ts';
-import { bindingOf, boundNode, unbindHint } from '../protocol/binding.ts';
+import { bindingOf, boundNode, returnHint, unbindHint } from '../protocol/binding.ts';
 import { nodeOfIndex } from '../protocol/every-node.ts';
 import {
   commonFilters,
@@ -238,7 +238,8 @@ export class SchedulingPass {
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
     if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
     const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
-    return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${unbindHint(service)}` };
+    const hint = returnHint(place?.candidate.standing.node) + unbindHint(service);
+    return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${hint}` };
   }
 
   /** D6. */

@@ -7,7 +7,7 @@
 
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
-import type { Assignment, Service, ServiceSpec } from './objects.ts';
+import type { Assignment, Node, Service, ServiceSpec } from './objects.ts';
 import { isHeld, isReady } from './replica.ts';
 
 type Storage = Pick<ServiceSpec, 'mounts' | 'image'>;
@@ -69,9 +69,17 @@ export function sharesData(service: Bindable, replica: Assignment): boolean {
   return spec.workload.image !== undefined && service.spec.image !== undefined && !isReady(replica);
 }
 
-/** How to get a replica going whose node cannot take it. */
+/** The way to keep the data in use on `node`, if that takes no replicas now; it ends where `unbindHint` begins. */
+export function returnHint(node: Node | undefined): string {
+  if (node === undefined) return '';
+  const { metadata, spec, status } = node;
+  if (status.state !== 'ready' || status.leaving === true)
+    return `it runs again when ${metadata.name} is back; `;
+  return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
+}
+
 export const unbindHint = ({ metadata: { name } }: Pick<Service, 'metadata'>): string =>
-  `stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`;
+  `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`;
 
 /** One line for each bound replica, for `why` and `describe`. */
 export function bindingLines(service: Service): readonly string[] {

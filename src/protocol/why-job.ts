@@ -40,7 +40,8 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const last = runs.findLast((run) => !isActive(run));
   const unplaced = active.find(({ status }) => status.reason === 'UNPLACED');
   const service = asService(job);
-  const verdicts = withBinding(service, 0, judgeNodes(service, objects.nodes, objects.assignments));
+  const { nodes, assignments } = objects;
+  const verdicts = withBinding(judgeNodes(service, nodes, assignments), { service, index: 0, nodes });
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
   const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
   const problems = [

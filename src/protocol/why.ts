@@ -5,7 +5,7 @@
 //     a session at this moment, and which commands are planned but not applied yet.
 
 import { avoidedNodes, failuresOfNodes } from './avoidance.ts';
-import { bindingLines, boundNode, unbindHint } from './binding.ts';
+import { bindingLines, boundNode, returnHint, unbindHint } from './binding.ts';
 import { indexesOf } from './every-node.ts';
 import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from './fit.ts';
 import type { Assignment, Condition, Event, Node, Service } from './objects.ts';
@@ -186,7 +186,7 @@ export function judgePlaces(
   freed?: Assignment,
 ): NodeVerdict[] {
   const index = freed?.spec.index ?? missingReplicas(service, assignments)[0] ?? indexesOf(service)[0];
-  const verdicts = withBinding(service, index, judgeNodes(service, nodes, assignments, freed));
+  const verdicts = withBinding(judgeNodes(service, nodes, assignments, freed), { service, index, nodes });
   const avoided = avoidedNodes(service, wallMs);
   const failing = failuresOfNodes(service, assignments);
   if (avoided.size + failing.size === 0) return verdicts;
@@ -202,13 +202,17 @@ export function judgePlaces(
 
 /** Adds a verdict to each node if replica `index` is bound. */
 export function withBinding(
-  service: Service,
-  index: number | undefined,
   verdicts: NodeVerdict[],
+  {
+    service,
+    index,
+    nodes,
+  }: { readonly service: Service; readonly index: number | undefined; readonly nodes: readonly Node[] },
 ): NodeVerdict[] {
   const bound = index === undefined ? undefined : boundNode(service, index);
   if (bound === undefined) return verdicts;
-  const remedy = `replica ${index} starts only on ${bound}; to move it, ${unbindHint(service)}`;
+  const own = nodes.find(({ metadata }) => metadata.name === bound);
+  const remedy = `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service)}`;
   return verdicts.map(({ node, fits, filters }) => {
     const passed = node === bound;
     const verdict = passed

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { Condition, Node } from '../../src/protocol/objects.ts';
 import { followDrain } from '../../src/cli/drain-follow.ts';
 import type { ObjectSource } from '../../src/cli/observe.ts';
+import { applying, Lab } from '../state/lab.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { node } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -29,11 +30,30 @@ test.each([
     'node/pi-1 labelled\n',
   ],
 ])('node %j sends what was asked, and says so', async (args, route, body, said) => {
-  const api = await FakeApi.start({ [`POST /api/nodes/pi-1/${route}`]: { body: pi } });
+  const api = await FakeApi.start({
+    [`POST /api/nodes/pi-1/${route}`]: { body: pi },
+    'GET /api/services': { body: { items: [], resourceVersion: '1' } },
+  });
   apis.push(api);
   const { stdout, exitCode } = await orion(['node', ...args, '--peers', api.url]);
   expect([exitCode, stdout]).toEqual([0, said]);
-  expect(JSON.parse(api.asked[0]?.body ?? '')).toEqual(body);
+  expect(JSON.parse(api.asked.at(-1)?.body ?? '')).toEqual(body);
+});
+
+test('node drain names the services that are bound to the node, and the way out', async () => {
+  const lab = new Lab();
+  lab.raiseLevel(3);
+  lab.register('pi-1');
+  lab.run(applying('shop', { web: {}, db: { mounts: [{ source: '/srv/db', target: '/data' }] } }));
+  lab.run({ kind: 'service.unbind', name: 'db', node: 'pi-1' });
+  const items = [...lab.state.services.values()];
+  const api = await FakeApi.start({
+    'POST /api/nodes/pi-1/drain': { body: pi },
+    'GET /api/services': { body: { items, resourceVersion: '1' } },
+  });
+  apis.push(api);
+  const { stderr } = await orion(['node', 'drain', 'pi-1', '--peers', api.url]);
+  expect(stderr).toMatch(/^service\/db does not move.*orion unbind db[^\n]*\n$/);
 });
 
 test('node remove forgets a node, or tells why not', async () => {

@@ -45,7 +45,9 @@ test.each([
 
   await world.pullPlug('n1');
   expect(world.processList()).toEqual([]);
-  expect(world.condition('db', 'Placed')).toMatch(/^False .*data is on n1, which is down.*orion unbind db/);
+  expect(world.condition('db', 'Placed')).toMatch(
+    /^False .*data is on n1, which is down.*when n1 is back.*orion unbind db/,
+  );
   world.connect('n1');
   await world.settle();
   expect(world.processList()).toEqual(['0@n1:2']);
