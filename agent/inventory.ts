@@ -12,6 +12,8 @@ import { findInstalled, type Runtimes } from './runtimes.ts';
 export interface InventoryOptions {
   readonly machine: Machine;
   readonly runtimes: Runtimes;
+  /** The features that it cannot offer without root. Absent: it is root. */
+  readonly lacks?: readonly string[] | undefined;
   /** Between two looks, in milliseconds. */
   readonly lookMs: number;
   /** The leader should be told anew. */
@@ -49,9 +51,13 @@ export class Inventory {
   }
 
   get #facts(): MachineFacts {
-    const { machine, runtimes } = this.#options;
+    const { machine, runtimes, lacks } = this.#options;
     const engineProblem = runtimes.container.problem?.slice(0, engineProblemCharsMax);
-    return { ...machine.facts, ...(engineProblem !== undefined && { engineProblem }) };
+    return {
+      ...machine.facts,
+      ...(engineProblem !== undefined && { engineProblem }),
+      ...(lacks !== undefined && { lacks: [...lacks] }),
+    };
   }
 
   #wait(): void {

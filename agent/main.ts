@@ -136,8 +136,8 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
   const controlGroups = new ControlGroups(agentId);
-  if (process.getuid?.() !== 0)
-    log({ lacks: lacksWithoutRoot(controlGroups.isUsable) }, 'the agent is not root');
+  const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(controlGroups.isUsable);
+  if (lacks !== undefined) log({ lacks }, 'the agent is not root');
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
   const secrets = new SecretOpening(agentId, directory.path, user);
   const machine = new Machine(join(directory.path, 'programs'), user);
@@ -159,6 +159,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   const inventory = new Inventory({
     machine,
     runtimes,
+    lacks,
     lookMs: timing.lookMs,
     onChange: () => session.reopen('this node can run something else now'),
   });

@@ -204,6 +204,7 @@ function nodeFacts(node: Node): readonly Fact[] {
     { title: 'Name server', value: status.proxy?.dns ?? '' },
     { title: 'Runtimes', value: runtimesText(status) },
     { title: 'Engine', value: status.engineProblem ?? '', tone: 'bad' },
+    { title: 'Lacks', value: status.lacks?.join('\n') ?? '', tone: 'warning' },
     { title: 'Processor', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },
     { title: 'Disks', value: disksText(status.disks) },

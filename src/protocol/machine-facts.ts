@@ -44,6 +44,7 @@ export const machineFactsSchema = z.strictObject({
     .max(64)
     .describe('Each version of each runtime; the version that is taken when none is asked for comes first.'),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
+  lacks: z.array(z.string().max(256)).max(16).optional(),
 });
 
 export type Gpu = z.infer<typeof gpuSchema>;

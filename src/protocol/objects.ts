@@ -357,6 +357,10 @@ const nodeSchema = z.strictObject({
         .describe('What it has, as its agent found it.'),
       allocated: resourcesSchema.describe('What the replicas placed on it reserve.'),
       runtimes: z.array(runtimeSchema).describe('What it can run.'),
+      lacks: z
+        .array(z.string())
+        .optional()
+        .describe('Features that its agent cannot offer, because it is not root.'),
       engineProblem: z
         .string()
         .optional()

@@ -47,3 +47,14 @@ test('a replica gets the one line of a setting by the level at which it is place
   lab.raiseLevel(2);
   expect(placed(1)).toBe('s3cret');
 });
+
+test('the features that an agent lacks are stored from level 3 on', () => {
+  const lab = new Lab();
+  const facts = { arch: 'x64', gpus: [], disks: [], runtimes: [], lacks: ['cgroups'] };
+  const stored = [2, 3].map((level) => {
+    lab.raiseLevel(level);
+    lab.register('a', { facts });
+    return lab.node('a').status.lacks;
+  });
+  expect(stored).toEqual([undefined, ['cgroups']]);
+});
