@@ -7,7 +7,7 @@ import type { CommandBody } from '../../src/protocol/command.ts';
 import { judgeFit, roomOf } from '../../src/protocol/fit.ts';
 import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
 import { withoutStopMarks } from '../../src/protocol/stop-signal.ts';
-import { Lab, ownCapabilities } from './lab.ts';
+import { applying as applyingProcess, Lab, ownCapabilities } from './lab.ts';
 
 function cluster(level: number): Lab {
   const lab = new Lab();
@@ -87,6 +87,12 @@ test('a new revision resolves the tag again, and an undo and restarts return to 
   lab.run({ kind: 'service.restart', name: 'web', pull: true });
   const { pin, pullsImage } = lab.assignment(lab.place('web', 0, 'a')).spec;
   expect({ pin, pullsImage }).toEqual({ pin: undefined, pullsImage: true });
+});
+
+test('a service without an image cannot be restarted with a pull', () => {
+  const lab = cluster(3);
+  lab.run(applyingProcess('shop', { web: {} }));
+  expect(lab.refusal({ kind: 'service.restart', name: 'web', pull: true })).toBe('CONFLICT');
 });
 
 test('a restart does not keep an image that has never completed a rollout', () => {

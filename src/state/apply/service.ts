@@ -103,6 +103,12 @@ export function restartService(overlay: Overlay, command: CommandOf<'service.res
   if (service.spec.stopped === true) {
     return refused('CONFLICT', `The service "${command.name}" is stopped: start it instead.`);
   }
+  if (command.pull === true && service.spec.image === undefined) {
+    return refused(
+      'CONFLICT',
+      `The service "${command.name}" has no image to pull: restart it without --pull.`,
+    );
+  }
   repeatRevision(overlay, service, command.pull);
   return { kind: 'object', created: false, object: service };
 }

@@ -22,6 +22,7 @@ import { everyNodeText, limitsText, requestsOf } from '../../../src/protocol/ser
 import { gpuLoads } from '../../../src/cli/gpu-text.ts';
 import { bytesOf } from '../../../src/cli/text.ts';
 import type { PeerView } from '../../../src/protocol/api.ts';
+import { usesImageSignal } from '../../../src/protocol/stop-signal.ts';
 import { valueOf } from '../answer.ts';
 import { type Line, type Span, span, type Tone } from '../cells.ts';
 import { drainText } from '../drain-text.ts';
@@ -200,7 +201,10 @@ function workloadLines(spec: Service['spec'] | Assignment['spec']['workload']): 
     ...(spec.files ?? []).map(({ setting, path }) => field('File', `${path} from setting/${setting}`)),
     field('Reserves', reserved.join(', ') || 'nothing'),
     ...(spec.resources.limits === undefined ? [] : [field('Limits', limitsText(spec.resources.limits))]),
-    field('Restart', `${spec.restart}; stops with ${spec.stop.signal}, ${spec.stop.graceSeconds} s`),
+    field(
+      'Restart',
+      `${spec.restart}; stops with ${usesImageSignal(spec) ? "its image's signal" : spec.stop.signal}, ${spec.stop.graceSeconds} s`,
+    ),
   ];
 }
 
