@@ -168,7 +168,7 @@ const services: readonly Route[] = [
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RestartBody', required: false },
     answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
-    errors: ['NOT_FOUND', 'CONFLICT', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
     method: 'post',
