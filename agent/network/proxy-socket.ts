@@ -89,10 +89,13 @@ export async function connectTo(file: string | undefined, uid: number): Promise<
 
 function makeRunDirectory({ uid, gid }: Pick<SystemUser, 'uid' | 'gid'>): string {
   const directory = join(runDirectory, String(uid));
+  if (!fs.existsSync(runDirectory)) {
+    makeDirectories(runDirectory, 0o711);
+    fs.chmodSync(runDirectory, 0o711); // Whatever the umask.
+  }
+  if (!isOwnDirectory(runDirectory)) throw new Error(`${runDirectory} belongs to another user: remove it`);
   makeDirectories(directory, 0o700);
-  fs.chmodSync(runDirectory, 0o711);
-  fs.chownSync(directory, uid, gid);
-  fs.chmodSync(directory, 0o700);
+  if (fs.statSync(directory).uid !== uid) fs.chownSync(directory, uid, gid);
   return directory;
 }
 

@@ -109,7 +109,7 @@ function outdatedProxies({ agents, proxies }: Versions): string | undefined {
   );
   if (outdated.length === 0) return undefined;
   const names = outdated.map(({ id }) => id).join(', ');
-  return `warning: the proxy runs another version than the agent on ${names}: upgrade all agents of that machine, and restart them`;
+  return `warning: the proxy runs another version than the agent on ${names}: upgrade and restart all agents of that machine; if that does not help, see the proxy's log`;
 }
 
 /** Which peers keep the cluster below the level that the others support: one that is off does, too. */

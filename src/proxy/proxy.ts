@@ -75,7 +75,7 @@ export class Proxy implements Heir {
   readonly #told = new Map<string, Map<string, Told>>();
   #toldListening = '';
   #isTelling = false;
-  /** Of the agent for which this process was started, or which it has tried to follow. */
+  /** Of the agent for which this process was started, or to whose build it is handing over. */
   #startedFor: string | undefined;
   /** The name server waits for the sockets of another process. */
   #isHeir = false;
@@ -276,6 +276,7 @@ export class Proxy implements Heir {
       log({ version }, 'another build takes over');
       this.close();
     } catch (error) {
+      this.#startedFor = undefined; // The next attachment tries again.
       log({ version, error: messageOf(error) }, 'another build cannot take over');
     }
   }

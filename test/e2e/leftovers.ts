@@ -47,7 +47,7 @@ export function killProxy(dataDir: string): void {
   const desired = join(dataDir, 'desired.json');
   if (!existsSync(desired)) return;
   const { clusterId } = JSON.parse(readFileSync(desired, 'utf8')) as { readonly clusterId: string };
-  const socket = proxySocket(clusterId);
+  const socket = proxySocket(clusterId, { directory: dataDir });
   for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
     if (argumentsOf(pid).includes(socket)) killHard(pid);
   }

@@ -1,6 +1,6 @@
 // An agent of this build meets a running proxy: one of release 0.2.0, one of another user, and one whose socket file was deleted.
 
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
@@ -18,14 +18,10 @@ import { assigned, gateway, isPidAlive, killServices, script, temporaryDirectory
 import { type Build, buildOf, currentBuild, isInHistory, releasedCommits } from '../released/build.ts';
 import { freePort } from '../transport/free-port.ts';
 import { projectRoot } from './program.ts';
+import { canRunAs, daemon, nobody } from './other-users.ts';
 import { until } from './until.ts';
 
 const commit = releasedCommits['0.2.0'];
-/** Users of every Debian system. */
-const [nobody, daemon] = [65_534, 1];
-const canRunAs = (uid: number): boolean =>
-  process.getuid?.() === 0 &&
-  spawnSync(process.execPath, [currentBuild.mainFile, '--version'], { uid, gid: uid }).status === 0;
 
 const echo = `const { TEXT, PORT, PORT_UDP } = process.env;
 require('net').createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).on('data', () => socket.write(TEXT)).on('end', () => socket.end())).listen(PORT);

@@ -13,6 +13,8 @@ import { home, takeHome, unpack } from '../released/home.ts';
 import { accessTo, clientFor, Machine } from '../released/installed.ts';
 import {
   applySample,
+  askRoute,
+  orionOf,
   callWebhook,
   contentsOf,
   publishedPort,
@@ -20,6 +22,7 @@ import {
   webResponse,
 } from '../released/sample.ts';
 import { stateIn } from '../released/state-in.ts';
+import { canRunAs, daemon } from './other-users.ts';
 import { freePorts } from './ports.ts';
 import { Program } from './program.ts';
 import { until } from './until.ts';
@@ -62,10 +65,17 @@ test('peer and agent continue with their data, and the manifest is unchanged', a
   run('peer');
   const client = await expectContents();
   const [http, https, dns] = await freePorts(3);
-  run('agent', ['--http-port', `${http}`, '--https-port', `${https}`, '--dns-port', `${dns}`]);
+  // As on an installed machine, the proxy then gets its keys from the agent, and sends it the access log.
+  const proxyAs = canRunAs(daemon) ? ['--proxy-as', `${daemon}`] : [];
+  run('agent', ['--http-port', `${http}`, '--https-port', `${https}`, '--dns-port', `${dns}`, ...proxyAs]);
   const published = `http://127.0.0.1:${publishedPort}`;
   await until('the service responds', async () => (await (await fetch(published)).text()) === webResponse);
   await untilReplicas(client, 5);
+  const route = { port: https, rejectUnauthorized: false }; // The stored certificate may have expired.
+  await until('the route responds', async () => (await askRoute('shop.lan', route)) === webResponse);
+  await until('the access log has the request', async () =>
+    (await orionOf(currentBuild, home.folder, 'logs', 'web', '--access')).includes('shop.lan'),
+  );
   expect(await applySample(currentBuild, home.folder)).toMatch(/^(\S+ unchanged\n){13}$/);
   expect(await callWebhook(accessTo(home.folder, [machine]))).toBe(201);
 });

@@ -1,7 +1,9 @@
 // Machines as `orion cluster init` and `join` set them up, with `--foreground`: a secure cluster on loopback.
 
 import { readFileSync } from 'node:fs';
+import { get, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { Program } from '../e2e/program.ts';
@@ -91,3 +93,9 @@ export function accessTo(root: string, machines: readonly Machine[]): Access {
 /** Patient, since it waits out restarts. */
 export const clientFor = (access: Access): OrionClient =>
   new OrionClient({ ...access, timeoutMs: 30_000, deadlineMs: 120_000 });
+
+export function download(url: string, options: RequestOptions): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    get(url, { ...options, agent: false }, (response) => resolve(buffer(response))).on('error', reject);
+  });
+}

@@ -2,7 +2,7 @@
 
 import { execFile } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { request } from 'node:https';
+import { request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { OrionClient } from '../../src/client/index.ts';
@@ -11,12 +11,12 @@ import { image } from '../agent/containers/engine.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import type { Build } from './build.ts';
-import type { Access, Machine } from './installed.ts';
+import { type Access, download, type Machine } from './installed.ts';
 
 export const publishedPort = 18_060;
 /** Of the service `web`: it shows that a setting, a secret and the build have reached it. */
 export const webResponse = 'hello hunter2 built';
-export const routePassword = 'ann:sesame';
+const routePassword = 'ann:sesame';
 const hookKey = 'key-of-the-webhook';
 
 const web = `import { readFileSync } from 'node:fs';
@@ -170,6 +170,18 @@ export function callWebhook({ peers }: Access): Promise<number | undefined> {
       .on('error', reject)
       .end('v1');
   });
+}
+
+/** Resolves with the body of the response from the proxy on loopback. */
+export async function askRoute(host: string, options: RequestOptions): Promise<string> {
+  return String(
+    await download('https://127.0.0.1/', {
+      servername: host,
+      headers: { host },
+      auth: routePassword,
+      ...options,
+    }),
+  );
 }
 
 /** Resolves with name, pid and restarts of each replica, once `count` of them are ready. */

@@ -5,11 +5,9 @@
 
 import { deepStrictEqual } from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { get, type RequestOptions } from 'node:https';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { messageOf } from '../../src/lib/errors.ts';
 import { findProxies } from '../../src/lib/proxy-processes.ts';
 import { supportedLevel } from '../../src/protocol/level.ts';
@@ -18,15 +16,15 @@ import { noContainers, TestEngine } from '../agent/containers/engine.ts';
 import { Watcher } from '../e2e/services.ts';
 import { until } from '../e2e/until.ts';
 import { buildOf, currentBuild, releasedCommits } from '../released/build.ts';
-import { accessTo, clientFor, invitationIn, Machine } from '../released/installed.ts';
+import { accessTo, clientFor, download, invitationIn, Machine } from '../released/installed.ts';
 import {
   addPlugin,
+  askRoute,
   applySample,
   callWebhook,
   contentsOf,
   orionOf,
   publishedPort,
-  routePassword,
   untilReplicas,
   webResponse,
   writeSample,
@@ -93,7 +91,7 @@ async function upgrade(commands: ReadonlyMap<Machine, readonly string[]>): Promi
   ];
   const responses = [webResponse, '<h1>site</h1>'];
   const routes = (): Promise<string[]> =>
-    Promise.all(['shop.lan', 'site.example.org'].map((host) => route(host, ca)));
+    Promise.all(['shop.lan', 'site.example.org'].map((host) => askRoute(host, { ca })));
   await until('the routes are served', async () => (await routes()).join() === responses.join());
   const oldProxies = new Set(findProxies().map(({ pid }) => pid));
   check('the release runs one proxy', oldProxies.size, 1);
@@ -162,7 +160,7 @@ async function upgrade(commands: ReadonlyMap<Machine, readonly string[]>): Promi
         machines.map(async ({ api }) =>
           headerIn(
             Readable.from([
-              await ask(`${api}/api/backup?consistency=stale`, {
+              await download(`${api}/api/backup?consistency=stale`, {
                 ca: access.ca,
                 headers: { authorization: `Bearer ${access.token}` },
               }),
@@ -175,16 +173,4 @@ async function upgrade(commands: ReadonlyMap<Machine, readonly string[]>): Promi
       );
     });
   }
-}
-
-async function route(host: string, ca: string[]): Promise<string> {
-  return String(
-    await ask('https://127.0.0.1/', { ca, servername: host, headers: { host }, auth: routePassword }),
-  );
-}
-
-function ask(url: string, options: RequestOptions): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    get(url, { ...options, agent: false }, (response) => resolve(buffer(response))).on('error', reject);
-  });
 }
