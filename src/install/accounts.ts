@@ -2,7 +2,8 @@
 
 import {
   existsSync,
-  lchownSync,
+  chmodSync,
+  chownSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -11,7 +12,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { homeFolder } from './box.ts';
+import { agentFolder, clusterFile, homeFolder, peerFolder } from './box.ts';
 import type { System } from './system.ts';
 
 /** Runs services, builds, hooks, checks and `orion exec`. */
@@ -57,25 +58,25 @@ export function canAccess(user: string, check: '-r' | '-w' | '-x', path: string,
 /** Gives the service user a home in `folder`, which only root can write. Keeps a writable home that an administrator chose. */
 export function ensureHome(folder: string, account: Account, system: System): void {
   const home = homeFolder(folder);
-  const isOurs = account.home === folder || account.home === home;
+  const isOurs = [folder, home, agentFolder(folder), peerFolder(folder)].includes(account.home);
   if (!isOurs && canAccess(serviceUser, '-w', account.home, system)) return;
   if (!existsSync(home)) createHome(folder, account);
+  chownSync(home, account.uid, account.gid);
+  chmodSync(home, 0o700);
   // usermod refuses to change the home of a user with running processes, except below a prefix.
   if (account.home !== home) system.run('usermod', '--prefix', '/.', '--home', home, serviceUser);
 }
 
 /** `folder` was the home before. What the user kept there, such as a rootless engine's storage, stays at its path and is linked. */
-function createHome(folder: string, { uid, gid }: Account): void {
+function createHome(folder: string, { uid }: Account): void {
   const staged = `${homeFolder(folder)}.new`;
   rmSync(staged, { recursive: true, force: true });
   mkdirSync(staged, { mode: 0o700 });
+  const ours = new Set([peerFolder(folder), agentFolder(folder), clusterFile(folder)]);
   for (const name of readdirSync(folder)) {
-    const isKept =
-      !['peer', 'agent', 'cluster.toml', 'home.new'].includes(name) &&
-      lstatSync(join(folder, name)).uid === uid;
-    if (isKept) symlinkSync(join('..', name), join(staged, name));
+    const path = join(folder, name);
+    if (!ours.has(path) && lstatSync(path).uid === uid) symlinkSync(join('..', name), join(staged, name));
   }
-  lchownSync(staged, uid, gid);
   renameSync(staged, homeFolder(folder));
 }
 

@@ -3,7 +3,7 @@
 //   cluster.toml   of its peer (src/config/cluster.ts); a box that runs an agent alone has none
 //   orion.env      its name, its cluster, and where peers are: variables for the units of systemd, too
 //   peer/ agent/   data
-//   home/          of the user that runs services (accounts.ts)
+//   service-home/  of the user that runs services (accounts.ts)
 //   logs/          of both, where they run in a terminal
 //
 // B1. `unfinished` stands beside the data while a box is made. What is found beside it was begun and not finished, by a command that died:
@@ -39,7 +39,8 @@ export const clusterFile = (folder: string): string => join(folder, 'cluster.tom
 export const variablesFile = (folder: string): string => join(folder, 'orion.env');
 export const peerFolder = (folder: string): string => join(folder, 'peer');
 export const agentFolder = (folder: string): string => join(folder, 'agent');
-export const homeFolder = (folder: string): string => join(folder, 'home');
+/** Not `home`: a data directory such as /mnt/ssd may have one already, and `clearBox` removes this one. */
+export const homeFolder = (folder: string): string => join(folder, 'service-home');
 export const logFolder = (folder: string): string => join(folder, 'logs');
 const beginningFile = (folder: string): string => join(folder, 'unfinished');
 

@@ -31,7 +31,7 @@ import { copyFolders, forServices, isCopy } from './program.ts';
 import type { Runner } from './runner.ts';
 import type { System } from './system.ts';
 import { filesOfUnit, flagIn, unitPath, valuesOf } from './unit-files.ts';
-import { assertCanRunAsRoot, writeUnit } from './unit-writer.ts';
+import { assertConvertible, writeUnit } from './unit-writer.ts';
 import {
   agentUnit,
   type Daemon,
@@ -104,7 +104,7 @@ export class Services implements Runner {
     process.umask(0o022); // Every user reads the program and the units.
     const { folder, mainFile, system } = this.#options;
     const { peer, agent } = daemons;
-    assertCanRunAsRoot(agentUnit, system);
+    assertConvertible(agentUnit, system);
     const user = ensureAccount(serviceUser, system, homeFolder(folder));
     this.#reclaim(daemons, user);
     const program = forServices({ node: process.execPath, mainFile }, system);

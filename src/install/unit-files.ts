@@ -20,15 +20,21 @@ export const unitPath = (name: string, { root }: System): string => join(`${root
 
 /** The unit file, then its drop-ins in the order in which systemd applies them. Empty if the unit is not installed. */
 export function filesOfUnit(name: string, system: System): readonly UnitFile[] {
-  const main = unitPath(name, system);
-  if (!existsSync(main)) return [];
-  const names = existsSync(`${main}.d`) ? readdirSync(`${main}.d`) : [];
-  const dropIns = names.filter((one) => one.endsWith('.conf')).map((one) => join(`${main}.d`, one));
-  return [main, ...dropIns.toSorted()].map((path) => ({
-    path,
-    text: readFileSync(path, 'utf8').replaceAll(/\s*\\\n\s*/g, ' '),
-  }));
+  const path = unitPath(name, system);
+  return existsSync(path) ? [read(path), ...dropInsOf(name, system)] : [];
 }
+
+/** They outlast `orion uninstall`. */
+export function dropInsOf(name: string, system: System): readonly UnitFile[] {
+  const folder = unitPath(`${name}.d`, system);
+  const names = existsSync(folder) ? readdirSync(folder).toSorted() : [];
+  return names.filter((one) => one.endsWith('.conf')).map((one) => read(join(folder, one)));
+}
+
+const read = (path: string): UnitFile => ({
+  path,
+  text: readFileSync(path, 'utf8').replaceAll(/\s*\\\n\s*/g, ' '),
+});
 
 export function directivesIn(text: string): readonly Directive[] {
   let section = '';

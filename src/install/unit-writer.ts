@@ -8,10 +8,13 @@ import { dirname } from 'node:path';
 import { makeDirectories } from '../lib/directories.ts';
 import { writeDurably } from '../lib/durable-file.ts';
 import { OrionError } from '../lib/errors.ts';
+import { serviceUser } from './accounts.ts';
 import type { System } from './system.ts';
 import {
   type Directive,
   directivesIn,
+  dropInsOf,
+  flagIn,
   filesOfUnit,
   type UnitFile,
   unitPath,
@@ -31,10 +34,16 @@ const replaced = new Set([
   'AmbientCapabilities',
 ]);
 
-/** Throws CONFLICT if a unit that has a user also runs commands of an administrator: without the user, root would run them. */
-export function assertCanRunAsRoot(name: string, system: System): void {
+/** Throws CONFLICT if converting the agent's unit would change the user of services, or make root run an administrator's command. */
+export function assertConvertible(name: string, system: System): void {
   const files = filesOfUnit(name, system);
-  if (valuesOf(files, 'User').length === 0) return;
+  if (files.length === 0) return;
+  const user = valuesOf(files, 'User').at(-1) ?? 'root';
+  if (user !== serviceUser && flagIn(valuesOf(files, 'ExecStart').join(' '), '--run-as') === undefined) {
+    const hint = `restart the units to keep that, or add \`--run-as ${serviceUser}\` to ExecStart once that user can access their files`;
+    throw new OrionError('CONFLICT', `services run as ${user} on this machine: ${hint}`);
+  }
+  if (user === 'root') return;
   for (const key of [
     'ExecCondition',
     'ExecStartPre',
@@ -53,9 +62,9 @@ export function assertCanRunAsRoot(name: string, system: System): void {
 
 export function writeUnit(name: string, text: string, system: System): void {
   const path = unitPath(name, system);
-  const [old, ...dropIns] = filesOfUnit(name, system);
+  const [old] = filesOfUnit(name, system);
   const wanted = directivesIn(text);
-  for (const dropIn of dropIns) updateDropIn(dropIn, wanted); // U1
+  for (const dropIn of dropInsOf(name, system)) updateDropIn(dropIn, wanted); // U1
   if (old !== undefined && !old.text.startsWith(unitHeader)) {
     const added = directivesIn(old.text).filter((directive) => isAddition(directive, wanted));
     const lines = added.map(({ section, key, value }) => `[${section}]\n${key}=${value}\n`);

@@ -9,7 +9,7 @@ import { forServices } from '../../src/install/program.ts';
 import { assertUsable } from '../../src/install/services.ts';
 import type { System } from '../../src/install/system.ts';
 import { filesOfUnit, unitPath, valuesOf } from '../../src/install/unit-files.ts';
-import { assertCanRunAsRoot, writeUnit } from '../../src/install/unit-writer.ts';
+import { assertConvertible, writeUnit } from '../../src/install/unit-writer.ts';
 import { agentUnit, daemonsOf, installedDaemons, peerUnit, unitsOf } from '../../src/install/units.ts';
 import { mainFile, projectRoot } from '../e2e/program.ts';
 import { fakeSystem, put } from './fake-system.ts';
@@ -139,9 +139,26 @@ test.each([
 test("an administrator's command does not become root's without their consent", async () => {
   const system = await fakeSystem();
   put(unitPath(agentUnit, system), `${editedUnit}ExecStartPre=+/usr/bin/mount /srv\n`);
-  assertCanRunAsRoot(agentUnit, system);
+  assertConvertible(agentUnit, system);
   put(unitPath(agentUnit, system), `${editedUnit}ExecStartPre=-/srv/prepare.sh\n`);
-  expect(() => assertCanRunAsRoot(agentUnit, system)).toThrow('ExecStartPre=-/srv/prepare.sh');
+  expect(() => assertConvertible(agentUnit, system)).toThrow('ExecStartPre=-/srv/prepare.sh');
+});
+
+test('services of another user are not handed to orion silently', async () => {
+  const system = await fakeSystem();
+  put(unitPath(agentUnit, system), editedUnit.replace('User=orion', 'User=pi'));
+  expect(() => assertConvertible(agentUnit, system)).toThrow('services run as pi');
+});
+
+test('a drop-in of an earlier installation does not start a root agent without --run-as', async () => {
+  const system = await fakeSystem();
+  put(
+    unitPath(`${agentUnit}.d/old.conf`, system),
+    '[Service]\nExecStart=\nExecStart=/usr/bin/orion agent start\n',
+  );
+  for (const [name, text] of unitsOf(daemonsOf(box, '/var/lib/orion'), program))
+    writeUnit(name, text, system);
+  expect(valuesIn(system, agentUnit, 'ExecStart')).toEqual([expect.stringContaining('--run-as orion')]);
 });
 
 test('a program in a home directory is copied with npm and its packages, and the copy runs', async () => {

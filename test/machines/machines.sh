@@ -23,10 +23,13 @@ lan=$name-lan
 cg=$(findmnt -n -t cgroup2 -o TARGET | head -1)$(sed -n 's/^0:://p' /proc/self/cgroup | sed "s,/$name-machines/.*,,; s,/$,,")/$name-machines
 clean_env=(env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 "TERM=${TERM:-dumb}")
 
+host_mirror() { apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p; }
+
 build() {
   local base=$dir/base mirror
   [ ! -e "$base/etc/containers/storage.conf" ] || return 0 # written last
-  mirror=${MACHINES_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -1)}
+  [ -n "$(host_mirror)" ] || apt-get update -qq
+  mirror=$(host_mirror)
   rm -rf "$base"; mkdir -p "$dir"
   nice -n 10 debootstrap --variant=minbase \
     --include=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,sudo,iproute2,procps,curl,ca-certificates,less,login,jq,libstdc++6,busybox-static,podman,netavark,iptables,runc,uidmap,slirp4netns \

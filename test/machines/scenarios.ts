@@ -157,9 +157,9 @@ export const upgrade: Scenario = (writer) => {
       await installBuild(third, 'current');
       const data = dataOf(third);
       await third.root(`mkdir -m 700 /etc/private; touch /etc/private/key; cd ${data}
-        runuser -u orion -- sh -ec 'ln -s /etc/private home; ln -s /etc/private peer/planted; ln -s /etc/private agent/planted'`);
+        runuser -u orion -- sh -ec 'ln -s /etc/private service-home; ln -s /etc/private peer/planted; ln -s /etc/private agent/planted'`);
       assert.match((await third.attempt('orion upgrade')).stderr, /home is a link to \/etc\/private/);
-      await third.root(`rm ${data}/home`);
+      await third.root(`rm ${data}/service-home`);
       await third.type('orion upgrade');
       assert.equal(await third.root('stat -c %U /etc/private /etc/private/key'), 'root\nroot');
     },
