@@ -61,7 +61,7 @@ export function ensureHome(folder: string, account: Account, system: System): vo
   const isOurs = [folder, home, agentFolder(folder), peerFolder(folder)].includes(account.home);
   if (!isOurs && canAccess(serviceUser, '-w', account.home, system)) return;
   if (!existsSync(home)) createHome(folder, account);
-  chownSync(home, account.uid, account.gid);
+  chownSync(`${home}/`, account.uid, account.gid); // The slash rejects a hard link to a file.
   chmodSync(home, 0o700);
   // usermod refuses to change the home of a user with running processes, except below a prefix.
   if (account.home !== home) system.run('usermod', '--prefix', '/.', '--home', home, serviceUser);

@@ -134,10 +134,11 @@ const engine: Check<Installation> = async (machine) => {
   return wrong(found, agent.uid === 0 ? start : upgrade);
 };
 
+const isTemporary = ({ path }: ProxyProcess): boolean => path.startsWith('/tmp/');
+
 const proxy: Check<Installation> = ({ proxies, cluster, system }) => {
   const problems = cluster?.proxyProblems ?? [];
   if (problems.length > 0) return wrong(problems.join('; '), 'see `journalctl -u orion-agent`');
-  const isTemporary = ({ path }: ProxyProcess): boolean => path.startsWith('/tmp/');
   const safe = proxies.find((one) => one.isReachable && !isTemporary(one));
   if (safe !== undefined) return good(`its socket is in ${dirname(safe.path)}`);
   const [any] = proxies;
