@@ -4,8 +4,10 @@
 // L2. A replica waits for the leftovers of its service on this node: replicas that have left the set, and have not ended yet. The leader
 //     drops the replicas of a node that it gave up, so only the agent can keep `apart` and `recreate` when that node returns.
 // L3. A replica that is not wanted any more does not wait for leftovers: its launch fails, and that ends it.
+// L4. A replica also waits for one of any service that is being stopped and has the same writable mount, as after a rename.
 
 import type { Replica } from '../src/protocol/agent-directory.ts';
+import { dataMountsOf, sharesMount } from '../src/protocol/binding.ts';
 
 interface Gated {
   readonly replica: Replica;
@@ -48,7 +50,9 @@ export class LaunchGate<Unit extends Gated> {
     const leftovers = [...units.values()].filter(({ forgotten }) => forgotten);
     for (const [unit, awaited] of this.#waiting) {
       const { assigned, wanted } = unit.replica;
-      const leftover = leftovers.find(({ replica }) => replica.assigned.service === assigned.service);
+      const leftover =
+        leftovers.find(({ replica }) => replica.assigned.service === assigned.service) ??
+        this.#stoppingWriter(unit);
       if (leftover === undefined || wanted !== 'running') {
         this.#waiting.delete(unit);
         launch(unit);
@@ -57,5 +61,17 @@ export class LaunchGate<Unit extends Gated> {
         onWait?.(unit, leftover);
       }
     }
+  }
+
+  /** L4. */
+  #stoppingWriter({ replica: { assigned } }: Unit): Unit | undefined {
+    const mounts = dataMountsOf(assigned.workload);
+    if (mounts.length === 0) return undefined;
+    return [...this.#options.units.values()].find(
+      ({ replica }) =>
+        replica.wanted === 'stopped' &&
+        replica.phase.kind !== 'ended' &&
+        sharesMount(replica.assigned.workload, { mounts }),
+    );
   }
 }

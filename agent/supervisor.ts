@@ -172,9 +172,9 @@ export class Supervisor {
   apply(set: readonly Assigned[]): void {
     if (this.#phase !== 'running') return;
     const ids = new Set(set.map(({ assignmentId }) => assignmentId));
-    // First, so that the gate knows the leftovers before a new replica comes to it.
+    // First, so that the gate knows the leftovers and the stopping replicas before a new replica comes to it.
     for (const [assignmentId, unit] of this.#units) if (!ids.has(assignmentId)) this.#forget(unit);
-    for (const assigned of set) {
+    for (const assigned of set.toSorted(stoppedFirst)) {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned), {});
       unit.forgotten = false;
       this.#changeHealth(unit, assigned);
@@ -709,6 +709,9 @@ export class Supervisor {
     }
   }
 }
+
+const stoppedFirst = (a: Assigned, b: Assigned): number =>
+  Number(b.desired === 'stopped') - Number(a.desired === 'stopped');
 
 const isAtOnce = (effect: ReplicaEffect): boolean => effect.kind === 'retry' && effect.attempt === 0;
 

@@ -124,14 +124,13 @@ interface Task {
 function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: SchedulingPass): ServicePlan {
   const { name, uid } = run.metadata;
   const commands: ControlCommand[] = [];
+  let first: Extract<Placement, { kind: 'unplaced' }> | undefined;
   for (const task of tasks) {
     const placement = place(service, run, task.index, pass);
     if (placement.kind === 'unplaced') {
-      const isNews = commands.length === 0 && !placement.isProvisional;
-      return {
-        commands: isNews ? waiting(run, 'UNPLACED', placement.explanation) : commands,
-        unplaced: true,
-      };
+      first ??= placement;
+      if (service.status.bindings === undefined) break; // Only bound tasks differ in where they fit.
+      continue;
     }
     commands.push({
       kind: 'run.place',
@@ -142,7 +141,9 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
       node: placement.node,
     });
   }
-  return { commands, unplaced: false };
+  if (first === undefined) return { commands, unplaced: false };
+  const isNews = commands.length === 0 && !first.isProvisional;
+  return { commands: isNews ? waiting(run, 'UNPLACED', first.explanation) : commands, unplaced: true };
 }
 
 /** B2. */

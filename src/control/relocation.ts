@@ -10,7 +10,7 @@
 // M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
 // M6. A replica that stops first, such as one with data, has its replacement prepared before (handover.ts).
 
-import { isBoundElsewhere, sharesData } from '../protocol/binding.ts';
+import { boundNode, isBoundElsewhere, sharesData } from '../protocol/binding.ts';
 import { meetsPlacement } from '../protocol/fit.ts';
 import type { Assignment, Node, Service } from '../protocol/objects.ts';
 import { isEnded, isReady } from '../protocol/replica.ts';
@@ -72,7 +72,8 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
   const stopsSome = view.level >= 2 && strategy === 'rolling' && !startsFirst;
   const most = startsFirst ? surge : Math.max(1, unavailable) - (stopsSome ? missingOf(service, view) : 0);
   const commands: ControlCommand[] = [];
-  for (const one of misplaced.slice(0, Math.max(0, most))) {
+  const staysBound = ({ spec }: Assignment): number => Number(boundNode(service, spec.index) === spec.node);
+  for (const one of misplaced.toSorted((a, b) => staysBound(a) - staysBound(b)).slice(0, Math.max(0, most))) {
     const { index } = one.spec;
     const placement = startsFirst
       ? pass.place(service, index, [one])

@@ -8,9 +8,11 @@
 // S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
 // S5. With `recreate`, all old replicas end before a new one starts. An old replica with data ends before its successor starts.
 // S6. Wherever an old replica goes first, its successor is prepared before (handover.ts).
+// S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for the rollout.
 
 import { unreachable } from '../lib/assert.ts';
 import { limits } from '../lib/limits.ts';
+import { boundNode, isBoundElsewhere } from '../protocol/binding.ts';
 import type { Assignment, Service } from '../protocol/objects.ts';
 import { isRecreated, mustEndFirst } from '../protocol/recreate.ts';
 import { isHeld, isLive, isReady } from '../protocol/replica.ts';
@@ -62,6 +64,8 @@ export function stepsFor(planning: Planning): Steps {
   const isEveryNode = service.spec.everyNode === true; // a node without room holds up no other
   const obstacles: Obstacle[] = [];
   let isWaiting = false;
+  /** A replica found no node, so the next ones would not either. */
+  let isFull = false;
   const take = (step: Step): void => {
     commands.push(...step.commands);
     if (step.obstacle !== undefined) obstacles.push(step.obstacle);
@@ -71,11 +75,13 @@ export function stepsFor(planning: Planning): Steps {
     if (commands.length >= limits.controlCommandsMax) break; // the rest when these have settled
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
-      else if (rollout.hold !== 'paused') take(stops(slot.old, service)); // S2
+      else if (rollout.hold !== 'paused' && !isAstray(slot, service)) take(stops(slot.old, service)); // S2
+      if (isAstray(slot, service) && !isHeld(slot.current)) take(stops([slot.current], service));
     } else if (!slot.old.some(isLive)) {
-      const mayFill = isEveryNode || (obstacles.length === 0 && !isWaiting);
-      const step = mayFill ? fill(slot, planning) : none;
-      if (slot.isVacating || step.commands.length > 0) moving.add(slot.index);
+      const isBound = boundNode(service, slot.index) !== undefined; // S7
+      const step: Step = isBound || !isFull ? fill(slot, planning) : none;
+      isFull ||= !isBound && !isEveryNode && (step.obstacle !== undefined || step.isWaiting === true);
+      if (isBound || slot.isVacating || step.commands.length > 0) moving.add(slot.index);
       take(step);
     }
   }
@@ -83,17 +89,26 @@ export function stepsFor(planning: Planning): Steps {
   const held = slots.filter(hasHeld).length;
   const others = moving.size - held;
   const isHalted = planning.hasFailed || rollout.hold !== undefined; // S4
+  let next = none;
   if (left.length > 0 && !isHalted && commands.length < limits.controlCommandsMax) {
-    take(isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning));
+    next = isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning);
+    take(next);
   }
   if (held > 0) {
-    const mayStop = !planning.hasFailed && rollout.hold !== 'paused' && !commands.some(isHeldCreation);
+    const isIncomplete = isRecreated(service) && (next.commands.length > 0 || next.obstacle !== undefined);
+    const mayStop = !planning.hasFailed && rollout.hold !== 'paused' && !isIncomplete;
     const mayStopServing = others < Math.max(1, rollout.rules.unavailable);
     commands.push(...handOver({ ...planning, mayStop, mayStopServing }));
   }
   const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);
   return { commands, obstacles, isWaiting, isSteady };
 }
+
+/** The new replica started on another node before the old one was bound, as when level 3 begins during a rollout. */
+const isAstray = ({ current, old }: Slot, service: Service): boolean =>
+  current !== undefined &&
+  isBoundElsewhere(service, current.spec) &&
+  old.some((one) => isLive(one) && !isBoundElsewhere(service, one.spec));
 
 const isHeldCreation = (command: ControlCommand): boolean =>
   command.kind === 'assignment.create' && command.held === true;
@@ -178,7 +193,7 @@ function clear(left: readonly Slot[], planning: Planning): Step {
   const live = planning.slots.flatMap(({ old }) => old.filter(isLive));
   const step = makeRoom(first, live, planning);
   // Once a successor is held, the handover decides when the old replicas stop.
-  return planning.slots.some(hasHeld) && !step.commands.some(isHeldCreation) ? none : step;
+  return planning.slots.some(hasHeld) ? { ...step, commands: step.commands.filter(isHeldCreation) } : step;
 }
 
 /** Prepares the successor in `slot`, or stops `live`, if the successor has a place without them. */

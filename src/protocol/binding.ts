@@ -1,7 +1,8 @@
 // Bindings: a replica that keeps data on its node starts only there. Apply, the controllers and the clients share these functions.
 //
 // B1. Data is a writable mount that is not `shared`, or a VOLUME of the image that no mount covers. Sockets and devices are not data.
-// B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again.
+// B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
+//     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
 // B4. A replica that may use the same data as its successor ends before the successor starts.
 
@@ -20,27 +21,39 @@ const specialPath = /^\/(dev|proc|sys)(\/|$)|\.sock(et)?$/;
 export const isDataMount = ({ source, readOnly, shared }: Mount): boolean =>
   readOnly !== true && shared !== true && !specialPath.test(source);
 
-export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
-  mounts.filter(isDataMount).map(({ source }) => source);
+/** Without repeated slashes, `/./` and a slash at the end. */
+export const normalPath = (path: string): string =>
+  `/${path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/')}`;
 
-const withoutSlash = (path: string): string => path.replace(/\/+$/, '');
+export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
+  mounts.filter(isDataMount).map(({ source }) => normalPath(source));
 
 /** The image volumes in `data` that replicas of `spec` still use. */
 export function keptVolumesOf({ image, mounts = [] }: Storage, { imageVolumes }: ReplicaData): string[] {
   if (image === undefined) return [];
-  const targets = new Set(mounts.map(({ target }) => withoutSlash(target)));
-  return imageVolumes.filter((path) => !targets.has(withoutSlash(path)));
+  const targets = new Set(mounts.map(({ target }) => normalPath(target)));
+  return imageVolumes.filter((path) => !targets.has(normalPath(path)));
 }
 
+export const sharesMount = (spec: Storage, { mounts }: Pick<ReplicaData, 'mounts'>): boolean =>
+  dataMountsOf(spec).some((source) => mounts.includes(source));
+
 /** A changed mount source counts as the same data: the user has moved it on that node, for example. */
-const usesData = (spec: Storage, data: ReplicaData): boolean =>
+export const usesData = (spec: Storage, data: ReplicaData): boolean =>
   (data.mounts.length + data.imageVolumes.length > 0 && dataMountsOf(spec).length > 0) ||
   keptVolumesOf(spec, data).length > 0;
 
 /** The binding of replica `index`, if the current revision uses its data (B2). It may be released. */
 export function bindingOf({ spec, status }: Bindable, index: number): Binding | undefined {
-  const binding = status.bindings?.find((one) => one.index === index);
-  return binding !== undefined && usesData(spec, binding) ? binding : undefined;
+  const used = status.bindings?.filter((one) => one.index === index && usesData(spec, one));
+  return (
+    used?.find((one) => sharesMount(spec, one)) ??
+    used?.find((one) => keptVolumesOf(spec, one).length > 0) ??
+    used?.[0]
+  );
 }
 
 /** The only node on which replica `index` may start. With `everyNode`, each index has its node anyway. */
@@ -56,7 +69,7 @@ export const isBoundElsewhere = (
 
 /** The bindings that restrict placement now. */
 export const activeBindings = (service: Bindable): readonly Binding[] =>
-  (service.status.bindings ?? []).filter(({ index }) => boundNode(service, index) !== undefined);
+  (service.status.bindings ?? []).filter(({ index, node }) => boundNode(service, index) === node);
 
 /** B4: whether `replica` must end before another replica of `service` with its index starts. */
 export function sharesData(service: Bindable, replica: Assignment): boolean {

@@ -3,6 +3,7 @@
 //
 // N1. A node keeps its index until it is deleted or its labels no longer match, also while it is down.
 // N2. A node that is down, or shuts down, asks for no replica, so that a machine that is off does not hold up a rollout.
+// N3. A node with data of the service gets the index that wrote it, since image volumes belong to an index.
 
 import { present } from '../lib/assert.ts';
 import { meetsPlacement } from './fit.ts';
@@ -70,7 +71,9 @@ export function nodesFor(
   // A service that had `replicas` before: what runs stays where it is.
   const isPermitted = new Set(permitted.map((node) => node.metadata.name));
   for (const one of live) if (isPermitted.has(one.spec.node)) take(one.spec.node, one.spec.index);
+  for (const { node, index } of status.bindings ?? []) if (isPermitted.has(node)) take(node, index); // N3
   for (const one of live) taken.add(one.spec.index);
+  for (const { index } of status.bindings ?? []) taken.add(index);
   let next = 0;
   for (const { metadata: node } of permitted) {
     if (indexes.has(node.name)) continue;

@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Workload } from '../../src/protocol/objects.ts';
 import { until } from '../e2e/until.ts';
 import {
   agentFor,
@@ -16,13 +17,15 @@ import {
 } from './rig.ts';
 
 /** Runs `old`, which takes SIGTERM and ends only once `release` is called. */
-async function slowToStop() {
+async function slowToStop(more: Partial<Workload> = {}) {
   const leader = await gateway();
   const path = temporaryDirectory();
   const { dataDir } = await agentFor(leader, { timing: impatient });
   const source = `process.on('SIGTERM', () => {}); console.log('armed');
     setInterval(() => require('fs').existsSync('released') && process.exit(), 10)`;
-  leader.desire(assigned('old', script(source, { path, stop: { signal: 'SIGTERM', graceSeconds: 600 } })));
+  leader.desire(
+    assigned('old', script(source, { path, stop: { signal: 'SIGTERM', graceSeconds: 600 }, ...more })),
+  );
   const { pid = 0 } = await leader.status('old', { state: 'running' });
   const logOf = (id: string): string => readFileSync(join(dataDir, 'logs', `${id}.log`), 'utf8');
   await until('it takes the signal', () => logOf('old').includes('armed'));
@@ -60,4 +63,15 @@ test('a new replica does not wait for one whose stop the leader follows', async 
   leader.desire({ ...assigned('old', script(forever)), desired: 'stopped' }, fresh);
   await leader.status('new', { state: 'running' });
   expect(isPidAlive(pid)).toBe(true);
+});
+
+test('a replica waits for a stopping one of another service with the same writable mount', async () => {
+  const mounts = [{ source: temporaryDirectory(), target: '/data' }];
+  const { leader, pid, release } = await slowToStop({ mounts });
+  const renamed = { ...assigned('new', script(forever, { mounts })), service: 'renamed' };
+  leader.desire(renamed, { ...assigned('old', script(forever, { mounts })), desired: 'stopped' });
+  await leader.status('new', { reason: 'WAITING', message: 'it waits for the old replica old to stop' });
+  release();
+  await leader.status('new', { state: 'running' });
+  expect(isPidAlive(pid)).toBe(false);
 });

@@ -6,6 +6,7 @@ import { planLoss } from '../../src/control/loss.ts';
 import { planRebalance } from '../../src/control/rebalance.ts';
 import type { ServiceSpec } from '../../src/protocol/objects.ts';
 import { whyOf } from '../../src/protocol/why.ts';
+import { applying } from '../state/lab.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 import { drained } from './world.ts';
 
@@ -239,6 +240,75 @@ test('the rise to level 3 binds services where they run, and restarts nothing', 
     { node: 'n2', imageVolumes: ['/var/db'] },
   ]);
   expect([...world.lab.state.assignments.values()].map(({ metadata }) => metadata.name)).toEqual(ids);
+});
+
+test('a replica that waits for its node keeps no other from starting, and holds back a rollout', async () => {
+  const spec = { ...withMount, replicas: 3 };
+  const world = await running(spec);
+  for (const name of ['n1', 'n2']) await world.pullPlug(name);
+  world.connect('n2');
+  await world.settle();
+  expect(world.processList()).toEqual(['1@n2:1', '2@n3:1']);
+  await world.deploy({ ...spec, image: 'db:2' });
+  expect(world.processList()).toEqual(['1@n2:1', '2@n3:1']);
+  world.connect('n1');
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:2', '1@n2:2', '2@n3:2']);
+});
+
+test('with recreate, no replica stops while the node of one cannot take its successor', async () => {
+  const spec = { ...withMount, replicas: 2, rollout: { strategy: 'recreate' as const } };
+  const world = await running(spec);
+  world.run({ kind: 'node.schedule', name: 'n2', schedulable: false });
+  await world.deploy({ ...spec, image: 'db:2' });
+  expect(world.processList()).toEqual(['0@n1:1', '1@n2:1']);
+  world.run({ kind: 'node.schedule', name: 'n2', schedulable: true });
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:2', '1@n2:2']);
+});
+
+test('an undo finds the mount again after a revision that kept an image volume on another node', async () => {
+  const world = await running();
+  await world.deploy({ image: 'volume:1' });
+  expect(world.processList()).toEqual(['0@n2:2']);
+  world.run({ kind: 'service.undo', name: 'db' });
+  await world.settle();
+  expect(world.rows()).toMatchObject([{ spec: { node: 'n1', knownData: { mounts: ['/srv/db'] } } }]);
+  await world.deploy({ image: 'volume:1' });
+  expect(world.processList()).toEqual(['0@n2:4']);
+});
+
+test('a service on every node that is created again has its old index on each', async () => {
+  const spec = { image: 'volume:1', everyNode: true, replicas: 0 };
+  const world = await running(spec);
+  world.run({ kind: 'service.delete', name: 'db' });
+  world.connect('a0');
+  await world.deploy(spec);
+  expect(world.replicas('db')).toEqual(['0@n1', '1@n2', '2@n3', '3@a0']);
+});
+
+test('a renamed service stays with its directory, however the path is spelled', async () => {
+  const world = await running();
+  const renamed = {
+    runtime: 'container' as const,
+    image: 'db:1',
+    mounts: [{ ...mount, source: '/srv//db/' }],
+  };
+  world.run(applying('db', { postgres: renamed }, { prune: true }));
+  expect(world.lab.service('postgres').status.bindings).toMatchObject([{ node: 'n1' }]);
+});
+
+test('if level 3 begins during a rollout, the replica with the data runs until its successor is prepared there', async () => {
+  const world = await running(withMount, 2);
+  await world.deploy({ ...withMount, image: 'db:2', rollout: { healthySeconds: 600 } });
+  expect(world.processList()).toEqual(['0@n1:1', '0@n2:2']);
+  world.isPrepared = () => false;
+  world.run({ kind: 'level.raise', fence: world.lab.fence, level: 3 });
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:1']);
+  world.isPrepared = () => true;
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n1:2']);
 });
 
 const node = fc.constantFrom(...nodes);

@@ -3,7 +3,8 @@
 // D1. A replica binds when its agent reports a start, or when its node goes down and it may have started.
 // D2. A report never moves a binding that is in use: only `orion unbind` does.
 // D3. A new revision binds the running replicas whose mounts it turns into data.
-// D4. The bindings of a deleted service stay with their nodes. A new service with the same name and data takes them back.
+// D4. The bindings of a deleted service stay with their nodes. A new service takes them over if it has the same mount source, or the
+//     same name and image volumes.
 
 import { limits } from '../../lib/limits.ts';
 import {
@@ -12,6 +13,9 @@ import {
   isBoundElsewhere,
   isDataMount,
   keptVolumesOf,
+  normalPath,
+  sharesMount,
+  usesData,
 } from '../../protocol/binding.ts';
 import type { CommandResult } from '../../protocol/command.ts';
 import type { Binding, ReplicaData } from '../../protocol/data-schema.ts';
@@ -20,6 +24,7 @@ import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../protocol/j
 import type { Assignment, Job, Node, Service } from '../../protocol/objects.ts';
 import { isReady } from '../../protocol/replica.ts';
 import type { Overlay } from '../overlay.ts';
+import { byCodeUnits } from '../row.ts';
 import { same } from '../same.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './judge.ts';
 
@@ -36,18 +41,20 @@ function ownerOf(overlay: Overlay, name: string): Service | undefined {
   return row?.kind === 'Job' ? asService(row) : row;
 }
 
-/** Replaces the bindings of the owner `name` that have one of `indexes` by `added`. */
+/** Adds bindings to the owner `name`. They replace those with the same index and node, and those that are `obsolete`. */
 function putBindings(
   overlay: Overlay,
   name: string,
-  indexes: readonly number[],
   added: readonly Binding[],
+  obsolete: (binding: Binding) => boolean = () => false,
 ): void {
   const row = rowOf(overlay, name);
   if (row === undefined) return;
   const before = row.status.bindings ?? [];
-  const bindings = [...before.filter(({ index }) => !indexes.includes(index)), ...added];
-  bindings.sort((a, b) => a.index - b.index);
+  const isReplaced = ({ index, node }: Binding): boolean =>
+    added.some((one) => one.index === index && one.node === node);
+  const bindings = [...before.filter((one) => !isReplaced(one) && !obsolete(one)), ...added];
+  bindings.sort((a, b) => a.index - b.index || byCodeUnits(a.node, b.node));
   if (same(before, bindings)) return;
   if (row.kind === 'Job') overlay.put('job', { ...row, status: withBindings(row.status, bindings) });
   else overlay.put('service', { ...row, status: withBindings(row.status, bindings) });
@@ -77,12 +84,9 @@ function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, isConfi
     data.mounts,
   );
   const imageVolumes = union(known?.imageVolumes, data.imageVolumes);
-  if (mounts.length + imageVolumes.length === 0) {
-    if (before !== undefined && isConfirmed) putBindings(overlay, name, [index], []);
-    return;
-  }
   const binding: Binding = { index, node, mounts, imageVolumes, ...(!isConfirmed && { unconfirmed: true }) };
-  putBindings(overlay, name, [index], [binding]);
+  if (mounts.length + imageVolumes.length === 0) putBindings(overlay, name, [], (one) => one === before);
+  else putBindings(overlay, name, [binding], (one) => one.index === index && one.released === true);
 }
 
 const hasStarted = ({ status }: Assignment): boolean => (status.startedAt ?? status.exitCode) !== undefined;
@@ -117,8 +121,9 @@ export function bindRunning(overlay: Overlay, service: Service): void {
   if (overlay.level < 3 || sources.length === 0) return;
   for (const replica of overlay.assignmentsOfService(service.metadata.name).toSorted(byClaim)) {
     const mounts = (replica.spec.workload.mounts ?? [])
-      .filter((mount) => !isDataMount(mount) && sources.includes(mount.source))
-      .map(({ source }) => source);
+      .filter((mount) => !isDataMount(mount))
+      .map(({ source }) => normalPath(source))
+      .filter((source) => sources.includes(source));
     if (mounts.length === 0 || !hasStarted(replica)) continue;
     const { mounts: reported, imageVolumes } = replica.status.data ?? assumedData(replica);
     bind(overlay, replica, { mounts: [...reported, ...mounts], imageVolumes }, true);
@@ -145,7 +150,7 @@ export function beginBindings(overlay: Overlay): void {
       attempts.filter(({ state }) => state === 'succeeded').map((one) => [one.task, one.node]),
     );
     const bindings = [...nodes].map(([index, node]) => ({ index, node, mounts, imageVolumes: [] }));
-    putBindings(overlay, serviceNameOf(metadata.name), [], bindings);
+    putBindings(overlay, serviceNameOf(metadata.name), bindings);
   }
 }
 
@@ -178,7 +183,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     return refused('CONFLICT', `${subject} is not bound to a node.`);
   }
   const indexes = bindings.map((one) => one.index);
-  putBindings(overlay, name, indexes, bindings);
+  putBindings(overlay, name, bindings, (one) => indexes.includes(one.index) && usesData(owner.spec, one));
   for (const replica of overlay.assignmentsOfService(name)) {
     if (!indexes.includes(replica.spec.index)) continue;
     const { unbound: _unbound, ...spec } = replica.spec;
@@ -190,7 +195,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
 
 /** With `node`, replicas that have not run yet are bound to it, too. */
 function unboundBindings(owner: Service, node: string | undefined): Binding[] {
-  const used = (owner.status.bindings ?? []).filter(({ index }) => bindingOf(owner, index) !== undefined);
+  const used = (owner.status.bindings ?? []).filter((one) => one === bindingOf(owner, one.index));
   if (node === undefined) return used.map((one) => Object.assign({}, one, { released: true as const }));
   const mounts = dataMountsOf(owner.spec);
   const { stopped: _stopped, ...spec } = owner.spec;
@@ -216,7 +221,8 @@ export function leaveData(overlay: Overlay, { metadata: { name }, status }: Serv
   if (bindings.length === 0) return;
   changeLeftData(overlay, (left, node) => [
     ...left.filter(
-      (one) => one.service !== name || !bindings.some(({ index }) => index === one.binding.index),
+      (one) =>
+        one.service !== name || !bindings.some((own) => own.node === node && own.index === one.binding.index),
     ),
     ...bindings.filter((one) => one.node === node).map((binding) => ({ service: name, binding })),
   ]);
@@ -226,17 +232,25 @@ export function leaveData(overlay: Overlay, { metadata: { name }, status }: Serv
 export function takeLeftData(overlay: Overlay, name: string): void {
   const spec = overlay.level < 3 ? undefined : ownerOf(overlay, name)?.spec;
   if (spec === undefined || (spec.mounts ?? spec.image) === undefined) return;
-  const sources = dataMountsOf(spec);
-  const isOwn = ({ service, binding }: LeftData[number]): boolean =>
-    service === name &&
-    (binding.mounts.some((source) => sources.includes(source)) || keptVolumesOf(spec, binding).length > 0);
-  const taken = overlay.nodes().flatMap(({ status }) => status.leftData?.filter(isOwn) ?? []);
-  if (taken.length === 0) return;
-  putBindings(
-    overlay,
-    name,
-    [],
-    taken.map(({ binding }) => binding),
+  const left = overlay.nodes().flatMap(({ status }) => status.leftData ?? []);
+  const own = left.filter(
+    ({ service, binding }) =>
+      service === name && (sharesMount(spec, binding) || keptVolumesOf(spec, binding).length > 0),
   );
-  changeLeftData(overlay, (left) => left.filter((one) => !isOwn(one)));
+  const renamed = left.findLast(({ binding }) => sharesMount(spec, binding))?.service;
+  const taken =
+    own.length > 0
+      ? own
+      : left.filter(({ service, binding }) => service === renamed && sharesMount(spec, binding));
+  if (taken.length === 0) return;
+  // Image volumes carry the name of their service.
+  const bindings = taken.map(({ service, binding }) =>
+    service === name ? binding : withoutVolumes(binding),
+  );
+  putBindings(overlay, name, bindings);
+  const isSpent = (one: LeftData[number]): boolean =>
+    taken.includes(one) && (one.service === name || one.binding.imageVolumes.length === 0);
+  changeLeftData(overlay, (all) => all.filter((one) => !isSpent(one)));
 }
+
+const withoutVolumes = (binding: Binding): Binding => ({ ...binding, imageVolumes: [] });

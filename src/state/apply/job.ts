@@ -15,7 +15,7 @@ import type { Job } from '../../protocol/objects.ts';
 import { withoutStopMark } from '../../protocol/stop-signal.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
-import { leaveData, takeLeftData } from './binding.ts';
+import { leaveData } from './binding.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
@@ -80,7 +80,6 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
   if (existing === undefined) {
     const status = { runs: 0, active: 0, missed: [], missedCount: 0 };
     overlay.put('job', { kind: 'Job', metadata: overlay.metadata({ name, labels, owner }), spec, status });
-    takeLeftData(overlay, serviceNameOf(name));
     return { kind: 'Job', name, action: 'created' };
   }
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))

@@ -9,6 +9,7 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../protocol/command.ts';
+import { serviceNameOf } from '../../protocol/jobs.ts';
 import type { Service } from '../../protocol/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -61,6 +62,11 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
     for (const job of jobs) changes.push(applyJob(overlay, owner, job));
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
+  // After the pruning: a renamed service finds the data of its former self.
+  for (const { kind, name, action } of changes) {
+    if (action === 'created' && kind !== 'Route')
+      takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
+  }
   return { kind: 'applied', changes };
 }
 
@@ -146,7 +152,6 @@ function applyService(overlay: Overlay, owner: string, written: ManifestService)
   const wanted = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
   if (existing === undefined) {
     beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1 });
-    takeLeftData(overlay, wanted.name);
     return 'created';
   }
   // M2.
