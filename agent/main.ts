@@ -165,7 +165,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   });
   await inventory.start();
   const nextSequence = createSequence(start);
-  const masking = new Masking(directory.path, log);
+  const masking = new Masking(directory.path, secrets, log);
   const onStatus = (status: Status): void => {
     network.onReplicas();
     tunnels.onReplicas();

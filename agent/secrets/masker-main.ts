@@ -1,19 +1,23 @@
 // A process that masks the secrets of one replica in some texts, and ends (masking.ts). Request and response are JSON on its standard streams.
 
+import { readFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
+import type { Credentials } from '../../src/security/credentials.ts';
+import { openSecret } from '../../src/security/secrets.ts';
 import { mask } from './mask.ts';
 import type { MaskingRequest } from './masking.ts';
-import { openAll } from './opened.ts';
 
 const request = (await json(process.stdin)) as MaskingRequest;
-process.stdout.write(JSON.stringify(maskAll(request)));
+const opened = open(request);
+process.stdout.write(JSON.stringify(opened && request.texts.map((text) => mask(text, opened))));
 
-function maskAll({ texts, ...sealed }: MaskingRequest): readonly string[] | null {
-  let secrets: readonly Buffer[];
+/** Null if one cannot be opened. Of a version that is listed twice, the later entry is sealed to the newer key of the agent. */
+function open({ credentials, secrets }: MaskingRequest): readonly Buffer[] | null {
   try {
-    secrets = Object.keys(sealed.used.versions).map(openAll(sealed));
+    const { box } = JSON.parse(readFileSync(credentials, 'utf8')) as Credentials;
+    const byVersion = new Map(secrets.map((entry) => [entry[1].version, entry]));
+    return Array.from(byVersion.values(), ([name, secret]) => openSecret(name, secret, box));
   } catch {
     return null;
   }
-  return texts.map((text) => mask(text, secrets));
 }

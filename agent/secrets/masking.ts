@@ -16,7 +16,7 @@ import { fileNameOfCredentials } from '../../src/security/credentials.ts';
 import type { Ended } from '../hooks/actions.ts';
 import type { AgentLog } from '../log.ts';
 import type { Status } from '../status.ts';
-import type { OpeningRequest } from './opening.ts';
+import type { NamedSecret, SecretOpening } from './opening.ts';
 
 const masker = fileURLToPath(
   new URL(
@@ -26,7 +26,10 @@ const masker = fileURLToPath(
 );
 
 /** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
-export interface MaskingRequest extends Pick<OpeningRequest, 'credentials' | 'used' | 'secrets'> {
+export interface MaskingRequest {
+  /** The file with the agent's key. */
+  readonly credentials: string;
+  readonly secrets: readonly NamedSecret[];
   readonly texts: readonly string[];
 }
 
@@ -38,6 +41,7 @@ const withheld = '(withheld, because its secrets could not be masked; see `orion
 
 export class Masking {
   readonly #credentials: string;
+  readonly #opening: SecretOpening;
   readonly #log: AgentLog;
   /** By assignment. */
   readonly #waiting = new Map<string, Status[]>();
@@ -45,7 +49,8 @@ export class Masking {
   #turn: Promise<unknown> = Promise.resolve();
 
   /** `directory`: the agent's. */
-  constructor(directory: string, log: AgentLog) {
+  constructor(directory: string, opening: SecretOpening, log: AgentLog) {
+    this.#opening = opening;
     this.#credentials = join(directory, fileNameOfCredentials);
     this.#log = log;
   }
@@ -100,12 +105,14 @@ export class Masking {
     { assignmentId, workload, secrets = {} }: Assigned,
     charsMax: number,
   ): Promise<readonly string[] | null | undefined> {
+    const sealed = [...this.#opening.givenTo(assignmentId), ...Object.entries(secrets)];
+    const names = Object.keys(workload.usedSecrets?.versions ?? {});
+    if (!names.every((name) => sealed.some(([known]) => known === name))) return Promise.resolve(null);
     const request = JSON.stringify({
       credentials: this.#credentials,
-      used: workload.usedSecrets,
-      secrets,
+      secrets: sealed,
       texts,
-    });
+    } satisfies MaskingRequest);
     const result = this.#turn
       .then(() => runMasker(request))
       .then((masked) => masked?.map((text) => text.slice(0, charsMax)) ?? null)

@@ -8,7 +8,7 @@
 import * as fs from 'node:fs';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Assigned, DeliveredSecret } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { fileNameOfCredentials } from '../../src/security/credentials.ts';
 import { giveDirectory, removeTree, takeTree } from '../ownership.ts';
@@ -24,6 +24,11 @@ const opener = fileURLToPath(
   ),
 );
 
+export type NamedSecret = readonly [name: string, secret: DeliveredSecret];
+
+/** Replaced versions that a request remembers. */
+const earlierMax = 32;
+
 /** For opener-main.ts. */
 export interface OpeningRequest {
   /** The file with the agent's key. */
@@ -35,6 +40,8 @@ export interface OpeningRequest {
   readonly directory: string;
   readonly used: NonNullable<Workload['usedSecrets']>;
   readonly secrets: NonNullable<Assigned['secrets']>;
+  /** Replaced versions, which a running process may still have and print (masking.ts). */
+  readonly earlier?: readonly NamedSecret[];
   /** That of `--run-as`. */
   readonly user?: SystemUser | undefined;
 }
@@ -134,6 +141,9 @@ export class SecretOpening {
       directory,
       used: usedSecrets,
       secrets,
+      earlier: this.givenTo(assignmentId)
+        .filter(([name, { version }]) => secrets[name]?.version !== version)
+        .slice(0, earlierMax),
       user,
     };
     const file = this.#requestOf(assignmentId);
@@ -141,6 +151,18 @@ export class SecretOpening {
     fs.writeFileSync(beside, JSON.stringify(request), { mode: 0o600 });
     fs.renameSync(beside, file);
     return file;
+  }
+
+  /** Every version of a secret that a process of the replica got, also from an earlier agent. */
+  givenTo(assignmentId: string): readonly NamedSecret[] {
+    try {
+      const { earlier = [], secrets } = JSON.parse(
+        fs.readFileSync(this.#requestOf(assignmentId), 'utf8'),
+      ) as OpeningRequest;
+      return [...earlier, ...Object.entries(secrets)];
+    } catch {
+      return []; // None has started yet.
+    }
   }
 
   #requestOf(assignmentId: string): string {

@@ -218,3 +218,30 @@ test('output is withheld when the secrets cannot be opened any more', async () =
   expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/^exited with code 3.*\n\(withheld.*$/);
   expect(JSON.stringify(leader.messages)).not.toContain('hunter');
 });
+
+test('a secret that was replaced is masked while a replica still has it', async () => {
+  const { leader } = await agentWithKey();
+  const path = temporaryDirectory();
+  const workload = script(
+    `setInterval(() => { if (require('fs').existsSync('crash')) { console.log('with', process.env.DB); process.exit(3); } }, 10)`,
+    { path, restart: 'never' },
+  );
+  const replica = using('a', workload, password.texts, password.used);
+  leader.desire(replica);
+  await leader.status('a', { state: 'running' });
+  leader.desire({
+    ...replica,
+    secrets: using('a', workload, { db: 'another-value' }, password.used).secrets,
+  });
+  // The hook gets the new value.
+  const actions = [
+    { command: ['/bin/sh', '-c', '[ "$DB" = another-value ] && touch crash'] as [string, ...string[]] },
+  ];
+  leader.broadcast({
+    type: 'hook.run',
+    service: 'web',
+    assignmentId: 'a',
+    run: { id: 'r1', hook: 'afterDeploy', revision: 1, actions },
+  });
+  expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/);
+});

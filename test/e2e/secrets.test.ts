@@ -113,7 +113,15 @@ function commandOf(pid: number): string {
 
 /** Whether `bytes` stands in the memory of a process. */
 function hasInMemory(pid: number, bytes: string): boolean {
-  if (commandOf(pid) === '') return false;
+  try {
+    return searchMemory(pid, bytes);
+  } catch (error) {
+    if (commandOf(pid) === '') return false; // It has ended, as the children of a watchdog do all the time.
+    throw error;
+  }
+}
+
+function searchMemory(pid: number, bytes: string): boolean {
   const needle = Buffer.from(bytes);
   const memory = openSync(`/proc/${pid}/mem`, 'r');
   try {
@@ -198,6 +206,7 @@ test('secrets stay readable when all keys of the cluster are replaced', async ()
   });
   const { authorities, token } = await client.rotateAuthority({ finish: true });
   client = new OrionClient({ peers: cluster.peerUrls(), ca: authorities[0]?.fingerprint, token });
+  env = { ORION_TOKEN: token ?? '', ORION_CA: authorities[0]?.fingerprint ?? '' };
   // The identity that the cluster's own requests have is one of the earlier authority.
   const running = async (): Promise<string[]> => {
     const { items } = await client.list('assignments', { fieldSelector: 'status.state=running' });
@@ -234,11 +243,15 @@ test('a secret that a crashing service or job prints reaches neither peers nor t
     { format: 'json' },
   );
   await client.runJob('loud');
-  for (const collection of ['assignments', 'runs'] as const) {
-    await cluster.until(`${collection} have the output`, async () =>
-      JSON.stringify((await client.listAll(collection)).items).includes('refused ***'),
-    );
-  }
+  // Attempts of jobs are assignments, too.
+  await cluster.until('the replica has crashed', async () =>
+    (await client.listAll('assignments')).items.some(
+      (one) => one.spec.service === 'loud' && one.status.message?.endsWith('refused ***'),
+    ),
+  );
+  await cluster.until('the run has failed', async () =>
+    JSON.stringify(await client.get('runs', 'loud-1')).includes('refused ***'),
+  );
   expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, secret))).toEqual([]);
 
   const { token } = await client.createToken({ name: 'viewer', role: 'readonly' });
@@ -251,5 +264,7 @@ test('a secret that a crashing service or job prints reaches neither peers nor t
     });
   }
   expect(await view('logs', 'plain')).toMatchObject({ exitCode: 0 });
-  expect((await run(['logs', 'loud'])).stdout).toContain(secret);
+  await cluster.until('an admin reads the log', async () =>
+    (await run(['logs', 'loud'])).stdout.includes(secret),
+  );
 });
