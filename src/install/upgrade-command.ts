@@ -47,7 +47,7 @@ export class UpgradeCommand extends MachineCommand {
       this.say('Before the next machine, wait until `orion cluster status` shows this peer as connected.');
     } else if (wereKeysShared) {
       this.say(
-        "Until now, services could read the peer's keys. After the last machine, run `orion cert rotate`.",
+        "Until now, services could read the peer's keys. If one may have been compromised, run `orion cert rotate` and `orion cert rotate --finish` after the last machine.",
       );
     }
   }

@@ -5,6 +5,7 @@ import './bounds.ts';
 import { expect, test } from 'vitest';
 import { present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { supportedLevel } from '../../../src/protocol/level.ts';
 import { TickLedger } from '../../control/tick-ledger.ts';
 import { applyingJobs } from '../../protocol/job-manifests.ts';
 import { Trace } from '../trace.ts';
@@ -46,7 +47,7 @@ test.each(seeds)('seed %i: every tick fires once, or is reported as missed', asy
 
   cluster.user.stop();
   for (const peer of cluster.peers) peer.start();
-  await reach(() => leader()?.peer?.view.level === 2);
+  await reach(() => leader()?.peer?.view.level === supportedLevel);
   const jobs = Object.fromEntries(
     names.map((overlap) => [overlap, { schedule: '* * * * * *', overlap, startWithinSeconds: 5, keep: 2 }]),
   );
