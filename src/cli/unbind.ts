@@ -12,7 +12,7 @@ export class UnbindCommand extends OutputCommand {
     category: 'Services',
     description: 'Let a service or job leave the node that has its data.',
     details:
-      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while its node can take it, and otherwise starts on another one, where it is bound again.',
+      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while its node can take it, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those.',
     examples: [
       ['The data was copied to pi-2', '$0 unbind db --to pi-2'],
       ['Its node is gone for good: start without the data', '$0 unbind db'],
@@ -33,7 +33,10 @@ export class UnbindCommand extends OutputCommand {
       ? client.unbind(nameOfKind('Service', this.name) ?? this.name, options)
       : client.unbindJob(job, options));
     const name = objectName(object.kind, object.metadata.name);
-    const changed = (object.status.bindings ?? []).filter(({ index }) => (options.index ?? index) === index);
+    const changed = (object.status.bindings ?? []).filter(
+      ({ index, node, released }) =>
+        (options.index ?? index) === index && (this.to === undefined ? released === true : node === this.to),
+    );
     await this.show(format, object, {
       table: () => changed.map((binding) => `${name}: ${outcome(binding)}\n`).join(''),
       names: () => [name],

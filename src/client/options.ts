@@ -53,7 +53,7 @@ export interface UndoOptions extends WriteOptions {
 export interface UnbindOptions extends WriteOptions {
   /** Binds it to this node instead. Default: it is released. */
   readonly node?: string | undefined;
-  /** Only this replica or task. Default: all. */
+  /** Only this replica or task. Default: those on nodes that are gone, down or drained, or else all. */
   readonly index?: number | undefined;
 }
 

@@ -41,7 +41,13 @@ export const leftDataSchema = z
 
 export const unbindBodySchema = z.strictObject({
   node: z.string().min(1).optional().describe('Binds it to this node instead. Absent: releases it.'),
-  index: z.int().min(0).optional().describe('Only this replica or task. Absent: all.'),
+  index: z
+    .int()
+    .min(0)
+    .optional()
+    .describe(
+      'Only this replica or task. Absent: those on nodes that are gone, down or drained, or else all.',
+    ),
 });
 
 export type ReplicaData = z.infer<typeof replicaDataSchema>;

@@ -189,6 +189,16 @@ test('`unbind` with a node moves one replica there', async () => {
   expect(world.processList()).toEqual(['0@n3:1', '1@n2:1']);
 });
 
+test.each([undefined, 'n3'])('`unbind` to %s leaves the replicas on working nodes bound', async (to) => {
+  const world = await running({ ...withMount, replicas: 2 });
+  await world.pullPlug('n1');
+  world.run({ kind: 'service.unbind', name: 'db', node: to });
+  await world.settle();
+  expect(world.processList()).toEqual(['0@n3:1', '1@n2:1']);
+  await world.pullPlug('n2');
+  expect(world.processList()).toEqual(['0@n3:1']);
+});
+
 test('`unbind` refuses unknown names, and a service without data', async () => {
   const { lab } = await running({});
   expect(lab.refusal({ kind: 'service.unbind', name: 'db' })).toBe('CONFLICT');

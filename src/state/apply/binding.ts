@@ -5,6 +5,7 @@
 // D3. A new revision binds the running replicas whose mounts it turns into data.
 // D4. The bindings of a deleted service stay with their nodes. A new service takes them over if it has the same mount source, or the
 //     same name and image volumes.
+// D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 
 import { limits } from '../../lib/limits.ts';
 import {
@@ -177,7 +178,10 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   if (node !== undefined && owner.spec.everyNode === true) {
     return refused('CONFLICT', `"${name}" runs on every node, so its replicas cannot move.`);
   }
-  const bindings = unboundBindings(owner, node).filter((one) => (index ?? one.index) === one.index);
+  const chosen = index === undefined ? strandedIndexes(overlay, owner) : [index]; // D5
+  const bindings = unboundBindings(owner, node).filter(
+    (one) => chosen.length === 0 || chosen.includes(one.index),
+  );
   if (bindings.length === 0) {
     const subject = index === undefined ? `"${name}"` : `Replica ${index} of "${name}"`;
     return refused('CONFLICT', `${subject} is not bound to a node.`);
@@ -191,6 +195,16 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     overlay.put('assignment', { ...replica, spec: stays ? spec : { ...spec, unbound: true } });
   }
   return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+}
+
+/** Of the replicas whose node is gone, down or drained. */
+function strandedIndexes(overlay: Overlay, owner: Service): readonly number[] {
+  const isStranded = ({ index, node: name }: Binding): boolean => {
+    const node = overlay.get('node', name);
+    const isUnusable = node?.status.state !== 'ready' || node.spec.drain !== undefined;
+    return isUnusable && bindingOf(owner, index)?.node === name;
+  };
+  return (owner.status.bindings ?? []).filter(isStranded).map(({ index }) => index);
 }
 
 /** With `node`, replicas that have not run yet are bound to it, too. */
