@@ -49,7 +49,7 @@ import { SecretOpening } from './secrets/opening.ts';
 import { Session } from './session.ts';
 import { Sources } from './sources/sources.ts';
 import { withEnvironment } from './split-directory.ts';
-import { createSequence, type Status, withoutReadiness } from './status.ts';
+import { createSequence, forFirstRelease, type Status } from './status.ts';
 import { Supervisor } from './supervisor.ts';
 import { defaultTiming, type AgentTiming } from './timing.ts';
 import { Tunnels } from './tunnels/tunnels.ts';
@@ -170,7 +170,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     network.onReplicas();
     tunnels.onReplicas();
     masking.status(status, supervisor.placeOf(status.assignmentId)?.assigned, (masked) =>
-      session.send(session.capabilities.has('health') ? masked : withoutReadiness(masked)),
+      session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked)),
     );
   };
   const lookups = new LookupProcess();

@@ -74,15 +74,16 @@ export function withWait(status: Status, wait: WaitReport | undefined): Status {
 }
 
 /** For a peer of the first release, which refuses fields that it does not know. */
-export function withoutReadiness({
-  ready: _ready,
+export function forFirstRelease({
   data: _data,
   image: _image,
   preparation: _preparation,
   ...status
 }: Status): Status {
-  return status;
+  return withoutReadiness(status);
 }
+
+const withoutReadiness = ({ ready: _ready, ...status }: Status): Status => status;
 
 function withReadiness(status: Status, health: HealthReport | undefined): Status {
   if (health?.ready === undefined) return withoutReadiness(status);

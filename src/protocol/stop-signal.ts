@@ -33,11 +33,12 @@ export function withoutStopMark<T extends Stopping>(spec: T): T {
   return overridesImage === undefined ? spec : { ...spec, stop };
 }
 
+const unmarked = <T extends { readonly spec: Stopping }>(one: T): T => ({
+  ...one,
+  spec: withoutStopMark(one.spec),
+});
+
 /** Below level 3, the mark must not enter the log. */
 export function withoutStopMarks({ services, jobs, ...manifest }: Manifest): Manifest {
-  const unmarked = <T extends { readonly spec: Stopping }>(one: T): T => ({
-    ...one,
-    spec: withoutStopMark(one.spec),
-  });
   return { ...manifest, services: services.map(unmarked), ...(jobs && { jobs: jobs.map(unmarked) }) };
 }

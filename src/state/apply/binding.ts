@@ -186,10 +186,10 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     const subject = index === undefined ? `"${name}"` : `Replica ${index} of "${name}"`;
     return refused('CONFLICT', `${subject} is not bound to a node.`);
   }
-  const indexes = bindings.map((one) => one.index);
-  putBindings(overlay, name, bindings, (one) => indexes.includes(one.index) && usesData(owner.spec, one));
+  const indexes = new Set(bindings.map((one) => one.index));
+  putBindings(overlay, name, bindings, (one) => indexes.has(one.index) && usesData(owner.spec, one));
   for (const replica of overlay.assignmentsOfService(name)) {
-    if (!indexes.includes(replica.spec.index)) continue;
+    if (!indexes.has(replica.spec.index)) continue;
     const { unbound: _unbound, ...spec } = replica.spec;
     const stays = spec.node === node && !isAttempt(replica);
     overlay.put('assignment', { ...replica, spec: stays ? spec : { ...spec, unbound: true } });
