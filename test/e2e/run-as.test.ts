@@ -295,7 +295,12 @@ describe.skipIf(!canRun)('--run-as', () => {
     for (const name of ['identity.json.new', 'logs/b.log', 'logs/previous', 'access']) {
       runAsNobody('ln', '-s', join(outside, name.includes('.') ? 'file' : ''), join(dataDir, name));
     }
-    runAsNobody('sh', '-c', 'cd "$0" && mkdir -p volumes && touch volumes/db-0.json', dataDir);
+    runAsNobody(
+      'sh',
+      '-c',
+      'cd "$0" && for d in image-volumes mount-points; do mkdir -p $d && touch $d/db; done',
+      dataDir,
+    );
     const seen = leader.statuses.length;
     await splitAgent(leader, { dataDir });
     await leader.status('a', { state: 'running', pid }, seen);
