@@ -6,16 +6,14 @@
 // L3. Whatever fails here, the program starts all the same, without being measured.
 
 import * as fs from 'node:fs';
-import { extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { helperPath } from '../src/lib/helper-programs.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import { readBeginning } from './files.ts';
 import { createFileFor } from './ownership.ts';
 import type { SystemUser } from './users.ts';
 
-const recorder = fileURLToPath(
-  new URL(extname(import.meta.url) === '.ts' ? './lag-recorder.cts' : './lag-recorder.cjs', import.meta.url),
-);
+const recorder = helperPath('lagRecorder');
 
 /** The variable with which a service does without it. */
 const optOut = 'ORION_EVENT_LOOP';

@@ -1,18 +1,12 @@
 // What a Node service passes to `process.send`: sent-recorder.cts writes it to the run file of the replica, from which each agent reads.
 
 import { appendFileSync } from 'node:fs';
-import { extname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { helperPath } from '../src/lib/helper-programs.ts';
 import type { Assigned } from '../src/protocol/agent.ts';
 import { readBeginning } from './files.ts';
 import { userFileOf } from './keeper.ts';
 
-const recorder = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? './sent-recorder.cts' : './sent-recorder.cjs',
-    import.meta.url,
-  ),
-);
+const recorder = helperPath('sentRecorder');
 
 /** Stands in the run file of a start whose messages are recorded. */
 const recordedLine = 'records';

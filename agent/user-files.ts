@@ -3,10 +3,9 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { extname } from 'node:path';
 import { finished, Readable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { type ErrorCode, OrionError } from '../src/lib/errors.ts';
+import { helperPath } from '../src/lib/helper-programs.ts';
 import { unpackArchive } from '../src/packing/tar.ts';
 import type { UnpackLimits } from '../src/packing/unpacking.ts';
 import { type SecretFiles, unlinkSecretFiles } from './secrets/secret-files.ts';
@@ -29,12 +28,7 @@ export interface Failure {
   readonly isOrionError: boolean;
 }
 
-const program = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../dist/agent/user-files-main.js' : './user-files-main.js',
-    import.meta.url,
-  ),
-);
+const program = helperPath('userFiles');
 
 /** A service can stop the process, since it has the same user. */
 const blockingMs = 5_000;

@@ -8,8 +8,10 @@
 // Why no flags for V8: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more processor time, and it would have to
 // be switched on for load. V8 shrinks the heap by itself within two minutes of a start.
 
+import { builtPath, helperPath } from './lib/helper-programs.ts';
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { raftDefaults } from '../raft/config.ts';
 import { asPeerId } from '../raft/types.ts';
 import { buildApi } from './api/api.ts';
@@ -329,7 +331,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     });
     archiveKeeper.start();
     closers.push(async () => archiveKeeper.stop());
-    const bodies = createBodies(new URL('./api/body-worker.js', import.meta.url));
+    const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
     closers.push(() => bodies.close());
     const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
       const mayControl = peer.controlTerm() !== undefined; // elsewhere nobody knows of sessions
@@ -363,7 +365,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
       allowedHosts: config.peers.map((one) => one.api),
       ownApi: () => place.api,
-      dashboardFolder: join(import.meta.dirname, '../web'),
+      dashboardFolder: builtPath('web'),
       tunnels: gateway.tunnels,
       upgrades: {
         '/ws': { access: 'agent', upgrade: gateway.upgrade },

@@ -2,10 +2,9 @@
 // sealed (secrets/opening.ts).
 
 import { spawn } from 'node:child_process';
-import { extname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { ContainerBody } from './container-body.ts';
 import { EngineError, messageIn } from './engine.ts';
 
@@ -30,14 +29,7 @@ export type SecretCall = CallBase &
     | { readonly kind: 'pull'; readonly credentials: string }
   );
 
-const program = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts'
-      ? '../../dist/agent/containers/secret-call-main.js'
-      : './secret-call-main.js',
-    import.meta.url,
-  ),
-);
+const program = helperPath('containerSecrets');
 
 /** The answer as it comes. Throws EngineError, or why the secrets cannot be used. */
 export async function callWithSecrets(call: SecretCall, signal?: AbortSignal): Promise<Readable> {

@@ -9,11 +9,10 @@
 
 import * as fs from 'node:fs';
 import type * as net from 'node:net';
-import { extname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
 import { readLines } from '../../src/lib/lines.ts';
 import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
@@ -29,12 +28,7 @@ import { connectTo, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.
 import { takeOver } from './takeover.ts';
 
 /** The program of this build. */
-export const proxyProgram = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../../dist/src/proxy/main.js' : '../../src/proxy/main.js',
-    import.meta.url,
-  ),
-);
+export const proxyProgram = helperPath('proxy');
 
 export interface ProxyLinkOptions {
   /** Of the socket. Throws when there can be none. */

@@ -2,9 +2,9 @@
 // neither keys nor secrets.
 
 import type { Socket } from 'node:net';
-import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomHex } from '../../src/lib/hash.ts';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
 import { soleSocketOf } from '../../src/lib/sole-socket.ts';
 import { courierSocketOf, type ToProxy } from '../../src/protocol/proxy-link.ts';
@@ -26,7 +26,7 @@ export async function takeOver(
   if (link === undefined || attachment?.type !== 'attach') throw new Error('it does not answer');
   try {
     const released = new Promise((resolve) => link.resume().once('close', resolve));
-    const { type, node, clusterId, isExposed, ports, program } = attachment;
+    const { type, node, clusterId, isExposed, ports } = attachment;
     const request: ToProxy = {
       type,
       node,
@@ -35,7 +35,7 @@ export async function takeOver(
       ports,
       directory: '/', // It would end at once if it could not see the agent's.
       version: `takeover-${randomHex(4)}`,
-      program: join(dirname(program), 'courier-main.js'),
+      program: helperPath('proxyCourier'),
     };
     link.write(`${JSON.stringify(request)}\n`);
     let channel: Socket | undefined;

@@ -6,10 +6,10 @@
 // K3. Text that cannot be masked is withheld.
 
 import { execFile } from 'node:child_process';
-import { extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Assigned } from '../../src/protocol/agent.ts';
 import { fileNameOfCredentials } from '../../src/security/credentials.ts';
@@ -18,12 +18,7 @@ import type { AgentLog } from '../log.ts';
 import type { Status } from '../status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
 
-const masker = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../../dist/agent/secrets/masker-main.js' : './masker-main.js',
-    import.meta.url,
-  ),
-);
+const masker = helperPath('secretMasker');
 
 /** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
 export interface MaskingRequest {

@@ -6,8 +6,8 @@
 // S3. Commands of hooks and health checks belong to the service, and get its variables in the same way.
 
 import * as fs from 'node:fs';
-import { extname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { Assigned, DeliveredSecret } from '../../src/protocol/agent.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import { fileNameOfCredentials } from '../../src/security/credentials.ts';
@@ -17,12 +17,7 @@ import { performNowAs } from '../user-files.ts';
 import type { SystemUser } from '../users.ts';
 import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';
 
-const opener = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../../dist/agent/secrets/opener-main.js' : './opener-main.js',
-    import.meta.url,
-  ),
-);
+const opener = helperPath('secretOpener');
 
 export type NamedSecret = readonly [name: string, secret: DeliveredSecret];
 

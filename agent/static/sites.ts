@@ -1,16 +1,10 @@
 // How an agent runs a static site: as a process like any other, whose program is main.ts.
 
-import { extname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { Entries } from '../entries.ts';
 import type { SiteOptions } from './answering.ts';
 
-const program = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../../dist/agent/static/main.js' : './main.js',
-    import.meta.url,
-  ),
-);
+const program = helperPath('staticSite');
 
 /** Of Node: answers are streams, so that it never needs much memory. */
 const nodeOptions = ['--max-semi-space-size=1'];

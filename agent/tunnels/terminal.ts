@@ -2,23 +2,21 @@
 // Where that package has no binary, as on Alpine, there are no terminals.
 
 import { fork, type ChildProcess } from 'node:child_process';
-import { extname } from 'node:path';
 import { OrionError } from '../../src/lib/errors.ts';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { AttachOptions, Attached } from '../runtime.ts';
 import { type ProgramOptions, shellOf } from './program.ts';
 import type { FromTerminal, ToTerminal } from './terminal-main.ts';
-
-const isSource = extname(import.meta.url) === '.ts';
 
 /** Throws INVALID on a node without terminals. */
 export async function attachTerminal(
   { argv, cwd, environment }: ProgramOptions,
   { columns, rows, term }: NonNullable<AttachOptions['terminal']>,
 ): Promise<Attached> {
-  const child = fork(new URL(`./terminal-main${extname(import.meta.url)}`, import.meta.url), {
+  const child = fork(helperPath('terminal'), {
     stdio: ['pipe', 'pipe', 'ignore', 'ipc'],
     env: { ...process.env, MALLOC_ARENA_MAX: '1' },
-    execArgv: isSource ? ['--import=tsx'] : ['--max-semi-space-size=1', '--max-old-space-size=32'],
+    execArgv: ['--max-semi-space-size=1', '--max-old-space-size=32'],
     detached: true, // A Ctrl-C in the terminal of the agent is not meant for it.
   });
   const { stdin: input, stdout: output } = child;

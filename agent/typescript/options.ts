@@ -1,6 +1,7 @@
 // How Node is started for an entry in TypeScript: recent versions remove its types themselves.
 
-import { extname } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import { compareVersions } from '../../src/protocol/runtime-versions.ts';
 
 const isFrom = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
@@ -8,11 +9,7 @@ const isFrom = (version: string, first: string): boolean => compareVersions(vers
 const removesTypes = (version: string): boolean =>
   isFrom(version, '23.6.0') || (isFrom(version, '22.18.0') && !isFrom(version, '23.0.0'));
 
-/** The loader is the built one, also for an agent that runs from its source: every version of Node has to read it. */
-const loader = new URL(
-  extname(import.meta.url) === '.ts' ? '../../dist/agent/typescript/loader.js' : './loader.js',
-  import.meta.url,
-);
+const loader = pathToFileURL(helperPath('typescriptLoader'));
 
 export const isTypeScript = (entry: string): boolean => /\.[cm]?ts$/.test(entry);
 

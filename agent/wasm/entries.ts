@@ -2,8 +2,8 @@
 // memory that it asks for beyond it is refused.
 
 import { statSync } from 'node:fs';
-import { extname, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { resolve } from 'node:path';
+import { helperPath } from '../../src/lib/helper-programs.ts';
 import type { Workload } from '../../src/protocol/objects.ts';
 import type { Entries } from '../entries.ts';
 
@@ -11,12 +11,7 @@ const pageBytes = 65_536;
 /** As many as there can be. */
 const pagesMax = 65_536;
 
-const main = fileURLToPath(
-  new URL(
-    extname(import.meta.url) === '.ts' ? '../../dist/agent/wasm/main.js' : './main.js',
-    import.meta.url,
-  ),
-);
+const main = helperPath('wasm');
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 

@@ -2,7 +2,7 @@
 // few times a year.
 
 import { fork } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { helperPath } from '../lib/helper-programs.ts';
 import { limits } from '../lib/limits.ts';
 import type { AcmeOptions } from '../protocol/acme-options.ts';
 
@@ -64,7 +64,7 @@ export type FromOrdering =
 
 export const orderElsewhere: PlaceOrder = (order, { serve, signal }) =>
   new Promise((resolve, reject) => {
-    const main = fileURLToPath(new URL('ordering-main.js', import.meta.url));
+    const main = helperPath('acmeOrder');
     const child = fork(main, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'], signal, timeout: limits.orderMs });
     let problem = '';
     const send = (message: ToOrdering): boolean => child.connected && child.send(message);

@@ -8,7 +8,7 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import type { LookupAddress } from 'node:dns';
-import { extname } from 'node:path';
+import { helperPath } from '../lib/helper-programs.ts';
 import { limits } from '../lib/limits.ts';
 import { lookupError } from './resolver.ts';
 
@@ -21,8 +21,6 @@ interface Question {
   readonly reject: (error: Error) => void;
   readonly deadline: NodeJS.Timeout;
 }
-
-const isSource = extname(import.meta.url) === '.ts';
 
 export class LookupProcess {
   #child: ChildProcess | undefined;
@@ -53,11 +51,11 @@ export class LookupProcess {
   }
 
   #start(): ChildProcess {
-    const child = fork(new URL(`./lookup-main${extname(import.meta.url)}`, import.meta.url), {
+    const child = fork(helperPath('nameLookup'), {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       // libuv gives lookups half of its threads.
       env: { ...process.env, UV_THREADPOOL_SIZE: String(limits.lookupsMax * 2), MALLOC_ARENA_MAX: '1' },
-      execArgv: isSource ? ['--import=tsx'] : ['--max-semi-space-size=1', '--max-old-space-size=32'],
+      execArgv: ['--max-semi-space-size=1', '--max-old-space-size=32'],
     });
     child.on('message', (answer) => this.#onAnswer(answer as LookupAnswer));
     child.once('error', () => this.#onEnd(child));

@@ -1,8 +1,8 @@
 // The program behind a [[plugin]]: its command line, and its environment with settings and secrets filled in.
 
-import { fileURLToPath } from 'node:url';
 import type { PluginConfig } from '../config/plugins.ts';
 import { OrionError } from '../lib/errors.ts';
+import { helperPath } from '../lib/helper-programs.ts';
 import { partsOf } from '../protocol/reference-parts.ts';
 
 export interface Program {
@@ -21,7 +21,7 @@ export interface Surroundings {
 
 const inherited = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR', 'NODE_EXTRA_CA_CERTS'];
 
-const notifier = [process.execPath, fileURLToPath(new URL('notify/main.js', import.meta.url))];
+const notifier = [process.execPath, helperPath('notifier')];
 
 /** Throws NOT_FOUND if a setting or a secret is missing. */
 export function programOf(config: PluginConfig, { cluster, peer, directory, lookUp }: Surroundings): Program {

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
+import { helperPath } from '../lib/helper-programs.ts';
 import { hostNameOf, type Identity } from './identity.ts';
 import { newKeyPair } from './key-pairs.ts';
 
@@ -118,7 +118,7 @@ export const validity = (nowMs: number, forMs: number): Pick<OrderCommon, 'fromM
 
 /** In a process of its own, since a certificate is needed a few times a year. */
 export async function issueElsewhere(order: CertificateOrder): Promise<string> {
-  const main = fileURLToPath(new URL('issuing-main.js', import.meta.url));
+  const main = helperPath('certificateIssuer');
   const child = spawn(process.execPath, [main], { stdio: ['pipe', 'pipe', 'pipe'] });
   const ended = once(child, 'close') as Promise<[number | null]>;
   child.stdin.on('error', () => {}); // its end says why

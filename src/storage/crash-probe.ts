@@ -3,14 +3,14 @@
 // that ended while reading the state are no proof: a power cut, a kill or a slow start look the same.
 
 import { fork } from 'node:child_process';
-import { extname } from 'node:path';
+import { helperPath } from '../lib/helper-programs.ts';
 
 /** Signals that a process causes itself. Neither users nor the kernel's out-of-memory killer send them. */
 const ownEnds = new Set<unknown>(['SIGABRT', 'SIGSEGV', 'SIGBUS', 'SIGILL', 'SIGFPE', 'SIGTRAP']);
 
 /** Whether reading the state at `path` crashes a process. No process may have that state open. */
 export async function crashesReader(path: string): Promise<boolean> {
-  const program = new URL(`./crash-probe-main${extname(import.meta.url)}`, import.meta.url);
+  const program = helperPath('crashProbe');
   const child = fork(program, [path], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
   return new Promise((resolve) => {
     child.once('exit', (_code, signal) => resolve(ownEnds.has(signal)));
