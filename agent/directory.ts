@@ -15,19 +15,19 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../src/lib/assert.ts';
-import { unfinishedSuffix } from '../src/lib/durable-file.ts';
+import { unfinishedSuffix } from '../src/platform/fs/durable-file.ts';
 import { OrionError } from '../src/lib/errors.ts';
 import { randomHex } from '../src/lib/hash.ts';
 import {
   agentIdentitySchema,
   type AgentIdentity,
   type ProcessIdentity,
-} from '../src/protocol/agent-directory.ts';
+} from '../src/protocol/agent/agent-directory.ts';
 import { isErrno, makeDirectory, readWhole, writeWhole } from './files.ts';
 import { readLock } from './lock.ts';
-import { identify, isAlive } from './process-table.ts';
-import { splitDirectory } from './split-directory.ts';
-import type { SystemUser } from './users.ts';
+import { identify, isAlive } from './runtimes/process/process-table.ts';
+import { splitDirectory } from './users/split-directory.ts';
+import type { SystemUser } from './users/users.ts';
 
 export interface AgentDirectory {
   readonly path: string;

@@ -1,8 +1,8 @@
 // Small files that must be whole: an agent that dies while it writes finds the old one or the new one.
 
 import * as fs from 'node:fs';
-import { makeDirectories } from '../src/lib/directories.ts';
-import { writeDurably } from '../src/lib/durable-file.ts';
+import { makeDirectories } from '../src/platform/fs/directories.ts';
+import { writeDurably } from '../src/platform/fs/durable-file.ts';
 import { OrionError, messageOf } from '../src/lib/errors.ts';
 
 const beginning = Buffer.allocUnsafeSlow(64 * 1024);

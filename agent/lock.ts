@@ -2,7 +2,7 @@
 // shuts down.
 
 import { readFileSync } from 'node:fs';
-import type { ProcessIdentity } from '../src/protocol/agent-directory.ts';
+import type { ProcessIdentity } from '../src/protocol/agent/agent-directory.ts';
 
 /** The process that holds the lock at `path`. Undefined: absent, or of no known form, and so nobody's. */
 export function readLock(path: string): ProcessIdentity | undefined {

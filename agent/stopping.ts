@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { messageOf, OrionError } from '../src/lib/errors.ts';
 import { shutdownSignal } from '../src/lib/shutdown-signal.ts';
 import { readLock } from './lock.ts';
-import { isAlive } from './process-table.ts';
+import { isAlive } from './runtimes/process/process-table.ts';
 
 /** Between two looks whether it has ended, in milliseconds. */
 const pollMs = 50;

@@ -2,7 +2,7 @@
 
 import type { BackoffOptions } from '../src/lib/backoff.ts';
 import { limits } from '../src/lib/limits.ts';
-import type { ReplicaTiming } from './replica.ts';
+import type { ReplicaTiming } from './replicas/replica.ts';
 
 export interface AgentTiming extends ReplicaTiming {
   /** Before a replica that ended again, soon after its last start, is started once more. */

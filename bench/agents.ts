@@ -4,8 +4,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { renderTable } from '../src/cli/table.ts';
-import type { Node, Service } from '../src/protocol/objects.ts';
+import { renderTable } from '../src/cli/output/table.ts';
+import type { Node, Service } from '../src/model/objects.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { request } from '../test/e2e/http.ts';
 import { until } from '../test/e2e/until.ts';

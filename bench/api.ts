@@ -1,7 +1,7 @@
 // Writes through the API: how many a second, and how long each takes, at growing numbers of connections. Every target
 // runs all the time and is measured in turn, so that ratios are of one machine at one moment.
 
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { startBare } from './bare-target.ts';
 import { etcdIsInstalled, startEtcd } from './etcd-target.ts';
 import type { LoadResult } from './load.ts';

@@ -1,7 +1,7 @@
 // An empty peer that joins: how fast it gets the state, and what that costs those who write meanwhile.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { request } from '../test/e2e/http.ts';
 import type { Peer } from '../test/e2e/peer.ts';

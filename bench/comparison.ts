@@ -1,6 +1,6 @@
 // Figures of orion and etcd for the same cases, as a table with their ratios.
 
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 
 export interface Figures {
   readonly perSecond: number;

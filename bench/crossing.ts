@@ -3,7 +3,7 @@
 
 import { once } from 'node:events';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 
 const inFlightCounts = [1, 16, 64, 256];
 const crossings = 100_000;

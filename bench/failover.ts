@@ -2,10 +2,10 @@
 // other members all the time: the longest time between two successes, from the blow until another leads.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { present } from '../src/lib/assert.ts';
 import type { Security } from '../src/lib/endpoint.ts';
-import { nodeHttp } from '../src/lib/node-http.ts';
+import { nodeHttp } from '../src/platform/net/node-http.ts';
 import { etcdIsInstalled, startEtcd } from './etcd-target.ts';
 import { startOrion } from './orion-target.ts';
 import type { Cause, FailoverTarget, WriteRequest } from './target.ts';

@@ -12,10 +12,10 @@ import {
 } from '../raft/types.ts';
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
-import type { CommandCodec } from '../src/peer/ports.ts';
-import { State } from '../src/state/state.ts';
-import { emptyStateHash } from '../src/state/state-hash.ts';
-import { openStorage } from '../src/storage/open.ts';
+import type { CommandCodec } from '../src/server/peer/ports.ts';
+import { State } from '../src/server/state/state.ts';
+import { emptyStateHash } from '../src/server/state/state-hash.ts';
+import { openStorage } from '../src/server/storage/open.ts';
 
 export const historyPeer = {
   clusterName: 'bench',

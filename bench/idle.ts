@@ -3,7 +3,7 @@
 
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { startLocked } from '../test/e2e/locked.ts';
 import { mainFile } from '../test/e2e/program.ts';

@@ -8,7 +8,7 @@ import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { assert } from '../src/lib/assert.ts';
 import type { Security } from '../src/lib/endpoint.ts';
-import { connectSecurely } from '../src/security/dialling.ts';
+import { connectSecurely } from '../src/platform/pki/dialling.ts';
 import type { WriteRequest } from './target.ts';
 
 export interface LoadOptions {

@@ -1,6 +1,6 @@
 // What encryption costs: an open and a locked cluster side by side, measured in turn, so that ratios are of one machine at one moment.
 
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { measure } from './failover.ts';
 import { median } from './median.ts';
 import { startOrion } from './orion-target.ts';

@@ -1,9 +1,9 @@
 // How long the replicas of a lost box are missing: from the loss until each of them answers on another box. Three boxes on a
 // network of their own (test/hosts), each with a peer, an agent and two replicas; a client in another box asks.
 
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { present } from '../src/lib/assert.ts';
-import type { Assignment } from '../src/protocol/objects.ts';
+import type { Assignment } from '../src/model/objects.ts';
 import type { Cluster } from '../test/e2e/cluster.ts';
 import { request } from '../test/e2e/http.ts';
 import { echoScript } from '../test/e2e/services.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { killChild, startChild } from './child.ts';
-import { proxyNodeFlags } from '../src/protocol/proxy-link.ts';
+import { proxyNodeFlags } from '../src/protocol/agent/proxy-link.ts';
 import type { ProxyTargetOptions } from './proxy-target.ts';
 import { selfSigned } from '../test/proxy/http/self-signed.ts';
 

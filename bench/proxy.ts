@@ -2,7 +2,7 @@
 // Needs Debian's packages nginx-light, haproxy, caddy and wrk.
 
 import { readFileSync } from 'node:fs';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { freePorts } from '../test/e2e/ports.ts';
 import { outputFor, startChild } from './child.ts';
 import { median } from './median.ts';

@@ -5,11 +5,11 @@ import { raftDefaults } from '../raft/config.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
-import { compactionDefaults } from '../src/peer/compactor.ts';
-import { Peer } from '../src/peer/peer.ts';
-import type { Transport } from '../src/peer/ports.ts';
-import { supportedLevel } from '../src/protocol/level.ts';
-import { openStorage } from '../src/storage/open.ts';
+import { compactionDefaults } from '../src/server/peer/snapshots/compactor.ts';
+import { Peer } from '../src/server/peer/peer.ts';
+import type { Transport } from '../src/server/peer/ports.ts';
+import { supportedLevel } from '../src/model/level.ts';
+import { openStorage } from '../src/server/storage/open.ts';
 import { historyPeer } from './history.ts';
 
 const MiB = 1024 * 1024;

@@ -3,7 +3,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { present } from '../src/lib/assert.ts';
 import { limits } from '../src/lib/limits.ts';
 import type { Row, Scenario } from './scheduler-run.ts';

@@ -3,7 +3,12 @@
 // A number on standard input makes them report that many restarts a second from then on.
 
 import { WebSocket } from 'ws';
-import { agentProtocolVersion, type AgentDown, type AgentUp, type Assigned } from '../src/protocol/agent.ts';
+import {
+  agentProtocolVersion,
+  type AgentDown,
+  type AgentUp,
+  type Assigned,
+} from '../src/protocol/agent/agent.ts';
 
 /** Before the next try to reach a peer. */
 const retryMs = 200;

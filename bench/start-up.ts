@@ -2,7 +2,7 @@
 // and was stopped in order. Builds start in turn, each on data that it wrote.
 
 import { resolve } from 'node:path';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { assert, present } from '../src/lib/assert.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { request } from '../test/e2e/http.ts';

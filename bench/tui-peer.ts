@@ -4,8 +4,8 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { present } from '../src/lib/assert.ts';
-import type { Assignment, OrionObject } from '../src/protocol/objects.ts';
-import type { WatchMessage } from '../src/protocol/watch.ts';
+import type { Assignment, OrionObject } from '../src/model/objects.ts';
+import type { WatchMessage } from '../src/protocol/api/watch.ts';
 import { demoStats } from '../test/tui/demo-cluster.ts';
 import { node, replica, service } from '../test/tui/demo.ts';
 

@@ -2,7 +2,7 @@
 // the same load; and what an idle cluster with agents and services writes, which must be nothing.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { limits } from '../src/lib/limits.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { SyncCounter, writtenBytes } from '../test/e2e/disk-use.ts';

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Browser, CDPSession } from 'playwright-core';
-import { renderTable } from '../src/cli/table.ts';
+import { renderTable } from '../src/cli/output/table.ts';
 import { OrionClient } from '../src/client/index.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { launchBrowser, openTab, setHidden } from '../test/web/browser.ts';

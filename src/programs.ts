@@ -2,7 +2,7 @@
 
 import { exitFailed, exitOk } from './cli/exit.ts';
 import { run } from './cli/run.ts';
-import { withWatchdog } from './lib/watchdog.ts';
+import { withWatchdog } from './platform/process/watchdog.ts';
 
 /** Runs the command line of this process, and ends the process. `mainFile`: the file that node runs as `orion`. */
 export async function main(mainFile: string): Promise<void> {
@@ -18,10 +18,10 @@ export async function main(mainFile: string): Promise<void> {
     programs: {
       mainFile,
       startPeer: (options) =>
-        withWatchdog('peer', async () => (await import('./server.ts')).startPeer(options)),
-      debugLog: async (options) => (await import('./offline/debug-log.ts')).debugLog(options),
-      restore: async (options) => (await import('./offline/restore.ts')).restoreBackup(options),
-      recover: async (options) => (await import('./offline/recover.ts')).recover(options),
+        withWatchdog('peer', async () => (await import('./server/main.ts')).startPeer(options)),
+      debugLog: async (options) => (await import('./server/offline/debug-log.ts')).debugLog(options),
+      restore: async (options) => (await import('./server/offline/restore.ts')).restoreBackup(options),
+      recover: async (options) => (await import('./server/offline/recover.ts')).recover(options),
       startAgent: (options) =>
         withWatchdog('agent', async () => (await import('../agent/main.ts')).startAgent(options)),
       stopAgent: async (directory, options) =>

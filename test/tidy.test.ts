@@ -23,36 +23,44 @@ const raftTypes = ['raft/types.ts', 'raft/config.ts'];
 const everything = ['src/', 'raft/', 'agent/', 'tui/', 'web/', 'bench/', 'test/'];
 
 const rules: readonly Rule[] = [
-  { from: 'src/lib/build.ts', may: [], packages: ['node:fs', 'node:path'] },
-  { from: 'src/bundle.ts', may: [], packages: ['node:*', 'vite'] },
-  { from: 'src/bundle-programs.ts', may: ['src/lib/build.ts'], packages: ['node:*', 'vite'] },
-  { from: 'src/stamp.ts', may: ['src/lib/build.ts'], packages: ['node:*'] },
-  { from: 'src/lib/bound-log.ts', may: [], packages: ['node:fs'] },
+  { from: 'src/platform/build.ts', may: [], packages: ['node:fs', 'node:path'] },
+  { from: 'src/tooling/bundle-web.ts', may: [], packages: ['node:*', 'vite'] },
+  { from: 'src/tooling/bundle-programs.ts', may: ['src/platform/build.ts'], packages: ['node:*', 'vite'] },
+  { from: 'src/tooling/stamp.ts', may: ['src/platform/build.ts'], packages: ['node:*'] },
+  { from: 'src/platform/fs/bound-log.ts', may: [], packages: ['node:fs'] },
   { from: 'src/lib/clock.ts', may: ['src/lib/'], packages: ['node:perf_hooks'] },
-  { from: 'src/lib/durable-file.ts', may: [], packages: ['node:fs', 'node:path'] },
-  { from: 'src/lib/directories.ts', may: ['src/lib/'], packages: ['node:fs', 'node:path'] },
+  { from: 'src/platform/fs/durable-file.ts', may: [], packages: ['node:fs', 'node:path'] },
+  { from: 'src/platform/fs/directories.ts', may: ['src/lib/'], packages: ['node:fs', 'node:path'] },
   { from: 'src/lib/hash.ts', may: ['src/lib/'], packages: ['node:crypto'] },
   { from: 'src/lib/packing.ts', may: ['src/lib/'], packages: ['msgpackr'] },
   {
-    from: 'src/lib/node-http.ts',
+    from: 'src/platform/net/node-http.ts',
     may: ['src/lib/', 'src/security/'],
     packages: ['node:http', 'node:https'],
   },
-  { from: 'src/lib/lines.ts', may: [], packages: ['node:net'] },
-  { from: 'src/lib/watchdog.ts', may: ['src/lib/'], packages: ['node:child_process', 'node:net'] },
-  { from: 'src/lib/proc-files.ts', may: [], packages: ['node:fs'] },
-  { from: 'src/lib/relay-port-file.ts', may: [], packages: ['node:fs'] },
-  { from: 'src/lib/sole-socket.ts', may: ['src/lib/'], packages: ['node:fs', 'node:net', 'node:path'] },
-  { from: 'src/lib/sockets.ts', may: ['src/lib/', 'src/security/'], packages: ['node:net', 'ws'] },
+  { from: 'src/platform/net/lines.ts', may: [], packages: ['node:net'] },
+  {
+    from: 'src/platform/process/watchdog.ts',
+    may: ['src/lib/'],
+    packages: ['node:child_process', 'node:net'],
+  },
+  { from: 'src/platform/process/proc-files.ts', may: [], packages: ['node:fs'] },
+  { from: 'src/platform/fs/relay-port-file.ts', may: [], packages: ['node:fs'] },
+  {
+    from: 'src/platform/net/sole-socket.ts',
+    may: ['src/lib/'],
+    packages: ['node:fs', 'node:net', 'node:path'],
+  },
+  { from: 'src/platform/net/sockets.ts', may: ['src/lib/', 'src/security/'], packages: ['node:net', 'ws'] },
   { from: 'src/lib/', may: ['src/lib/'], packages: [] },
   {
     from: 'src/security/',
     may: [
       'src/lib/',
       'src/protocol/',
-      'src/client/problem.ts',
-      'src/peer/control-plane.ts',
-      'src/state/view.ts',
+      'src/protocol/api/problem.ts',
+      'src/server/peer/control-plane.ts',
+      'src/server/state/view.ts',
       'src/security/',
     ],
     packages: [
@@ -82,7 +90,7 @@ const rules: readonly Rule[] = [
   { from: 'src/state/', may: ['src/lib/', 'src/protocol/', 'src/state/'], packages: [] },
   {
     from: 'src/control/',
-    may: ['src/lib/', 'src/protocol/', 'src/control/', 'src/state/view.ts', 'src/state/row.ts'],
+    may: ['src/lib/', 'src/protocol/', 'src/control/', 'src/server/state/view.ts', 'src/server/state/row.ts'],
     packages: [],
   },
   { from: 'src/peer/', may: ['src/lib/', 'raft/', 'src/state/', 'src/protocol/', 'src/peer/'], packages: [] },
@@ -91,17 +99,17 @@ const rules: readonly Rule[] = [
     may: [
       'src/lib/',
       ...raftTypes,
-      'src/peer/address-book.ts',
-      'src/peer/ports.ts',
-      'src/peer/saved-places.ts',
-      'src/peer/seen-runs.ts',
-      'src/peer/snapshot-ports.ts',
+      'src/server/peer/membership/address-book.ts',
+      'src/server/peer/ports.ts',
+      'src/server/peer/membership/saved-places.ts',
+      'src/server/peer/membership/seen-runs.ts',
+      'src/server/peer/snapshots/ports.ts',
       'src/storage/',
-      'src/state/row.ts',
-      'src/state/row-codec.ts',
-      'src/state/state-hash.ts',
-      'src/protocol/command.ts',
-      'src/protocol/level.ts',
+      'src/server/state/row.ts',
+      'src/server/state/row-codec.ts',
+      'src/server/state/state-hash.ts',
+      'src/model/command.ts',
+      'src/model/level.ts',
     ],
     packages: [
       'classic-level',
@@ -129,8 +137,8 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/security/',
       ...raftTypes,
-      'src/peer/ports.ts',
-      'src/protocol/level.ts',
+      'src/server/peer/ports.ts',
+      'src/model/level.ts',
       'src/transport/',
     ],
     packages: ['msgpackr', 'node:net', 'node:tls', 'node:zlib'],
@@ -141,8 +149,8 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/protocol/',
       'src/security/',
-      'src/state/view.ts',
-      'src/peer/control-plane.ts',
+      'src/server/state/view.ts',
+      'src/server/peer/control-plane.ts',
       'src/tunnels/',
       'src/gateway/',
     ],
@@ -154,22 +162,22 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/protocol/',
       'src/client/archives.ts',
-      'src/state/view.ts',
-      'src/peer/control-plane.ts',
-      'src/peer/rate-limiter.ts',
+      'src/server/state/view.ts',
+      'src/server/peer/control-plane.ts',
+      'src/server/peer/rate-limiter.ts',
       'src/archives/',
     ],
     packages: ['node:fs', 'node:path'],
   },
-  { from: 'src/api/dashboard/files.ts', may: ['src/lib/'], packages: ['node:*'] },
+  { from: 'src/server/api/dashboard/files.ts', may: ['src/lib/'], packages: ['node:*'] },
   {
     from: 'src/api/',
     may: [
       'src/lib/',
       'src/protocol/',
-      'src/state/view.ts',
-      'src/state/authorization.ts',
-      'src/peer/control-plane.ts',
+      'src/server/state/view.ts',
+      'src/server/state/authorization.ts',
+      'src/server/peer/control-plane.ts',
       'src/tunnels/',
       'src/api/',
     ],
@@ -182,7 +190,7 @@ const rules: readonly Rule[] = [
   },
   {
     from: 'src/client/',
-    may: ['src/lib/', 'src/protocol/', 'src/client/', 'src/security/secrets.ts', 'src/tunnels/'],
+    may: ['src/lib/', 'src/protocol/', 'src/client/', 'src/platform/pki/secrets.ts', 'src/tunnels/'],
     packages: [],
   },
   { from: 'src/observe/', may: ['src/lib/', 'src/observe/'], packages: ['node:fs', 'pino', 'prom-client'] },
@@ -199,7 +207,7 @@ const rules: readonly Rule[] = [
       'src/observe/',
       'src/packing/',
       'src/starting/',
-      'src/security/recovery-key.ts', // whose private half never leaves the command line
+      'src/platform/pki/recovery-key.ts', // whose private half never leaves the command line
     ],
     packages: ['clipanion', 'yaml', 'node:*'],
   },
@@ -215,7 +223,7 @@ const rules: readonly Rule[] = [
   },
   {
     from: 'src/starting/',
-    may: ['src/lib/', 'src/protocol/', 'src/cli/', 'src/importing/image-ports.ts', 'src/starting/'],
+    may: ['src/lib/', 'src/protocol/', 'src/cli/', 'src/cli/project/import/image-ports.ts', 'src/starting/'],
     packages: ['node:*'],
   },
   {
@@ -229,17 +237,17 @@ const rules: readonly Rule[] = [
       'src/discovery/',
       'src/security/',
       'src/install/',
-      'agent/containers/engine-socket.ts',
-      'agent/containers/engine.ts',
-      'agent/control-groups.ts',
+      'agent/runtimes/containers/engine-socket.ts',
+      'agent/runtimes/containers/engine.ts',
+      'agent/runtimes/process/cgroups.ts',
       'agent/lock.ts',
-      'agent/process-table.ts',
+      'agent/runtimes/process/process-table.ts',
     ],
     packages: ['clipanion', 'node:*'],
   },
   {
     from: 'src/plugins/notify/',
-    may: ['src/lib/', 'src/protocol/', 'src/config/plugins.ts', 'src/plugins/notify/'],
+    may: ['src/lib/', 'src/protocol/', 'src/platform/config/plugins.ts', 'src/plugins/notify/'],
     packages: ['nodemailer', 'node:*'],
   },
   {
@@ -247,16 +255,22 @@ const rules: readonly Rule[] = [
     may: [
       'src/lib/',
       'src/protocol/',
-      'src/config/plugins.ts',
-      'src/state/view.ts',
-      'src/state/row.ts',
+      'src/platform/config/plugins.ts',
+      'src/server/state/view.ts',
+      'src/server/state/row.ts',
       'src/plugins/',
     ],
     packages: ['node:*'],
   },
   {
     from: 'src/records/',
-    may: ['src/lib/', 'src/protocol/', 'src/state/view.ts', 'src/peer/control-plane.ts', 'src/records/'],
+    may: [
+      'src/lib/',
+      'src/protocol/',
+      'src/server/state/view.ts',
+      'src/server/peer/control-plane.ts',
+      'src/records/',
+    ],
     packages: ['zod', 'node:*'],
   },
   {
@@ -266,8 +280,8 @@ const rules: readonly Rule[] = [
       'src/protocol/',
       'src/security/',
       'src/records/',
-      'src/state/view.ts',
-      'src/peer/control-plane.ts',
+      'src/server/state/view.ts',
+      'src/server/peer/control-plane.ts',
       'src/acme/',
     ],
     packages: ['acme-client', '@peculiar/x509', 'reflect-metadata', 'node:*'],
@@ -279,7 +293,7 @@ const rules: readonly Rule[] = [
   },
   {
     from: 'agent/static/',
-    may: ['src/lib/errors.ts', 'agent/files.ts', 'agent/entries.ts', 'agent/static/'],
+    may: ['src/lib/errors.ts', 'agent/files.ts', 'agent/runtimes/entries.ts', 'agent/static/'],
     packages: ['mrmime', 'node:*'],
   },
   {
@@ -304,7 +318,7 @@ const rules: readonly Rule[] = [
   },
   {
     from: 'tui/model/',
-    may: ['src/lib/', 'src/protocol/', 'src/cli/text.ts', 'src/cli/gpu-text.ts', 'tui/model/'],
+    may: ['src/lib/', 'src/protocol/', 'src/views/text.ts', 'src/views/gpu-text.ts', 'tui/model/'],
     packages: [],
   },
   {
@@ -327,25 +341,29 @@ const rules: readonly Rule[] = [
     packages: ['node:*'],
   },
   {
-    from: 'src/metrics.ts',
+    from: 'src/server/metrics.ts',
     may: ['src/peer/', 'src/observe/', 'src/transport/'],
     packages: [],
   },
-  { from: 'src/proxy-metrics.ts', may: ['src/gateway/', 'src/observe/', 'src/protocol/'], packages: [] },
-  { from: 'src/api-listener.ts', may: ['src/lib/'], packages: ['fastify', 'node:net'] },
   {
-    from: 'src/moving.ts',
-    may: ['src/discovery/', 'src/lib/', 'src/peer/peer.ts', 'src/transport/', 'raft/types.ts'],
+    from: 'src/server/proxy-metrics.ts',
+    may: ['src/gateway/', 'src/observe/', 'src/protocol/'],
+    packages: [],
+  },
+  { from: 'src/server/api-listener.ts', may: ['src/lib/'], packages: ['fastify', 'node:net'] },
+  {
+    from: 'src/server/address-changes.ts',
+    may: ['src/discovery/', 'src/lib/', 'src/server/peer/peer.ts', 'src/transport/', 'raft/types.ts'],
     packages: [],
   },
   { from: 'src/main.ts', may: ['src/programs.ts'], packages: ['node:fs', 'node:url'] },
-  { from: 'src/server.ts', may: ['src/', 'raft/'], packages: ['node:*'] },
-  { from: 'src/peer-security.ts', may: ['src/'], packages: [] },
-  { from: 'src/scaling.ts', may: ['src/'], packages: [] },
-  { from: 'src/route-certificates.ts', may: ['src/'], packages: ['node:timers/promises'] },
+  { from: 'src/server/main.ts', may: ['src/', 'raft/'], packages: ['node:*'] },
+  { from: 'src/server/security/wiring.ts', may: ['src/'], packages: [] },
+  { from: 'src/features/autoscaling/wiring.ts', may: ['src/'], packages: [] },
+  { from: 'src/features/certificates/wiring.ts', may: ['src/'], packages: ['node:timers/promises'] },
   {
     from: 'src/programs.ts',
-    may: ['src/cli/', 'src/lib/', 'src/server.ts', 'src/offline/', 'agent/', 'tui/main.ts'],
+    may: ['src/cli/', 'src/lib/', 'src/server/main.ts', 'src/offline/', 'agent/', 'tui/main.ts'],
     packages: ['node:*', 'clipanion'],
   },
   {
@@ -354,12 +372,12 @@ const rules: readonly Rule[] = [
       'src/lib/',
       'src/protocol/',
       'src/client/',
-      'src/cli/schema-path.ts',
-      'src/cli/text.ts',
-      'src/cli/gpu-text.ts',
+      'src/views/schema-path.ts',
+      'src/views/text.ts',
+      'src/views/gpu-text.ts',
       'tui/model/',
-      'tui/feed.ts',
-      'tui/failure-text.ts',
+      'src/views/live/feed.ts',
+      'src/views/live/failure-text.ts',
       'web/',
     ],
     packages: [
@@ -428,8 +446,8 @@ test('imports go one way', () => {
 
 test('the import rule finds what is forbidden', () => {
   expect(judgeImport('raft/raft.ts', 'node:fs')).toMatch(/port/);
-  expect(judgeImport('raft/raft.ts', '../src/peer/driver.ts')).toMatch(/may import/);
-  expect(judgeImport('src/state/state.ts', '../storage/codec.ts')).toMatch(/may import/);
+  expect(judgeImport('raft/raft.ts', '../src/server/peer/driver.ts')).toMatch(/may import/);
+  expect(judgeImport('src/server/state/state.ts', '../storage/codec.ts')).toMatch(/may import/);
   expect(judgeImport('src/lib/clock.ts', './assert')).toMatch(/ends in \.ts/);
   expect(judgeImport('raft/raft.ts', '../src/lib/prng.ts')).toBeUndefined();
   expect(
@@ -469,7 +487,7 @@ test('the core of the client needs nothing of Node, however far it imports', () 
   expect(found).toEqual([]);
   const nodeGlobal = /\bBuffer\b|\bNodeJS\.|\bprocess\.\w|\bsetImmediate\b/;
   expect([...core.keys()].filter((file) => nodeGlobal.test(textOf(file)))).toEqual([]);
-  expect([...importedBy('src/client/index.ts').keys()]).toContain('src/lib/node-http.ts');
+  expect([...importedBy('src/client/index.ts').keys()]).toContain('src/platform/net/node-http.ts');
 });
 
 interface Ban {
@@ -511,9 +529,9 @@ const bans: readonly Ban[] = [
     instead: 'open it by its endpoint (src/lib/endpoint.ts)',
   },
   {
-    where: (file) => product(file) && file !== 'src/security/key-pairs.ts',
+    where: (file) => product(file) && file !== 'src/platform/pki/key-pairs.ts',
     pattern: /\bgenerateKey(Pair)?(Sync)?\b/,
-    instead: 'use src/security/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
+    instead: 'use src/platform/pki/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
   },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },

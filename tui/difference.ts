@@ -3,8 +3,8 @@
 // D1. After anything but a plain narrow character the cursor is placed anew: should a terminal draw a character wider or
 //     narrower than we count, that one cell is off, and never the rest of its row.
 
-import type { Canvas } from './model/canvas.ts';
-import type { Cell } from './model/cells.ts';
+import type { Canvas } from '../src/views/model/canvas.ts';
+import type { Cell } from '../src/views/model/cells.ts';
 import { type Colours, styleOf } from './theme.ts';
 
 /** Signs of our own that every terminal draws one cell wide. */

@@ -1,6 +1,6 @@
 // Keys as blessed tells them, by the names that the model knows.
 
-import type { Key, Mouse } from './model/messages.ts';
+import type { Key, Mouse } from '../src/views/model/messages.ts';
 
 /** What comes with blessed's `keypress`. */
 export interface BlessedKey {

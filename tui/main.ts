@@ -9,9 +9,9 @@ import { spawn } from 'node:child_process';
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { OrionClient } from '../src/client/index.ts';
 import { unreachable } from '../src/lib/assert.ts';
-import type { Feed } from './feed.ts';
+import type { Feed } from '../src/views/live/feed.ts';
 import { memoryPath, readMemory, writeMemory } from './memory-file.ts';
-import type { Effect, Input, Now } from './model/messages.ts';
+import type { Effect, Input, Now } from '../src/views/model/messages.ts';
 import { Model } from './model/model.ts';
 import { Screen } from './screen.ts';
 import { coloursOf, isAsciiOnly } from './theme.ts';
@@ -110,7 +110,7 @@ class Tui {
     this.#paint(); // M1
     const clock = setInterval(() => this.#paint(), clockPaintMs);
     try {
-      const { Feed } = await import('./feed.ts');
+      const { Feed } = await import('../src/views/live/feed.ts');
       const { peers, openClient } = this.#options;
       const feed = new Feed({ peers, openClient, onInput: (input) => this.#take(input) });
       this.#feed = feed;

@@ -4,8 +4,8 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { makeDirectories } from '../src/lib/directories.ts';
-import { emptyMemory, type Memory, parseMemory } from './model/memory.ts';
+import { makeDirectories } from '../src/platform/fs/directories.ts';
+import { emptyMemory, type Memory, parseMemory } from '../src/views/model/memory.ts';
 
 export function memoryPath(env: Readonly<Record<string, string | undefined>>): string {
   const { XDG_STATE_HOME = '' } = env;

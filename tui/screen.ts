@@ -11,8 +11,8 @@ import Program from 'blessed/lib/program.js';
 import { difference } from './difference.ts';
 import { pieceStream } from './input-pieces.ts';
 import { type BlessedKey, type BlessedMouse, KeyNames, mouseOf } from './keys.ts';
-import type { Canvas } from './model/canvas.ts';
-import type { Input } from './model/messages.ts';
+import type { Canvas } from '../src/views/model/canvas.ts';
+import type { Input } from '../src/views/model/messages.ts';
 import type { Colours } from './theme.ts';
 
 /** The other buffer, no cursor, clicks and the wheel with SGR coordinates. */

@@ -1,7 +1,7 @@
 // How tones and grounds look: 256 colours, the 16 that every terminal has, or none at all (NO_COLOR), where bold, inverse
 // and underlined say the same.
 
-import type { Ground, Tone } from './model/cells.ts';
+import type { Ground, Tone } from '../src/views/model/cells.ts';
 
 export type Colours = '256' | '16' | 'none';
 

@@ -1,7 +1,7 @@
 // The URLs of objects: `/SECTION/NAME/TAB`.
 
-import { collectionOf, isKind, objectKinds } from '../src/protocol/kinds.ts';
-import { jobOrRunOf, type Ref } from '../tui/model/refs.ts';
+import { collectionOf, isKind, objectKinds } from '../src/model/kinds.ts';
+import { jobOrRunOf, type Ref } from '../src/views/model/refs.ts';
 import { store } from './live/store.ts';
 
 export function sectionOf(kind: Ref['kind']): string {

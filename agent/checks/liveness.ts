@@ -2,7 +2,7 @@
 //
 // L1. Failures count after the first success, or once the time for it is over.
 
-import type { Check } from '../../src/protocol/health.ts';
+import type { Check } from '../../src/model/services/health.ts';
 import type { Probe } from './probe.ts';
 import { paceOf, RepeatedCheck, type CheckTime } from './repeated-check.ts';
 import { Results } from './results.ts';

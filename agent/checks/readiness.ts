@@ -5,7 +5,7 @@
 // R3. The result of an earlier agent holds until a check says otherwise.
 
 import { limits } from '../../src/lib/limits.ts';
-import type { Check } from '../../src/protocol/health.ts';
+import type { Check } from '../../src/model/services/health.ts';
 import type { Probe } from './probe.ts';
 import { paceOf, RepeatedCheck, type CheckTime } from './repeated-check.ts';
 import { Results } from './results.ts';

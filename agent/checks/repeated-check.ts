@@ -7,7 +7,7 @@
 //     costs more than a question.
 
 import type { Clock } from '../../src/lib/clock.ts';
-import { type Check, checkDefaults } from '../../src/protocol/health.ts';
+import { type Check, checkDefaults } from '../../src/model/services/health.ts';
 import type { Answer, Probe } from './probe.ts';
 
 /** Between the first questions to a replica that starts, in milliseconds; the pauses grow with the time that it takes. */

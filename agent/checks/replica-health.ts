@@ -8,8 +8,8 @@
 //     is restarted, as in Swarm. One that has never passed is only unready, as in Docker: it may be recovering a database.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type Check, type Health, startSecondsDefault } from '../../src/protocol/health.ts';
-import type { ImageCheck } from '../runtime.ts';
+import { type Check, type Health, startSecondsDefault } from '../../src/model/services/health.ts';
+import type { ImageCheck } from '../runtimes/runtime.ts';
 import { Liveness } from './liveness.ts';
 import type { Probe } from './probe.ts';
 import { Readiness } from './readiness.ts';

@@ -3,7 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { type HookAction, hookDefaults, type HookEnd } from '../../src/protocol/hooks.ts';
+import { type HookAction, hookDefaults, type HookEnd } from '../../src/model/services/hooks.ts';
 import type { Answer } from './command.ts';
 
 export type Ended = Extract<HookEnd, { kind: 'ended' }>;

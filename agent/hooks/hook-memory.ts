@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import { hookMemorySchema } from '../../src/protocol/agent-directory.ts';
-import type { HookEnd } from '../../src/protocol/hooks.ts';
+import { hookMemorySchema } from '../../src/protocol/agent/agent-directory.ts';
+import type { HookEnd } from '../../src/model/services/hooks.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import type { AgentLog } from '../log.ts';
 

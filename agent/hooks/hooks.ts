@@ -5,18 +5,18 @@
 // K3. Hooks end with the agent.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { LookupFunction } from '../../src/lib/sockets.ts';
-import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent.ts';
-import type { HookAction, HookEnd, HookName } from '../../src/protocol/hooks.ts';
+import type { LookupFunction } from '../../src/platform/net/sockets.ts';
+import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
 import type { AgentLog } from '../log.ts';
-import type { Logs } from '../logs.ts';
-import { assignmentVariable } from '../process-table.ts';
-import type { Machine } from '../machine.ts';
-import { environmentOf, secretNamesOf } from '../process.ts';
-import type { Runtimes } from '../runtimes.ts';
+import type { Logs } from '../logs/logs.ts';
+import { assignmentVariable } from '../runtimes/process/process-table.ts';
+import type { Machine } from '../fingerprint/machine.ts';
+import { environmentOf, secretNamesOf } from '../runtimes/process/process.ts';
+import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Masking } from '../secrets/masking.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
-import { invocationAs } from '../unprivileged.ts';
+import { invocationAs } from '../users/unprivileged.ts';
 import { type Ended, runActions } from './actions.ts';
 import { runCommand } from './command.ts';
 import { HookMemory } from './hook-memory.ts';

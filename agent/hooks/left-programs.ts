@@ -3,7 +3,7 @@
 // assignment (command.ts, C2).
 
 import * as fs from 'node:fs';
-import { agentVariable, assignmentVariable, identify, isAlive } from '../process-table.ts';
+import { agentVariable, assignmentVariable, identify, isAlive } from '../runtimes/process/process-table.ts';
 
 /** Set for hooks alone. */
 export const hookVariable = 'ORION_HOOK';

@@ -4,8 +4,8 @@ import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:f
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { accessLogFolder, accessLogOf } from '../../src/protocol/access-logs.ts';
-import { LogFile } from '../log-file.ts';
+import { accessLogFolder, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
+import { LogFile } from '../logs/file.ts';
 import type { AgentLog } from '../log.ts';
 
 /** Between two looks at all files, in milliseconds. */

@@ -1,12 +1,12 @@
-// The keys of a proxy that runs as another user than its agent (protocol/proxy-link.ts, L5). The agent's box key also opens the secrets of
+// The keys of a proxy that runs as another user than its agent (src/protocol/agent/proxy-link.ts, L5). The agent's box key also opens the secrets of
 // replicas, so the proxy gets a key of its own, and its secrets sealed to that one.
 
-import { readRelayPort } from '../../src/lib/relay-port-file.ts';
-import type { DeliveredSecret } from '../../src/protocol/agent.ts';
-import type { ToProxy } from '../../src/protocol/proxy-link.ts';
-import type { CredentialFile } from '../../src/security/credentials.ts';
-import { newBoxKeys } from '../../src/security/sealing.ts';
-import { passOnKey } from '../../src/security/secrets.ts';
+import { readRelayPort } from '../../src/platform/fs/relay-port-file.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
+import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
+import { passOnKey } from '../../src/platform/pki/secrets.ts';
 
 type Secrets = Readonly<Record<string, DeliveredSecret>>;
 

@@ -1,4 +1,4 @@
-// The rows that this agent has for the proxy of its machine (protocol/network.ts), as a leader told them last.
+// The rows that this agent has for the proxy of its machine (src/model/network/network-rows.ts), as a leader told them last.
 //
 // W1. They are kept on disk, so that the proxy serves after a reboot before any peer answers. Which replicas are ready changes often, and proxies
 //     find it out by themselves: for that alone the file is seldom written.
@@ -7,10 +7,10 @@
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { AgentDown, SetVersion } from '../../src/protocol/agent.ts';
-import { knownRowsSchema } from '../../src/protocol/agent-directory.ts';
-import type { NetworkRowOf, NetworkRows } from '../../src/protocol/network.ts';
-import { digestOfRows } from '../../src/protocol/network-digest.ts';
+import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
+import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
+import type { NetworkRowOf, NetworkRows } from '../../src/model/network/network-rows.ts';
+import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import type { AgentLog } from '../log.ts';
 

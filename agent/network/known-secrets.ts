@@ -4,8 +4,8 @@
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { DeliveredSecret } from '../../src/protocol/agent.ts';
-import { knownSecretsSchema } from '../../src/protocol/agent-directory.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
+import { knownSecretsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import type { AgentLog } from '../log.ts';
 

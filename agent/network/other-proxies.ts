@@ -3,11 +3,11 @@
 
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { namesIn } from '../../src/lib/proc-files.ts';
-import { findProxies, type ProxyProcess } from '../../src/lib/proxy-processes.ts';
-import { soleSocketOf } from '../../src/lib/sole-socket.ts';
+import { namesIn } from '../../src/platform/process/proc-files.ts';
+import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import type { AgentLog } from '../log.ts';
-import type { Users } from '../users.ts';
+import type { Users } from '../users/users.ts';
 import { isInRunDirectory, ownUid } from './proxy-socket.ts';
 
 /** For a killed process to close its sockets, in milliseconds. */

@@ -1,7 +1,7 @@
 // Where the proxy of a machine serves routes and names, if nobody says otherwise.
 
 import * as fs from 'node:fs';
-import type { ToProxy } from '../../src/protocol/proxy-link.ts';
+import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { AgentLog } from '../log.ts';
 
 export type ProxyPorts = Extract<ToProxy, { type: 'attach' }>['ports'];

@@ -1,4 +1,4 @@
-// The connection of an agent with the proxy of its machine (protocol/proxy-link.ts). Where there is no proxy, the agent starts one.
+// The connection of an agent with the proxy of its machine (src/protocol/agent/proxy-link.ts). Where there is no proxy, the agent starts one.
 //
 // Y1. While the link is open, it finds the proxy again whenever their connection ends, and says everything anew.
 // Y2. A proxy that ends again and again is started with a growing pause, and the agent tells why.
@@ -12,16 +12,16 @@ import type * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import { helperPath } from '../../src/lib/helper-programs.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
-import { readLines } from '../../src/lib/lines.ts';
-import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
-import { soleSocketOf } from '../../src/lib/sole-socket.ts';
-import { parseTolerant } from '../../src/protocol/capabilities.ts';
-import { type FromProxy, fromProxySchema, type ToProxy } from '../../src/protocol/proxy-link.ts';
+import { readLines } from '../../src/platform/net/lines.ts';
+import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
+import { parseTolerant } from '../../src/model/capabilities.ts';
+import { type FromProxy, fromProxySchema, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { AgentLog } from '../log.ts';
-import { hasProc } from '../process-table.ts';
-import type { Users } from '../users.ts';
+import { hasProc } from '../runtimes/process/process-table.ts';
+import type { Users } from '../users/users.ts';
 import { killProxies, proxiesFor } from './other-proxies.ts';
 import { type Adoption, type ProxyCommand, spawnProxy, tryProxy } from './proxy-process.ts';
 import { connectTo, ownUid, proxyLogOf, releasedSocketOf } from './proxy-socket.ts';

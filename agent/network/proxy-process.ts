@@ -4,9 +4,9 @@ import { execFile, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
-import { watchdogVariable } from '../../src/lib/watchdog.ts';
-import { adopterWord, proxyNodeFlags, type ToProxy } from '../../src/protocol/proxy-link.ts';
-import { commandAs, type SystemUser } from '../users.ts';
+import { watchdogVariable } from '../../src/platform/process/watchdog.ts';
+import { adopterWord, proxyNodeFlags, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import { commandAs, type SystemUser } from '../users/users.ts';
 import { proxyLogOf } from './proxy-socket.ts';
 
 export interface ProxyCommand {

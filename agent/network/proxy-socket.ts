@@ -1,7 +1,7 @@
 // Where the agents of one machine find their proxy: one socket for each user, cluster and network namespace.
 //
 // X1. Only the proxy's user may enter its directory, and no cleaner of temporary files visits it. Dead sockets there are harmless
-//     (lib/sole-socket.ts).
+//     (src/platform/net/sole-socket.ts).
 // X2. Processes in other network namespaces may share the file system, and need a proxy of their own.
 // X3. Root opens no file in a directory of another user, except a socket of that user.
 
@@ -9,15 +9,15 @@ import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { makeDirectories } from '../../src/lib/directories.ts';
+import { makeDirectories } from '../../src/platform/fs/directories.ts';
 import { hash128 } from '../../src/lib/hash.ts';
 import { makePrivate } from '../private-directory.ts';
-import { hasProc } from '../process-table.ts';
-import type { SystemUser } from '../users.ts';
+import { hasProc } from '../runtimes/process/process-table.ts';
+import type { SystemUser } from '../users/users.ts';
 
 /** Of root's agents. It has the logs, and a directory of sockets for each user. */
 const runDirectory = '/run/orion-proxy';
-/** The path of a socket has at most 103 bytes on some systems, and lib/sole-socket.ts adds 9. */
+/** The path of a socket has at most 103 bytes on some systems, and src/platform/net/sole-socket.ts adds 9. */
 const pathBytesMax = 94;
 /** Linux's O_PATH, which Node does not export. */
 const pathOnly = 0o10_000_000;

@@ -4,10 +4,10 @@
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomHex } from '../../src/lib/hash.ts';
-import { helperPath } from '../../src/lib/helper-programs.ts';
-import type { ProxyProcess } from '../../src/lib/proxy-processes.ts';
-import { soleSocketOf } from '../../src/lib/sole-socket.ts';
-import { courierSocketOf, type ToProxy } from '../../src/protocol/proxy-link.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
+import { courierSocketOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { connectTo } from './proxy-socket.ts';
 
 /** For the courier, in milliseconds. The old proxy first serves its waiting requests. */

@@ -7,7 +7,7 @@
 //
 // Strings here have one character for each byte.
 
-import { cutMark } from '../log-cut.ts';
+import { cutMark } from '../logs/cut.ts';
 
 const mark = '***';
 const pieceBytes = 12;

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
-import type { Credentials } from '../../src/security/credentials.ts';
-import { openSecret } from '../../src/security/secrets.ts';
+import type { Credentials } from '../../src/platform/pki/credentials.ts';
+import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { mask } from './mask.ts';
 import type { MaskingRequest } from './masking.ts';
 

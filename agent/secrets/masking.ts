@@ -9,13 +9,13 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
-import { helperPath } from '../../src/lib/helper-programs.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import { fileNameOfCredentials } from '../../src/security/credentials.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Ended } from '../hooks/actions.ts';
 import type { AgentLog } from '../log.ts';
-import type { Status } from '../status.ts';
+import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
 
 const masker = helperPath('secretMasker');

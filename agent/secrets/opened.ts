@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { limits } from '../../src/lib/limits.ts';
-import type { Credentials } from '../../src/security/credentials.ts';
-import { openSecret } from '../../src/security/secrets.ts';
+import type { Credentials } from '../../src/platform/pki/credentials.ts';
+import { openSecret } from '../../src/platform/pki/secrets.ts';
 import type { OpeningRequest } from './opening.ts';
 
 export const readRequest = (path: string): OpeningRequest =>

@@ -7,14 +7,14 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { helperPath } from '../../src/lib/helper-programs.ts';
-import type { Assigned, DeliveredSecret } from '../../src/protocol/agent.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
-import { fileNameOfCredentials } from '../../src/security/credentials.ts';
-import { giveDirectory, removeTree, takeTree } from '../ownership.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
+import { giveDirectory, removeTree, takeTree } from '../users/ownership.ts';
 import { makePrivate } from '../private-directory.ts';
-import { performNowAs } from '../user-files.ts';
-import type { SystemUser } from '../users.ts';
+import { performNowAs } from '../users/user-files.ts';
+import type { SystemUser } from '../users/users.ts';
 import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';
 
 const opener = helperPath('secretOpener');

@@ -9,10 +9,10 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { replaceFile } from '../../src/lib/durable-file.ts';
-import { removeTree, takeDirectory } from '../ownership.ts';
+import { replaceFile } from '../../src/platform/fs/durable-file.ts';
+import { removeTree, takeDirectory } from '../users/ownership.ts';
 import { makePrivate } from '../private-directory.ts';
-import type { SystemUser } from '../users.ts';
+import type { SystemUser } from '../users/users.ts';
 
 const memory = '/dev/shm';
 const prefix = 'orion-secrets-';

@@ -7,7 +7,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { ArchiveClient } from '../../src/client/archives.ts';
-import type { Source } from '../../src/protocol/source-schema.ts';
+import type { Source } from '../../src/model/services/source-schema.ts';
 
 const readBytes = 256 * 1024;
 

@@ -10,18 +10,18 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { sourceLimits } from '../../src/lib/limits.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { AgentLog } from '../log.ts';
-import type { Logs } from '../logs.ts';
-import type { Machine } from '../machine.ts';
-import { giveDirectory } from '../ownership.ts';
-import { resultAs } from '../user-files.ts';
+import type { Logs } from '../logs/logs.ts';
+import type { Machine } from '../fingerprint/machine.ts';
+import { giveDirectory } from '../users/ownership.ts';
+import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
 import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
-import { noRoom, roomIn, withinRoom } from './room.ts';
+import { noRoom, roomIn, withinRoom } from './disk-space.ts';
 import { type Version, Versions } from './versions.ts';
 
 export interface SourcesOptions {

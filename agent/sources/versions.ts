@@ -16,14 +16,14 @@ import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent-directory.ts';
-import type { Source } from '../../src/protocol/source-schema.ts';
-import { pathWithin } from '../../src/protocol/workload-rules.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
+import type { Source } from '../../src/model/services/source-schema.ts';
+import { pathWithin } from '../../src/model/manifest/workload-rules.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
 import type { AgentLog } from '../log.ts';
-import { bootId } from '../process-table.ts';
-import { commandAs } from '../users.ts';
+import { bootId } from '../runtimes/process/process-table.ts';
+import { commandAs } from '../users/users.ts';
 import { buildVariablesOf } from './build-variables.ts';
 
 /** What a folder is made from. */

@@ -9,8 +9,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
 import { messageOf } from '../../src/lib/errors.ts';
-import { attachedVariable } from '../process-table.ts';
-import type { Attached } from '../runtime.ts';
+import { attachedVariable } from '../runtimes/process/process-table.ts';
+import type { Attached } from '../runtimes/runtime.ts';
 
 const script = `export ${attachedVariable}=$$; exec "$@"`;
 

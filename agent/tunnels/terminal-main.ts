@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { ReadStream } from 'node:tty';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { TerminalSize } from '../../src/protocol/tunnel.ts';
+import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import type { ProgramOptions } from './program.ts';
 
 export type ToTerminal =

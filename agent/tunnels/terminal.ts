@@ -3,8 +3,8 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import { OrionError } from '../../src/lib/errors.ts';
-import { helperPath } from '../../src/lib/helper-programs.ts';
-import type { AttachOptions, Attached } from '../runtime.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { AttachOptions, Attached } from '../runtimes/runtime.ts';
 import { type ProgramOptions, shellOf } from './program.ts';
 import type { FromTerminal, ToTerminal } from './terminal-main.ts';
 

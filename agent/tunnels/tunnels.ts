@@ -14,17 +14,17 @@ import { unreachable } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { openWebSocket } from '../../src/lib/sockets.ts';
-import type { AgentDown } from '../../src/protocol/agent.ts';
-import { relayHeader, tunnelHeader } from '../../src/protocol/capabilities.ts';
-import { FrameSocket, writeTo } from '../../src/tunnels/frame-socket.ts';
-import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/tunnel.ts';
-import { type TunnelFrame } from '../../src/protocol/tunnel-frames.ts';
+import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
+import { relayHeader, tunnelHeader } from '../../src/model/capabilities.ts';
+import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts';
+import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
+import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
 import type { AgentLog } from '../log.ts';
-import { attachedVariable } from '../process-table.ts';
-import { isSameHandle } from '../runtime.ts';
-import type { LiveReplica } from '../supervisor.ts';
+import { attachedVariable } from '../runtimes/process/process-table.ts';
+import { isSameHandle } from '../runtimes/runtime.ts';
+import type { LiveReplica } from '../replicas/supervisor.ts';
 import { openOnLoopback } from './loopback.ts';
 
 type Message = Extract<AgentDown, { type: 'tunnel' }>;
@@ -238,7 +238,7 @@ async function readFiles(
   return { onFrame: () => {}, close: () => tar.destroy() };
 }
 
-/** T4 of protocol/tunnel.ts. */
+/** T4 of src/protocol/agent/tunnel.ts. */
 async function writeFiles(
   { assigned, runtime }: LiveReplica,
   frames: FrameSocket,

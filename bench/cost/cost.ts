@@ -5,7 +5,7 @@
 // `COST_PROFILES=FOLDER` keeps their profiles.
 
 import { join, resolve } from 'node:path';
-import { renderTable } from '../../src/cli/table.ts';
+import { renderTable } from '../../src/cli/output/table.ts';
 import { present } from '../../src/lib/assert.ts';
 import { Cluster } from '../../test/e2e/cluster.ts';
 import type { Peer } from '../../test/e2e/peer.ts';

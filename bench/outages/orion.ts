@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterView } from '../../src/protocol/api.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { Connections } from '../../test/chaos/http.ts';
 import type { Host } from '../../test/chaos/network/network.ts';
 import { bodyOf, type Server, ServerProcess, type System } from './system.ts';

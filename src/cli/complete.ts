@@ -3,17 +3,17 @@
 // P1. It always ends soon, and never fails: where nobody answers there are no names, and the user types on.
 
 import { Option } from 'clipanion';
-import { collectionOf } from '../protocol/kinds.ts';
+import { collectionOf } from '../model/kinds.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, type Word } from './commands.ts';
 import { shells } from './completion.ts';
-import { readContexts } from './context-file.ts';
-import { findPeers } from './find-peers.ts';
-import { openClient } from './open-client.ts';
+import { readContexts } from './connection/context-file.ts';
+import { findPeers } from './connection/find-peers.ts';
+import { openClient } from './connection/open-client.ts';
 import { type KindName, kinds, parseKind } from './kinds.ts';
 import { type CommandOption, OrionCli } from './orion-cli.ts';
 import { OrionCommand } from './orion-command.ts';
-import { outputFormats } from './output.ts';
-import { printable } from './text.ts';
+import { outputFormats } from './output/output.ts';
+import { printable } from '../views/text.ts';
 
 interface Candidate {
   readonly value: string;

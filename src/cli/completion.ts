@@ -2,7 +2,7 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';
-import { didYouMean } from './nearest.ts';
+import { didYouMean } from '../views/nearest.ts';
 import { OrionCommand } from './orion-command.ts';
 
 export const shells = ['bash', 'zsh', 'fish'] as const;

@@ -1,7 +1,7 @@
 // Clipanion's command line for one command, or for the help of many, with its texts made readable.
 
 import { Cli } from 'clipanion';
-import { version } from '../protocol/version.ts';
+import { version } from '../model/version.ts';
 import type { Context } from './context.ts';
 
 export interface CommandOption {

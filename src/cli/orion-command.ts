@@ -3,17 +3,17 @@
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import { collectionOf, type ObjectKind } from '../protocol/kinds.ts';
-import { ClusterAccess } from './cluster-access.ts';
-import { escapedAroundPaint, type Paint, paintFor } from './colour.ts';
+import { collectionOf, type ObjectKind } from '../model/kinds.ts';
+import { ClusterAccess } from './connection/cluster-access.ts';
+import { escapedAroundPaint, type Paint, paintFor } from './output/colour.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
-import { terminalSize } from './fit.ts';
+import { terminalSize } from './output/fit.ts';
 import { isTerminal } from './is-terminal.ts';
 import { objectName } from './kinds.ts';
-import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output.ts';
-import { describeError } from './report.ts';
-import type { TableStyle } from './table.ts';
+import { type OutputFormat, outputOption, parseOutputFormat, rendered, type Views } from './output/output.ts';
+import { describeError } from './output/report.ts';
+import type { TableStyle } from './output/table.ts';
 
 export abstract class OrionCommand extends Command<Context> {
   /** What the process exits with when `run` resolves. */

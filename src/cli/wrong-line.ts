@@ -1,7 +1,7 @@
 // What is wrong with a line that names a command but does not fit it, in words for people: the parser of command lines knows
 // that nothing fits, and says so in words of its own.
 
-import { didYouMean } from './nearest.ts';
+import { didYouMean } from '../views/nearest.ts';
 import type { CommandOption, OrionCli } from './orion-cli.ts';
 
 /**

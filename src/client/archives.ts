@@ -1,4 +1,4 @@
-// Archives (protocol/archives.ts) between this program and the peers: of the command line, of agents, and of peers among each other.
+// Archives (src/protocol/api/archives.ts) between this program and the peers: of the command line, of agents, and of peers among each other.
 //
 // A1. An upload goes in pieces, each a request of its own: a peer takes no request that lasts long. Their size follows the speed of the
 //     connection, and they are compressed where that is slow.
@@ -9,11 +9,11 @@ import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
-import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../protocol/archives.ts';
+import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../protocol/api/archives.ts';
 import { lastWord } from './failures.ts';
 import { guarded } from './guarded.ts';
 import { pause } from './pause.ts';
-import { problemError } from './problem.ts';
+import { problemError } from '../protocol/api/problem.ts';
 import { withinMs } from './time-limit.ts';
 
 export interface ArchiveUpload extends ArchiveName {

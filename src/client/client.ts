@@ -17,33 +17,24 @@ import type {
   ReadyAnswer,
   RevisionView,
   TransferAnswer,
-} from '../protocol/api.ts';
-import type { RolloutAction } from '../protocol/command.ts';
-import { type LogLine, logSubjectOf } from '../protocol/logs.ts';
-import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/machines.ts';
-import type { AuditAnswer, OperationView } from '../protocol/operations.ts';
-import type { Queue } from '../protocol/queues.ts';
-import type { CertificateBody } from '../protocol/certificate-body.ts';
-import type {
-  Certificate,
-  Job,
-  Node,
-  OrionObject,
-  Run,
-  Secret,
-  Service,
-  Setting,
-} from '../protocol/objects.ts';
-import type { SealSecret } from '../protocol/secrets.ts';
-import { keepsNoSecrets } from '../protocol/security.ts';
-import type { LeaderStats } from '../protocol/watch.ts';
-import type { RebalanceAnswer } from '../protocol/rebalance.ts';
-import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/tokens.ts';
-import type { NodeHistory, ServiceUsage, Usage } from '../protocol/usage.ts';
-import type { ArchiveStatus } from '../protocol/archives.ts';
+} from '../protocol/api/api.ts';
+import type { RolloutAction } from '../model/command.ts';
+import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
+import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/api/machines.ts';
+import type { AuditAnswer, OperationView } from '../protocol/api/operations.ts';
+import type { Queue } from '../protocol/api/queues.ts';
+import type { CertificateBody } from '../protocol/api/certificate-body.ts';
+import type { Certificate, Job, Node, OrionObject, Run, Secret, Service, Setting } from '../model/objects.ts';
+import type { SealSecret } from '../protocol/api/secrets.ts';
+import { keepsNoSecrets } from '../model/security/security.ts';
+import type { LeaderStats } from '../protocol/api/watch.ts';
+import type { RebalanceAnswer } from '../protocol/api/rebalance.ts';
+import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
+import type { ArchiveStatus } from '../protocol/api/archives.ts';
 import { ArchiveClient, type ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions, type Request } from './connection.ts';
-import { type Collection, collectionOf, type Collections, firstKinds } from '../protocol/kinds.ts';
+import { type Collection, collectionOf, type Collections, firstKinds } from '../model/kinds.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
   AddPeerOptions,
@@ -69,7 +60,7 @@ const listTriesMax = 3;
 const lockTriesMax = 5;
 
 /**
- * Every method throws an `OrionError` with the code that a peer gave (`src/protocol/error-meanings.ts`), with
+ * Every method throws an `OrionError` with the code that a peer gave (`src/protocol/api/error-meanings.ts`), with
  * OUTCOME_UNKNOWN for a write that may have been applied, or with UNREACHABLE, which lists what was tried.
  *
  * Reads, and writes of objects, are sent again, to any peer, until one is answered or the deadline has passed: such a

@@ -12,12 +12,12 @@
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
-import type { ClusterView } from '../protocol/api.ts';
+import type { ClusterView } from '../protocol/api/api.ts';
 import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
 import { guarded } from './guarded.ts';
 import { pause } from './pause.ts';
 import { PeerList } from './peer-list.ts';
-import { parsedProblem, problemError } from './problem.ts';
+import { parsedProblem, problemError } from '../protocol/api/problem.ts';
 import { firstAnswer } from './race.ts';
 import { randomUuid } from './random-uuid.ts';
 import { securityOf } from './security.ts';

@@ -3,8 +3,8 @@
 
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { queueLimits } from '../lib/limits.ts';
-import { retryDelaySeconds } from '../protocol/queue-records.ts';
-import type { Delivery } from '../protocol/queues.ts';
+import { retryDelaySeconds } from '../model/jobs/queue-records.ts';
+import type { Delivery } from '../protocol/api/queues.ts';
 import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';
 import type { QueueClient } from './queue.ts';

@@ -1,13 +1,13 @@
 // `orion/client`: the client as programs in Node use it, the command line and the terminal screen among them.
 // A page in a browser uses client.ts, which this file gives Node's way to send requests.
 
-import { nodeHttp } from '../lib/node-http.ts';
-import { sealSecretFor } from '../security/secrets.ts';
-import type { TunnelRequest } from '../protocol/tunnel.ts';
-import { openTunnel, type Tunnel } from '../tunnels/client-tunnel.ts';
+import { nodeHttp } from '../platform/net/node-http.ts';
+import { sealSecretFor } from '../platform/pki/secrets.ts';
+import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
+import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
 import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { problemError } from './problem.ts';
+import { problemError } from '../protocol/api/problem.ts';
 import { objectPath, queryText } from './request-parts.ts';
 
 // What programs name themselves.
@@ -22,10 +22,10 @@ export type {
   Secret,
   Service,
   Setting,
-} from '../protocol/objects.ts';
-export type { Delivery, Message, Queue } from '../protocol/queues.ts';
-export type { NodeHistory, NodeUsage, ReplicaUsage, ServiceUsage, Usage } from '../protocol/usage.ts';
-export type { Tunnel } from '../tunnels/client-tunnel.ts';
+} from '../model/objects.ts';
+export type { Delivery, Message, Queue } from '../protocol/api/queues.ts';
+export type { NodeHistory, NodeUsage, ReplicaUsage, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
+export type { Tunnel } from '../platform/tunnels/client-tunnel.ts';
 export type { WatchOptions, WatchUpdate } from './watch.ts';
 
 interface ReplicaOptions {

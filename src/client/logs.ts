@@ -6,9 +6,9 @@
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
-import type { LogLevel } from '../protocol/log-level.ts';
-import type { LogLine } from '../protocol/logs.ts';
-import { SeenLines } from '../protocol/seen-lines.ts';
+import type { LogLevel } from '../protocol/agent/log-level.ts';
+import type { LogLine } from '../protocol/agent/logs.ts';
+import { SeenLines } from '../protocol/agent/seen-lines.ts';
 import { textLines } from './event-stream.ts';
 import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';

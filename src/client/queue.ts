@@ -2,7 +2,7 @@
 
 import { isOrionError } from '../lib/errors.ts';
 import { limits, queueLimits } from '../lib/limits.ts';
-import type { Delivery, MessageList, PushBody, Queue } from '../protocol/queues.ts';
+import type { Delivery, MessageList, PushBody, Queue } from '../protocol/api/queues.ts';
 import type { Connection, Request } from './connection.ts';
 import { consume, type ConsumeOptions, type Handler } from './consumer.ts';
 import type { WriteOptions } from './options.ts';

@@ -1,6 +1,6 @@
 // Paths, queries, headers and bodies of requests, from what callers ask for.
 
-import type { Collection } from '../protocol/kinds.ts';
+import type { Collection } from '../model/kinds.ts';
 import type { PutOptions, WriteOptions } from './options.ts';
 
 export const objectPath = (collection: Collection, name: string): string =>

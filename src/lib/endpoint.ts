@@ -6,7 +6,7 @@
 
 import type { Address } from './address.ts';
 
-/** How both sides prove who they are. The credentials of a process are such a value (security/credentials.ts). */
+/** How both sides prove who they are. The credentials of a process are such a value (src/platform/pki/credentials.ts). */
 export interface Security {
   /** Whose peers are believed: certificates of authorities, each as PEM or by its SHA-256 in hex. */
   readonly authorities: readonly string[];

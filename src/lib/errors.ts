@@ -1,5 +1,5 @@
 // Expected failures, as opposed to bugs. Each has a stable code, and a message with the place and the remedy.
-// What a code means over HTTP is one table in src/api/errors.ts; the exit codes of the CLI are one in src/cli/exit.ts.
+// What a code means over HTTP is one table in src/server/api/errors.ts; the exit codes of the CLI are one in src/cli/exit.ts.
 
 export type ErrorCode =
   // What a caller got wrong.

@@ -494,7 +494,7 @@ export const limits = {
   logMarksMax: 20_000,
   /** Bytes of a log file read at once. */
   logReadBytes: 64 * KiB,
-  /** Bytes of one frame of a tunnel (protocol/tunnel.ts). */
+  /** Bytes of one frame of a tunnel (src/protocol/agent/tunnel.ts). */
   tunnelFrameBytesMax: 128 * KiB,
   /** Bytes of a tunnel that wait on one peer for each side; beyond it the other side waits. */
   tunnelQueueBytesMax: 1 * MiB,
@@ -931,7 +931,7 @@ assert(
   'what goes at once is little of what is kept',
 );
 
-/** Jobs and runs. Apply reads most of them, so a change needs a new level (protocol/level.ts, L3). */
+/** Jobs and runs. Apply reads most of them, so a change needs a new level (src/model/level.ts, L3). */
 export const jobLimits = {
   /** Of the delivery id and the event name that a run keeps from its webhook. */
   hookLabelCharsMax: 128,
@@ -953,7 +953,7 @@ export const jobLimits = {
   missedMax: 100,
   /** Entries of `status.settled`; the two closest ones are joined. */
   periodsMax: 8,
-  /** A longer series of skipped ticks may be the work of a wrong clock (control/ticks.ts). */
+  /** A longer series of skipped ticks may be the work of a wrong clock (src/server/control/jobs/ticks.ts). */
   clockJumpMs: 60_000,
   /** A reader of the logs of a job or run gets those of its newest attempts. */
   logAttemptsMax: 100,

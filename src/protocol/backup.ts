@@ -11,13 +11,13 @@
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { Sha256 } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
-import type { ArchiveName } from './archives.ts';
-import { formatAt, supportedLevel } from './level.ts';
-import { archiveDigestSchema } from './source-schema.ts';
+import type { ArchiveName } from './api/archives.ts';
+import { formatAt, supportedLevel } from '../model/level.ts';
+import { archiveDigestSchema } from '../model/services/source-schema.ts';
 
 const magic = 'ORIONBAK';
 /**
- * 1: objects alone. 2: records, too (protocol/records.ts), and the window of changes, a row each. 3: many of them in a row.
+ * 1: objects alone. 2: records, too (src/model/records.ts), and the window of changes, a row each. 3: many of them in a row.
  * Operations of format 2 do not go on in a cluster that begins from it (offline/carry-over.ts). Above 3: of a state at level 2 and higher.
  */
 export const backupFormatAt = (level: number): number => formatAt(3, level);

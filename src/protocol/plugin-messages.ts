@@ -1,7 +1,7 @@
 // The JSON lines between the leader and a plugin (docs/plugins.md).
 
 import { z } from 'zod';
-import type { Event } from './objects.ts';
+import type { Event } from '../model/objects.ts';
 
 interface Amounts {
   /** Cores. */

@@ -7,7 +7,7 @@
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
-import { accessLogOf } from '../protocol/access-logs.ts';
+import { accessLogOf } from '../protocol/agent/access-logs.ts';
 import type { Answered } from './observer.ts';
 
 const flushMs = 250;

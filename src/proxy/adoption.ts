@@ -2,7 +2,7 @@
 // sockets. Its state comes from the agent's greeting.
 
 import { assert } from '../lib/assert.ts';
-import { offerSchema, toProxySchema } from '../protocol/proxy-link.ts';
+import { offerSchema, toProxySchema } from '../protocol/agent/proxy-link.ts';
 import type { Heir } from './replacement.ts';
 
 /** `greeting`: the messages that the agent sends first on a link. */

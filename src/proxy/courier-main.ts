@@ -13,7 +13,7 @@ import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { courierSocketOf } from '../protocol/proxy-link.ts';
+import { courierSocketOf } from '../protocol/agent/proxy-link.ts';
 import type { Estate, FromSuccessor } from './replacement.ts';
 
 interface Parcel {

@@ -1,8 +1,8 @@
-// The credentials of an attached agent: in its directory, or in its attachment if it is another user (protocol/proxy-link.ts, L5).
+// The credentials of an attached agent: in its directory, or in its attachment if it is another user (src/protocol/agent/proxy-link.ts, L5).
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CredentialFile, type Credentials, fileNameOfCredentials } from '../security/credentials.ts';
+import { CredentialFile, type Credentials, fileNameOfCredentials } from '../platform/pki/credentials.ts';
 import type { Attachment } from './local-nodes.ts';
 
 /** A directory, or the credentials themselves. */

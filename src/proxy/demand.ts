@@ -1,10 +1,10 @@
-// Which on-demand services this proxy uses. The leader wakes them, and keeps them awake, by these reports (control/sleeper.ts).
+// Which on-demand services this proxy uses. The leader wakes them, and keeps them awake, by these reports (src/features/autoscaling/scale-to-zero.ts).
 //
 // D1. The first request for an unused service is reported at once. The service counts as used until a sweep finds nothing open, and
 //     nothing begun since the sweep before. So steady traffic causes no reports.
 // D2. A sleeping service that is not used is drained: the balancer offers none of its replicas, so they can stop.
 
-import type { Demand } from '../protocol/traffic.ts';
+import type { Demand } from '../protocol/agent/traffic.ts';
 import type { NetworkTable } from './table.ts';
 
 interface Use {

@@ -10,7 +10,7 @@ import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectSecurely, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
-import type { NetworkRowOf } from '../protocol/network.ts';
+import type { NetworkRowOf } from '../model/network/network-rows.ts';
 import type { Replica } from './balancer.ts';
 import type { LocalNodes } from './local-nodes.ts';
 import { type Datagrams, type DatagramReader, framedDatagrams, openDatagrams } from './datagrams.ts';

@@ -1,6 +1,6 @@
-// The sockets at which agents of this machine speak with the proxy (protocol/proxy-link.ts).
+// The sockets at which agents of this machine speak with the proxy (src/protocol/agent/proxy-link.ts).
 //
-// S1. Several agents may start a proxy at once: one of them answers at the socket, and the others end (lib/sole-socket.ts). A proxy that
+// S1. Several agents may start a proxy at once: one of them answers at the socket, and the others end (src/platform/net/sole-socket.ts). A proxy that
 //     replaces another one leaves no moment without an answer.
 
 import { lstatSync } from 'node:fs';
@@ -8,10 +8,10 @@ import { createServer, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
-import { listenAlone, soleSocketOf } from '../lib/sole-socket.ts';
-import { parseTolerant } from '../protocol/capabilities.ts';
-import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/proxy-link.ts';
-import { readLines } from '../lib/lines.ts';
+import { listenAlone, soleSocketOf } from '../platform/net/sole-socket.ts';
+import { parseTolerant } from '../model/capabilities.ts';
+import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/agent/proxy-link.ts';
+import { readLines } from '../platform/net/lines.ts';
 import type { Attachment } from './local-nodes.ts';
 
 /** The connection of one agent, which has attached its node. */

@@ -1,6 +1,6 @@
 // Why a port cannot be opened, and what helps.
 
-import { describeHolder } from '../lib/port-holder.ts';
+import { describeHolder } from '../platform/net/port-holder.ts';
 
 interface Refused {
   readonly error: NodeJS.ErrnoException;

@@ -3,7 +3,7 @@
 // M1. A node stays when its agent ends (L2 of proxy-link.ts). It goes when the agent detaches it, or when the agent's directory is gone.
 
 import { statSync } from 'node:fs';
-import type { ToProxy } from '../protocol/proxy-link.ts';
+import type { ToProxy } from '../protocol/agent/proxy-link.ts';
 
 export type Attachment = Extract<ToProxy, { type: 'attach' }>;
 type ReplicasMessage = Extract<ToProxy, { type: 'replicas' }>;

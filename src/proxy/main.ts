@@ -1,9 +1,9 @@
-// The program of the proxy of a machine (proxy.ts). Argument: the path of its socket for agents, which start it (protocol/proxy-link.ts).
+// The program of the proxy of a machine (proxy.ts). Argument: the path of its socket for agents, which start it (src/protocol/agent/proxy-link.ts).
 
 import { json } from 'node:stream/consumers';
 import { messageOf } from '../lib/errors.ts';
-import { withWatchdog } from '../lib/watchdog.ts';
-import { adopterWord } from '../protocol/proxy-link.ts';
+import { withWatchdog } from '../platform/process/watchdog.ts';
+import { adopterWord } from '../protocol/agent/proxy-link.ts';
 import { adopt } from './adoption.ts';
 import { Proxy } from './proxy.ts';
 import { inheritFrom, successorWord } from './replacement.ts';

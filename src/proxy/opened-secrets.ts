@@ -3,8 +3,8 @@
 // O1. A secret is opened when it is first used, and again when it has another version. Its plain text is in the memory of the proxy alone.
 
 import { messageOf } from '../lib/errors.ts';
-import type { DeliveredSecret } from '../protocol/agent.ts';
-import { openSecret } from '../security/secrets.ts';
+import type { DeliveredSecret } from '../protocol/agent/agent.ts';
+import { openSecret } from '../platform/pki/secrets.ts';
 import { type CredentialSource, credentialsFrom } from './credentials.ts';
 import type { ProxySecrets } from './secrets.ts';
 

@@ -3,8 +3,8 @@
 //
 // P1. They follow the rows. A port that goes away accepts nothing more, and its connections stay until they end.
 
-import { type NetworkRowOf, parseNetworkKey } from '../protocol/network.ts';
-import { addressOfService } from '../protocol/service-address.ts';
+import { type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
+import { addressOfService } from '../model/network/service-address.ts';
 import type { NetworkTable } from './table.ts';
 import type { Place } from './ports.ts';
 

@@ -1,7 +1,7 @@
 // At which port other proxies reach this one: chosen once and kept, since they go on with what they heard last.
 
 import { createServer } from 'node:net';
-import { readRelayPort, saveRelayPort } from '../lib/relay-port-file.ts';
+import { readRelayPort, saveRelayPort } from '../platform/fs/relay-port-file.ts';
 
 const defaultPort = 8_060;
 /** Further ones, for machines on which several users or clusters have proxies. */

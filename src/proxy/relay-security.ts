@@ -6,9 +6,9 @@
 
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
-import type { Credentials } from '../security/credentials.ts';
-import { presentedBy } from '../security/presented.ts';
-import { Trust } from '../security/trust.ts';
+import type { Credentials } from '../platform/pki/credentials.ts';
+import { presentedBy } from '../platform/pki/presented.ts';
+import { Trust } from '../platform/pki/trust.ts';
 import { type CredentialSource, credentialsFrom, credentialTextFrom } from './credentials.ts';
 
 export interface DiallingSecurity {

@@ -2,11 +2,11 @@
 //
 // R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
 //     those that are ready, or were until they began to leave.
-// R2. In a locked cluster, only agents of the cluster get so far (security/entrance.ts has the bounds of handshakes).
+// R2. In a locked cluster, only agents of the cluster get so far (src/platform/pki/entrance.ts has the bounds of handshakes).
 
 import type { Socket } from 'node:net';
-import { Entrance } from '../security/entrance.ts';
-import { judgementOf } from '../security/tls.ts';
+import { Entrance } from '../platform/pki/entrance.ts';
+import { judgementOf } from '../platform/pki/tls.ts';
 import { framedDatagrams, openDatagrams } from './datagrams.ts';
 import { openOnLoopback } from './dialler.ts';
 import type { LocalNodes } from './local-nodes.ts';

@@ -1,4 +1,4 @@
-// A proxy of another build takes the place of this one, while clients notice nothing (protocol/proxy-link.ts, L3).
+// A proxy of another build takes the place of this one, while clients notice nothing (src/protocol/agent/proxy-link.ts, L3).
 //
 // R1. The new process hears first what agents have told, and warms up. Then it gets the listening sockets: until this process closes its own
 //     copies, both accept connections.
@@ -11,7 +11,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket as DatagramSocket } from 'node:dgram';
 import type { Server } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';
-import type { ToProxy } from '../protocol/proxy-link.ts';
+import type { ToProxy } from '../protocol/agent/proxy-link.ts';
 import { httpLimits } from './http/limits.ts';
 import type { Attachment } from './local-nodes.ts';
 

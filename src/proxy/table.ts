@@ -3,14 +3,14 @@
 //
 // T1. A change is told once, with all rows that it touches. Listeners read the table then, and keep nothing that contradicts it.
 
-import type { SetVersion } from '../protocol/agent.ts';
+import type { SetVersion } from '../protocol/agent/agent.ts';
 import {
   type NetworkKey,
   type NetworkKind,
   type NetworkRowOf,
   parseNetworkKey,
-} from '../protocol/network.ts';
-import type { ToProxy } from '../protocol/proxy-link.ts';
+} from '../model/network/network-rows.ts';
+import type { ToProxy } from '../protocol/agent/proxy-link.ts';
 
 type Rows = Map<string, NetworkRowOf[NetworkKind]>;
 type RowsMessage = Extract<ToProxy, { type: 'rows' }>;

@@ -1,7 +1,7 @@
-// What goes through this proxy, by service, until an agent is told (protocol/traffic.ts).
+// What goes through this proxy, by service, until an agent is told (src/protocol/agent/traffic.ts).
 
 import type { Socket } from 'node:net';
-import { latencyBoundsMs, type ServiceTraffic, type Traffic } from '../protocol/traffic.ts';
+import { latencyBoundsMs, type ServiceTraffic, type Traffic } from '../protocol/agent/traffic.ts';
 import type { Answered, Observer } from './observer.ts';
 
 type Counted = { -readonly [Key in keyof ServiceTraffic]: ServiceTraffic[Key] };

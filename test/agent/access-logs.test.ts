@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { accessLogOf } from '../../src/protocol/access-logs.ts';
+import { accessLogOf } from '../../src/protocol/agent/access-logs.ts';
 import { AccessLog } from '../../src/proxy/access-log.ts';
 import type { Answered } from '../../src/proxy/observer.ts';
 import { until } from '../e2e/until.ts';

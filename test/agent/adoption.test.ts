@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { readRun } from '../../agent/keeper.ts';
+import { readRun } from '../../agent/runtimes/process/shim.ts';
 import { defaultTiming } from '../../agent/timing.ts';
 import { present } from '../../src/lib/assert.ts';
 import { until } from '../e2e/until.ts';

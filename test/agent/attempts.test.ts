@@ -3,10 +3,10 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Records } from '../../agent/records.ts';
-import { newReplica } from '../../agent/replica.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
+import { Records } from '../../agent/replicas/records.ts';
+import { newReplica } from '../../agent/replicas/replica.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
 import {
   agentFor,

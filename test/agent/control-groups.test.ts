@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ControlGroups, memoryKillsIn, moveReplicaGroups } from '../../agent/control-groups.ts';
+import { ControlGroups, memoryKillsIn, moveReplicaGroups } from '../../agent/runtimes/process/cgroups.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';

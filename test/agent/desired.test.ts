@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DesiredSet } from '../../agent/desired.ts';
-import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent.ts';
+import { DesiredSet } from '../../agent/session/desired.ts';
+import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { writeFiles } from '../../agent/workload-files.ts';
+import { writeFiles } from '../../agent/replicas/workload-files.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';

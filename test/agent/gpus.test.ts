@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Gpus, gpuVariables } from '../../agent/hardware/gpus.ts';
+import { Gpus, gpuVariables } from '../../agent/fingerprint/gpus.ts';
 import { temporaryDirectory } from './rig.ts';
 
 function write(path: string, text: string, mode = 0o644): void {

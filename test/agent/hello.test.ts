@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseManifests } from '../../src/protocol/manifest.ts';
-import { workloadWith } from '../../src/protocol/references.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { workloadWith } from '../../src/model/services/references.ts';
 import { present } from '../../src/lib/assert.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, gateway } from './rig.ts';

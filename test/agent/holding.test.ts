@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { dataOf } from '../../agent/replica-data.ts';
-import type { Runtime } from '../../agent/runtime.ts';
+import { dataOf } from '../../agent/mounts/replica-data.ts';
+import type { Runtime } from '../../agent/runtimes/runtime.ts';
 import { ArchivePeer } from './archive-peer.ts';
 import { agentFor, assigned, forever, gateway, impatient, script, temporaryDirectory } from './rig.ts';
 

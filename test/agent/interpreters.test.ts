@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Interpreters } from '../../agent/interpreters.ts';
+import { Interpreters } from '../../agent/runtimes/interpreters.ts';
 import { script, temporaryDirectory } from './rig.ts';
 
 /** A program that tells this version, and counts how often it was asked. */

@@ -4,11 +4,11 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { endGuard, type Guarded, guardFileOf, startGuard } from '../../agent/guard.ts';
-import { bootSeconds, Lease } from '../../agent/lease.ts';
-import { identify, markOf } from '../../agent/process-table.ts';
+import { endGuard, type Guarded, guardFileOf, startGuard } from '../../agent/runtimes/process/lease-guard.ts';
+import { bootSeconds, Lease } from '../../agent/replicas/lease.ts';
+import { identify, markOf } from '../../agent/runtimes/process/process-table.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import {
   agentFor,

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Workload } from '../../src/protocol/objects.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
 import {
   agentFor,

@@ -12,9 +12,9 @@ import {
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { cutMark } from '../../agent/log-cut.ts';
-import { LogFile } from '../../agent/log-file.ts';
-import { LogReader } from '../../agent/log-reader.ts';
+import { cutMark } from '../../agent/logs/cut.ts';
+import { LogFile } from '../../agent/logs/file.ts';
+import { LogReader } from '../../agent/logs/reader.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
 

@@ -3,8 +3,8 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { AgentUp } from '../../src/protocol/agent.ts';
-import type { LogSelection } from '../../src/protocol/log-selection.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { LogSelection } from '../../src/protocol/agent/log-selection.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';

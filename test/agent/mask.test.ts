@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
-import { cutMark } from '../../agent/log-cut.ts';
+import { cutMark } from '../../agent/logs/cut.ts';
 import { mask } from '../../agent/secrets/mask.ts';
 
 const masked = (text: string, ...secrets: readonly string[]): string =>

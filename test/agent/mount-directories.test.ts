@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { createDirectoryAs, prepareMounts } from '../../agent/mount-directories.ts';
-import { findUnmounted } from '../../agent/mount-points.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import type { Mount } from '../../src/protocol/container-schema.ts';
+import { createDirectoryAs, prepareMounts } from '../../agent/mounts/directories.ts';
+import { findUnmounted } from '../../agent/mounts/mount-points.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 
 const replica = (source: string, mount: Partial<Mount> = {}): Assigned =>

@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { MountGuard, mountProblem } from '../../agent/mount-guard.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import type { MountRules } from '../../src/protocol/container-schema.ts';
+import { MountGuard, mountProblem } from '../../agent/mounts/guard.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { MountRules } from '../../src/model/services/container-schema.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { assigned, script } from './rig.ts';
 

@@ -2,7 +2,7 @@
 
 import type { networkInterfaces } from 'node:os';
 import { expect, test } from 'vitest';
-import { addressOf } from '../../agent/node-facts.ts';
+import { addressOf } from '../../agent/fingerprint/node-facts.ts';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 const entry = (address: string, family: 'IPv4' | 'IPv6', internal = false): object => ({

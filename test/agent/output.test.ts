@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readRun } from '../../agent/keeper.ts';
+import { readRun } from '../../agent/runtimes/process/shim.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, gateway, script } from './rig.ts';
 

@@ -1,7 +1,7 @@
 // When an agent tries which peer next: the waits, without waiting.
 
 import { expect, test } from 'vitest';
-import { PeerBook } from '../../agent/peers.ts';
+import { PeerBook } from '../../agent/session/peers.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { temporaryDirectory } from './rig.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { PortBook } from '../../agent/ports.ts';
+import { PortBook } from '../../agent/replicas/ports.ts';
 
 const http = [{ name: 'http' }];
 

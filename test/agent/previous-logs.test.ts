@@ -3,8 +3,8 @@
 import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Logs } from '../../agent/logs.ts';
-import { PreviousLogs } from '../../agent/previous-logs.ts';
+import { Logs } from '../../agent/logs/logs.ts';
+import { PreviousLogs } from '../../agent/logs/previous.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
 import { makeDirectory } from '../../agent/files.ts';

@@ -2,8 +2,14 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { newReplica, processOf, step, type ReplicaEffect, type ReplicaInput } from '../../agent/replica.ts';
-import type { ProcessIdentity, Replica } from '../../src/protocol/agent-directory.ts';
+import {
+  newReplica,
+  processOf,
+  step,
+  type ReplicaEffect,
+  type ReplicaInput,
+} from '../../agent/replicas/replica.ts';
+import type { ProcessIdentity, Replica } from '../../src/protocol/agent/agent-directory.ts';
 import { assigned, script } from './rig.ts';
 
 const timing = { aliveMs: 1_000, stableMs: 60_000, leaveMs: 1_000 };

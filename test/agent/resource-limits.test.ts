@@ -3,9 +3,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ControlGroups } from '../../agent/control-groups.ts';
-import { createRuntimes } from '../../agent/runtimes.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
+import { ControlGroups } from '../../agent/runtimes/process/cgroups.ts';
+import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, forever, gateway, quick, script } from './rig.ts';
 import { RuntimeRig, handleOf } from './runtime-suite.ts';

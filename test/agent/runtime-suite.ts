@@ -1,4 +1,4 @@
-// What every runtime of the agent does (agent/runtime.ts).
+// What every runtime of the agent does (agent/runtimes/runtime.ts).
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { Records } from '../../agent/records.ts';
-import { newReplica, processOf } from '../../agent/replica.ts';
-import type { BesideEnd, Handle, Runtime, RuntimeOptions, Started } from '../../agent/runtime.ts';
+import { Records } from '../../agent/replicas/records.ts';
+import { newReplica, processOf } from '../../agent/replicas/replica.ts';
+import type { BesideEnd, Handle, Runtime, RuntimeOptions, Started } from '../../agent/runtimes/runtime.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assigned } from '../../src/protocol/agent.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
 import { builtFile } from '../lib/built.ts';
 import { assigned as assign, isPidAlive, temporaryDirectory } from './rig.ts';

@@ -3,8 +3,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Runtime, RuntimeOptions } from '../../agent/runtime.ts';
-import { createRuntimes } from '../../agent/runtimes.ts';
+import type { Runtime, RuntimeOptions } from '../../agent/runtimes/runtime.ts';
+import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory } from './rig.ts';
 import { runtimeOptions } from './runtime-options.ts';

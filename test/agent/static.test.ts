@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { Site, type SiteOptions } from '../../agent/static/answering.ts';
+import { Site, type SiteOptions } from '../../agent/runtimes/static/responses.ts';
 import { ArchivePeer } from './archive-peer.ts';
 import { agentFor, assigned, gateway, script, temporaryDirectory } from './rig.ts';
 

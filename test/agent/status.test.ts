@@ -1,9 +1,9 @@
 // What the leader is told of a replica: within the bounds of the protocol, whatever the replica wrote.
 
 import { expect, test } from 'vitest';
-import { newReplica } from '../../agent/replica.ts';
-import { createSequence, statusOf } from '../../agent/status.ts';
-import { agentUpSchema } from '../../src/protocol/agent.ts';
+import { newReplica } from '../../agent/replicas/replica.ts';
+import { createSequence, statusOf } from '../../agent/replicas/status.ts';
+import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
 import { assigned, script } from './rig.ts';
 
 test('a long last line is cut so that how it ended and its last characters remain', () => {

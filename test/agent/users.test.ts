@@ -3,8 +3,8 @@
 import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Machine } from '../../agent/machine.ts';
-import { resolveUsers } from '../../agent/users.ts';
+import { Machine } from '../../agent/fingerprint/machine.ts';
+import { resolveUsers } from '../../agent/users/users.ts';
 import { script } from './rig.ts';
 
 function pretendUid(uid: number): void {

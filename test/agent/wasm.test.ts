@@ -2,8 +2,8 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { createRuntimes } from '../../agent/runtimes.ts';
-import type { Workload } from '../../src/protocol/objects.ts';
+import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
+import type { Workload } from '../../src/model/objects.ts';
 import { script, temporaryDirectory } from './rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';
 

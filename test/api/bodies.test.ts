@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Bodies, createBodies } from '../../src/api/bodies.ts';
+import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 
@@ -15,7 +15,7 @@ const here = createBodies();
 let elsewhere: Bodies;
 
 beforeEach(() => {
-  elsewhere = createBodies(new URL('../../dist/src/api/body-worker.js', import.meta.url), patienceMs);
+  elsewhere = createBodies(new URL('../../dist/src/server/api/body-worker.js', import.meta.url), patienceMs);
 });
 afterEach(() => elsewhere.close());
 
@@ -66,7 +66,7 @@ test('while a hostile body is read the loop turns, and beyond the bound the next
 });
 
 test('a body that cannot be read before the time for its commit begins is BUSY, and so are lines once all time is over', async () => {
-  const bodies = createBodies(new URL('../../dist/src/api/body-worker.js', import.meta.url));
+  const bodies = createBodies(new URL('../../dist/src/server/api/body-worker.js', import.meta.url));
   const bodyOf = (agoMs: number) =>
     ({ text: padding + good, format: 'yaml', atMs: performance.now() - agoMs }) as const;
   const inTime = await bodies.manifests(bodyOf(0.5 - patienceMs())); // it has all the time of a test

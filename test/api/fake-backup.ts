@@ -1,7 +1,7 @@
 // What a control plane without a cluster hands out as its backup.
 
 import { OrionError } from '../../src/lib/errors.ts';
-import type { BackupSource } from '../../src/peer/control-plane.ts';
+import type { BackupSource } from '../../src/server/peer/control-plane.ts';
 import type { BackupChunk, BackupHeader } from '../../src/protocol/backup.ts';
 
 export const backupHeader: BackupHeader = {

@@ -8,13 +8,13 @@ import type {
   ControlPlane,
   Freshness,
   DryRun,
-} from '../../src/peer/control-plane.ts';
-import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../src/protocol/api.ts';
-import type { CommandBody, CommandResult, Origin } from '../../src/protocol/command.ts';
-import type { OrionObject } from '../../src/protocol/objects.ts';
-import { tableOf } from '../../src/protocol/kinds.ts';
-import type { RowChange } from '../../src/state/view.ts';
-import type { LeaderStats } from '../../src/protocol/watch.ts';
+} from '../../src/server/peer/control-plane.ts';
+import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../src/protocol/api/api.ts';
+import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
+import { tableOf } from '../../src/model/kinds.ts';
+import type { RowChange } from '../../src/server/state/view.ts';
+import type { LeaderStats } from '../../src/protocol/api/watch.ts';
 import { FakeBackups } from './fake-backup.ts';
 import { clusterAt, FakeStats } from './fake-stats.ts';
 import { createdAt, settingRow } from './fake-rows.ts';

@@ -1,6 +1,6 @@
 // Rows of objects for tests of the API and the gateway: whole, with nothing said that the test does not ask for.
 
-import type { Assignment, Node, Service, Setting } from '../../src/protocol/objects.ts';
+import type { Assignment, Node, Service, Setting } from '../../src/model/objects.ts';
 
 /** Of every row. */
 export const createdAt = '2026-01-01T00:00:00.000Z';

@@ -1,8 +1,8 @@
 // The leader's statistics, as a test has them.
 
 import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
-import type { ClusterView } from '../../src/protocol/api.ts';
-import type { LeaderStats } from '../../src/protocol/watch.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
+import type { LeaderStats } from '../../src/protocol/api/watch.ts';
 
 export class FakeStats {
   /** What the leader answers in turn; when there is nothing more it does not answer. */

@@ -1,13 +1,13 @@
 // A view over rows in maps, which a test fills. Its window holds what the fake control plane writes.
 
-import { type RowOf, type TableName, tableNames } from '../../src/protocol/kinds.ts';
-import type { Assignment, OrionObject } from '../../src/protocol/objects.ts';
-import type { OperationRow, RevisionRow } from '../../src/protocol/records.ts';
-import { Queues } from '../../src/state/queues.ts';
-import type { ObjectRow } from '../../src/state/row.ts';
-import { SecurityRecords } from '../../src/state/security-records.ts';
-import type { Change, TableView, View } from '../../src/state/view.ts';
-import { ChangeWindow } from '../../src/state/window.ts';
+import { type RowOf, type TableName, tableNames } from '../../src/model/kinds.ts';
+import type { Assignment, OrionObject } from '../../src/model/objects.ts';
+import type { OperationRow, RevisionRow } from '../../src/model/records.ts';
+import { Queues } from '../../src/server/state/queues.ts';
+import type { ObjectRow } from '../../src/server/state/row.ts';
+import { SecurityRecords } from '../../src/server/state/security-records.ts';
+import type { Change, TableView, View } from '../../src/server/state/view.ts';
+import { ChangeWindow } from '../../src/server/state/window.ts';
 
 class FakeTable<T extends OrionObject> implements TableView<T> {
   readonly rows = new Map<string, T>();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LargeWrites } from '../../src/api/large-writes.ts';
+import { LargeWrites } from '../../src/server/api/large-writes.ts';
 import { limits, servingLimits } from '../../src/lib/limits.ts';
 
 const half = servingLimits.largeWritesBytesMax / 2;

@@ -1,7 +1,7 @@
 // Which JSON of listed objects is kept, and for how long.
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ListItems } from '../../src/api/list-items.ts';
+import { ListItems } from '../../src/server/api/resources/list-items.ts';
 
 const bounds = { listKeptBytesMax: 2_500, listKeptMs: 1_000 };
 const large = (): object => ({ data: 'x'.repeat(1_000) });

@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { listenAt } from '../../src/api-listener.ts';
+import { listenAt } from '../../src/server/api-listener.ts';
 import { freePort } from '../transport/free-port.ts';
 import { app, useApi } from './harness.ts';
 

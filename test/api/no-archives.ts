@@ -1,7 +1,7 @@
 // A peer that keeps no archives.
 
 import { OrionError } from '../../src/lib/errors.ts';
-import type { Archives } from '../../src/protocol/archives.ts';
+import type { Archives } from '../../src/protocol/api/archives.ts';
 
 const full = (): never => {
   throw new OrionError('STORE_FULL', 'there is no room');

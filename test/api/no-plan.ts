@@ -1,6 +1,6 @@
 // A scheduler that has nothing to say.
 
-import type { Planner } from '../../src/api/context.ts';
+import type { Planner } from '../../src/server/api/context.ts';
 
 // oxlint-disable-next-line require-yield
 function* answering<T>(answer: T): Generator<void, T> {

@@ -1,6 +1,6 @@
 // No agent tells what anything uses.
 
-import type { UsageSource } from '../../src/protocol/usage.ts';
+import type { UsageSource } from '../../src/protocol/agent/usage.ts';
 
 export const noUsage: UsageSource = {
   now: () => ({ at: 1, nodes: [], replicas: [] }),

@@ -1,7 +1,7 @@
 // Of an open cluster: no machine has a certificate.
 
-import type { Locking } from '../../src/api/locking.ts';
-import type { Registrar } from '../../src/api/security.ts';
+import type { Locking } from '../../src/server/api/resources/locking.ts';
+import type { Registrar } from '../../src/server/api/resources/security.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 
 const refuse = async (): Promise<never> => {

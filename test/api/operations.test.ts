@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Origin } from '../../src/protocol/command.ts';
-import type { AuditAnswer } from '../../src/protocol/operations.ts';
-import type { OperationRow } from '../../src/protocol/records.ts';
+import type { Origin } from '../../src/model/command.ts';
+import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { OperationRow } from '../../src/model/records.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, put, useApi } from './harness.ts';
 

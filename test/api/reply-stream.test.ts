@@ -3,8 +3,8 @@
 import { PassThrough } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { expect, test } from 'vitest';
-import { Clients } from '../../src/api/clients.ts';
-import { ReplyStream } from '../../src/api/reply-stream.ts';
+import { Clients } from '../../src/server/api/clients.ts';
+import { ReplyStream } from '../../src/server/api/reply-stream.ts';
 
 test.each(['resume', 'destroy'] as const)(
   'the logs of many replicas wait for one reader with one listener, until its %s',

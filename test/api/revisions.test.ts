@@ -1,7 +1,7 @@
 // What the API says of revisions, and of settings that services use.
 
 import { expect, test } from 'vitest';
-import type { RevisionRow } from '../../src/protocol/records.ts';
+import type { RevisionRow } from '../../src/model/records.ts';
 import { spec } from '../state/lab.ts';
 import { serviceRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, useApi } from './harness.ts';

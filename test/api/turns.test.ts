@@ -1,7 +1,7 @@
 // Turns: one in each round of the event loop.
 
 import { expect, test } from 'vitest';
-import { Turns } from '../../src/api/turns.ts';
+import { Turns } from '../../src/server/api/turns.ts';
 
 const round = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

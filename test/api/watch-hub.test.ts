@@ -1,8 +1,8 @@
 // Watchers over connections in the test's hand: what each is told, in which order, and why it ends.
 
 import { expect, test } from 'vitest';
-import { WatchHub } from '../../src/api/watch-hub.ts';
-import type { Watcher } from '../../src/api/watcher.ts';
+import { WatchHub } from '../../src/server/api/watch/hub.ts';
+import type { Watcher } from '../../src/server/api/watch/watcher.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import type { FakeClock } from '../lib/fake-clock.ts';

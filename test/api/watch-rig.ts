@@ -1,8 +1,8 @@
 // A hub of watchers over a control plane in the test's hand.
 
 import { beforeEach, expect } from 'vitest';
-import { WatchHub } from '../../src/api/watch-hub.ts';
-import { watchRequestOf } from '../../src/api/watch-request.ts';
+import { WatchHub } from '../../src/server/api/watch/hub.ts';
+import { watchRequestOf } from '../../src/server/api/watch/request.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';

@@ -3,8 +3,8 @@
 import { EventEmitter } from 'node:events';
 import type { FastifyReply } from 'fastify';
 import { expect, test } from 'vitest';
-import { cut } from '../../src/api/cuts.ts';
-import { EventSink } from '../../src/api/watch-sinks.ts';
+import { cut } from '../../src/server/api/cuts.ts';
+import { EventSink } from '../../src/server/api/watch/sinks.ts';
 import { servingLimits } from '../../src/lib/limits.ts';
 
 /** An answer whose reader takes what was written when it is told to. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { leftMs } from '../../src/api/request.ts';
+import { leftMs } from '../../src/server/api/request.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { refused } from './fake-control-plane.ts';
 import { nodeRow, serviceRow } from './fake-rows.ts';

@@ -5,7 +5,7 @@ import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ArchiveStore } from '../../src/archives/store.ts';
+import { ArchiveStore } from '../../src/features/archives/store.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { isOrionError, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';

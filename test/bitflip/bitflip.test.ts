@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { asIndex, asTerm, type Entry } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { openParts } from '../crash/parts.ts';
 import { type Found, readAll } from '../crash/play.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';

@@ -1,8 +1,8 @@
 // Chunks of a snapshot whose bits flip on their way: every bit of them, and each is refused.
 
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { SnapshotChunk } from '../../src/peer/snapshot-ports.ts';
-import { readChunk } from '../../src/storage/snapshot-chunk.ts';
+import type { SnapshotChunk } from '../../src/server/peer/snapshots/ports.ts';
+import { readChunk } from '../../src/server/storage/snapshot-chunk.ts';
 import { describeFixture } from './fixture.ts';
 
 /** How many bits were flipped, and how many flips were taken for sound. */

@@ -3,8 +3,8 @@
 import { asTerm } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { StoreIdentity } from '../../src/peer/ports.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
+import type { StoreIdentity } from '../../src/server/peer/ports.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import {
   after,
   type DiskModel,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import type { Prng } from '../../src/lib/prng.ts';
-import { decodeEntries, decodeHeader, entryBytes } from '../../src/storage/batch.ts';
+import { decodeEntries, decodeHeader, entryBytes } from '../../src/server/storage/batch.ts';
 
 export interface Flip {
   /** Below the data directory. */
@@ -26,7 +26,7 @@ const places = 24;
 /** Of it, all of its last bytes. */
 const lastBytes = 8;
 
-/** The fields of a batch's header, with the byte at which each begins (src/storage/batch.ts). */
+/** The fields of a batch's header, with the byte at which each begins (src/server/storage/batch.ts). */
 const batchFields: readonly (readonly [name: string, from: number])[] = [
   ['magic', 0],
   ['bytes', 4],

@@ -5,7 +5,7 @@
 // J3. The log begins at or before the state, so that the rest can be applied again.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { StoreIdentity } from '../../src/peer/ports.ts';
+import type { StoreIdentity } from '../../src/server/peer/ports.ts';
 import { flushedIndexOf, lastIndexOf } from '../crash/model.ts';
 import type { Found } from '../crash/play.ts';
 import type { Fixture } from './fixture.ts';

@@ -2,8 +2,8 @@
 // own, since LevelDB trusts lengths in its files, and a damaged one can end the process.
 
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
-import type { StoreIdentity } from '../../src/peer/ports.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
+import type { StoreIdentity } from '../../src/server/peer/ports.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { openParts } from '../crash/parts.ts';
 import { type Parts, readAll } from '../crash/play.ts';
 import { persistOf } from '../crash/made.ts';

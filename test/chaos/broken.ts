@@ -35,7 +35,7 @@ const noElections = {
 export const bugs: Readonly<Record<CheckName, Bug>> = {
   linearizability: {
     description: 'peers serve reads without asking the leader',
-    file: 'src/api/reading.js',
+    file: 'src/server/api/resources/reading.js',
     replace: ['await controlPlane.readBarrier();', ';'],
     symptom: /fit an order/,
     scenario: 'linearizability',
@@ -43,7 +43,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   durability: {
     description: 'a write deletes a setting with a similar name',
-    file: 'src/state/apply/setting.js',
+    file: 'src/server/state/apply/setting.js',
     replace: [
       "overlay.put('setting', setting);",
       "overlay.put('setting', setting); const old = overlay.get('setting', name.slice(0, -1)); if (old) overlay.delete(old);",
@@ -54,7 +54,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   idempotency: {
     description: 'the API ignores idempotency keys',
-    file: 'src/api/submit.js',
+    file: 'src/server/api/submit.js',
     replace: ["const key = headers['idempotency-key'];", 'const key = undefined;'],
     symptom: /were answered/,
     scenario: 'idempotency',
@@ -62,7 +62,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   watches: {
     description: 'a resumed watch skips some changes',
-    file: 'src/api/watcher.js',
+    file: 'src/server/api/watch/watcher.js',
     replace: ['this.#position = options.from;', 'this.#position = options.from + 5;'],
     symptom: /missed \d+ changes/,
     scenario: 'watching',
@@ -70,7 +70,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   queues: {
     description: 'a message is deleted when its visibility timeout expires',
-    file: 'src/state/apply/queue.js',
+    file: 'src/server/state/apply/queue.js',
     replace: ["return failed(row, 'the visibility timeout expired');", 'return undefined;'],
     symptom: /is gone/,
     scenario: 'kill',
@@ -78,7 +78,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   spec: {
     description: 'agents keep replicas that the leader has taken from them',
-    file: 'agent/supervisor.js',
+    file: 'agent/replicas/supervisor.js',
     replace: [
       "isHeldBack ? 'stopped' : unit.desired;",
       "isHeldBack ? 'stopped' : unit.forgotten ? 'running' : unit.desired;",
@@ -89,7 +89,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   once: {
     description: 'agents are not told to stop a singleton when they lose contact',
-    file: 'src/gateway/assigned.js',
+    file: 'src/server/dispatcher/assigned.js',
     replace: ['...(onIsolation !== undefined && { onIsolation }),', ''],
     symptom: /ran together/,
     scenario: 'services',
@@ -97,7 +97,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   states: {
     description: 'one peer applies commands differently',
-    file: 'src/state/apply/setting.js',
+    file: 'src/server/state/apply/setting.js',
     replace: [
       'labels: {}',
       "labels: process.argv.includes('peer-2') && /^set-.*50$/.test(name) ? { odd: 'yes' } : {}",
@@ -108,7 +108,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   answers: {
     description: 'the API refuses some valid names',
-    file: 'src/api/settings.js',
+    file: 'src/server/api/resources/settings.js',
     replace: ['!namePattern.test(name)', '/^set-.*7$/.test(name)'],
     symptom: /\/set-.*7: 4\d\d/,
     scenario: 'kill',

@@ -63,7 +63,9 @@ test.each(Object.entries(bugs))('the bug for the check %s still fits the build',
 
 test('a change of a module that the binary does not import is refused', () => {
   expect(() => requireLoaded('src/lib/limits.js')).not.toThrow(); // preload/short-log.ts
-  expect(() => requireLoaded('src/bundle.js')).toThrow('does not import dist/src/bundle.js');
+  expect(() => requireLoaded('src/tooling/bundle-web.js')).toThrow(
+    'does not import dist/src/tooling/bundle-web.js',
+  );
 });
 
 test('the search in logs knows the texts of failed assertions', () => {

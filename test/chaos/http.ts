@@ -4,7 +4,7 @@ import http from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
 import { textOf } from '../../src/lib/http.ts';
-import { connectSecurely } from '../../src/security/dialling.ts';
+import { connectSecurely } from '../../src/platform/pki/dialling.ts';
 import { type Attempt, nowMs, type Outcome } from './history.ts';
 
 /** Longer than the API may take. */

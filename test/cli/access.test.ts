@@ -3,8 +3,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { credentialsFor, keepCredentials } from '../../src/cli/credentials.ts';
-import type { Token } from '../../src/protocol/objects.ts';
+import { credentialsFor, keepCredentials } from '../../src/cli/connection/credentials.ts';
+import type { Token } from '../../src/model/objects.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { setting } from './objects.ts';

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { keepCredentials } from '../../src/cli/credentials.ts';
-import { findPeers } from '../../src/cli/find-peers.ts';
-import { type Contexts, parseContexts, withContexts } from '../../src/config/contexts.ts';
+import { keepCredentials } from '../../src/cli/connection/credentials.ts';
+import { findPeers } from '../../src/cli/connection/find-peers.ts';
+import { type Contexts, parseContexts, withContexts } from '../../src/platform/config/contexts.ts';
 import { closedUrl } from '../client/fake-peer.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';

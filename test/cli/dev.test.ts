@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Child } from '../../src/cli/dev/child.ts';
 import { writeDevState, type DevState } from '../../src/cli/dev/dev-state.ts';
-import { openDevFolder } from '../../src/cli/dev/folder.ts';
+import { openDevFolder } from '../../src/cli/dev/directory.ts';
 import { isAlive, ownIdentity } from '../../src/cli/dev/process-identity.ts';
 import { until } from '../e2e/until.ts';
 import { builtFile } from '../lib/built.ts';
@@ -151,7 +151,7 @@ test('the command that starts a child again is ready for a shell', () => {
 });
 
 const stopRequestUrl = pathToFileURL(
-  builtFile(join(import.meta.dirname, '../../src/cli/stop-request.ts')),
+  builtFile(join(import.meta.dirname, '../../src/cli/commands/cluster/stop-request.ts')),
 ).href;
 
 /** A process that waits to be told to stop, and writes down how. */

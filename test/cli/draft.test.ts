@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Draft } from '../../src/cli/draft.ts';
+import { Draft } from '../../src/cli/project/draft.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { service } from './objects.ts';
 

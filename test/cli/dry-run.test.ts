@@ -1,8 +1,8 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { paintFor, plain } from '../../src/cli/colour.ts';
-import { renderDiff, renderDryRun } from '../../src/cli/dry-run.ts';
-import type { ApplyAnswer } from '../../src/protocol/api.ts';
+import { paintFor, plain } from '../../src/cli/output/colour.ts';
+import { renderDiff, renderDryRun } from '../../src/cli/output/dry-run.ts';
+import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
 
 const answer: ApplyAnswer = {
   status: 'dryRun',

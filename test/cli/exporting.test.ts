@@ -1,8 +1,8 @@
 // `orion export`: what it prints can be applied again, and asks for the same.
 
 import { afterEach, expect, test } from 'vitest';
-import { parseManifests } from '../../src/protocol/manifest.ts';
-import type { Service } from '../../src/protocol/objects.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import type { Service } from '../../src/model/objects.ts';
 import { FakeApi } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';

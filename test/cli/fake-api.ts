@@ -3,7 +3,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { Problem } from '../../src/protocol/api.ts';
+import type { Problem } from '../../src/protocol/api/api.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 
 export interface Asked {
@@ -68,7 +68,7 @@ const probed = (given: Canned | undefined): Canned => ({
   body: { clusterId: 'c', appliedIndex: 7, peers: [], ...(given?.body as object | undefined) },
 });
 
-/** An answer as src/api gives errors. */
+/** An answer as src/server/api gives errors. */
 export function problem(
   status: number,
   code: ErrorCode,

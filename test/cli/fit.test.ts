@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fitted } from '../../src/cli/fit.ts';
-import { plain } from '../../src/cli/colour.ts';
-import { Table, type Column, renderTable } from '../../src/cli/table.ts';
-import { widthOf } from '../../src/cli/text.ts';
+import { fitted } from '../../src/cli/output/fit.ts';
+import { plain } from '../../src/cli/output/colour.ts';
+import { Table, type Column, renderTable } from '../../src/cli/output/table.ts';
+import { widthOf } from '../../src/views/text.ts';
 import { FakeApi } from './fake-api.ts';
 import { assignment, node, service } from './objects.ts';
 import { orion } from './terminal.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { isReached, parseGoal } from '../../src/cli/goal.ts';
+import { isReached, parseGoal } from '../../src/cli/commands/inspect/goal.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { Service } from '../../src/protocol/objects.ts';
+import type { Service } from '../../src/model/objects.ts';
 import { node, service } from './objects.ts';
 
 const available: Service = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { commands } from '../../src/cli/commands.ts';
-import { GetCommand } from '../../src/cli/get.ts';
-import { nearest } from '../../src/cli/nearest.ts';
+import { GetCommand } from '../../src/cli/commands/inspect/get.ts';
+import { nearest } from '../../src/views/nearest.ts';
 import { OrionCli } from '../../src/cli/orion-cli.ts';
 import { orion } from './terminal.ts';
 

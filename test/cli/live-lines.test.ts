@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { paintFor } from '../../src/cli/colour.ts';
-import { LiveLines } from '../../src/cli/live-lines.ts';
+import { paintFor } from '../../src/cli/output/colour.ts';
+import { LiveLines } from '../../src/cli/output/live-lines.ts';
 
 class Screen extends Writable {
   text = '';

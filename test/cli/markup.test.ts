@@ -1,7 +1,7 @@
 // Markup and terminal escapes in data reach a terminal as text, and a pipe unchanged.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { collectionOf, firstKinds } from '../../src/protocol/kinds.ts';
+import { collectionOf, firstKinds } from '../../src/model/kinds.ts';
 import { markedObjects, markup, obeyed, tags } from '../tui/markup.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';

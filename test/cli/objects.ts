@@ -1,6 +1,6 @@
 // Objects as the API answers them, for tests of what people see.
 
-import type { Assignment, Metadata, Node, Service, Setting, Workload } from '../../src/protocol/objects.ts';
+import type { Assignment, Metadata, Node, Service, Setting, Workload } from '../../src/model/objects.ts';
 
 const metadata = (name: string): Metadata => ({
   name,

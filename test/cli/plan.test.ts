@@ -1,7 +1,7 @@
 // `orion plan --lose NODE`: what the loss of a node would mean.
 
 import { afterEach, expect, test } from 'vitest';
-import type { LossAnswer } from '../../src/protocol/api.ts';
+import type { LossAnswer } from '../../src/protocol/api/api.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
 

@@ -1,8 +1,8 @@
 // `orion rebalance`: what would move, the moves one after another, and why it ends early.
 
 import { afterEach, expect, test } from 'vitest';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import type { PlannedMove } from '../../src/protocol/rebalance.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { assignment, service } from './objects.ts';
 import { orion } from './terminal.ts';

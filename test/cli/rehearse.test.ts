@@ -2,7 +2,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { startProbe } from '../../src/cli/rehearsal/probe.ts';
+import { startProbe } from '../../src/cli/commands/cluster/rehearsal/probe.ts';
 import { ManualClock } from '../transport/manual-clock.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';

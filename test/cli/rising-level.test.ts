@@ -1,7 +1,7 @@
 // Writes to a cluster that has just started, or runs peers of several versions.
 
 import { expect, test } from 'vitest';
-import { onceLevelRises } from '../../src/cli/rising-level.ts';
+import { onceLevelRises } from '../../src/cli/commands/services/rising-level.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 

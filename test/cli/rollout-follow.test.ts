@@ -1,10 +1,10 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { LiveLines } from '../../src/cli/live-lines.ts';
-import type { ObjectSource } from '../../src/cli/observe.ts';
-import { followRollouts } from '../../src/cli/rollout-follow.ts';
+import { LiveLines } from '../../src/cli/output/live-lines.ts';
+import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
+import { followRollouts } from '../../src/cli/commands/services/rollout-follow.ts';
 import type { WatchUpdate } from '../../src/client/watch.ts';
-import type { Assignment, Condition, OrionObject, Service } from '../../src/protocol/objects.ts';
+import type { Assignment, Condition, OrionObject, Service } from '../../src/model/objects.ts';
 import { assignment, node, service } from './objects.ts';
 
 const at = <T extends OrionObject>(object: T, resourceVersion: number): T => ({

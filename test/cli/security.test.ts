@@ -1,7 +1,7 @@
 // `orion cert …` and `orion cluster invite`: what is sent, and what people read.
 
 import { afterEach, expect, test } from 'vitest';
-import type { SecurityAnswer } from '../../src/protocol/machines.ts';
+import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
 

@@ -6,13 +6,13 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { applyFiles } from '../../src/cli/apply.ts';
+import { applyFiles } from '../../src/cli/commands/services/apply.ts';
 import { redeploy } from '../../src/cli/dev/redeploying.ts';
-import { ManifestFiles } from '../../src/cli/manifest-file.ts';
+import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import { unpackArchive } from '../../src/packing/tar.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import { unpackArchive } from '../../src/platform/tar/tar.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 
 let folder = '';
 const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);

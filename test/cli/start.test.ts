@@ -34,22 +34,23 @@ test('what runs before the command is known loads no command', () => {
 const textOf = (name: string): string =>
   name.startsWith('src/') ? readFileSync(resolve(root, name), 'utf8') : '';
 
-test.each(['get', 'logs', 'delete', 'scale'])('%s loads neither server, agent nor log', (command) => {
-  const loaded = loadedBy(`src/cli/${command}.ts`);
-  expect(loaded).toContain('src/client/index.ts');
-  const heavy = loaded.filter((name) =>
-    /^(src\/(server|api|gateway|storage|transport|state|control|peer)\b|agent\/|raft\/|fastify|pino|classic-level|msgpackr|zod|yaml)/.test(
-      name,
-    ),
-  );
-  expect(heavy).toEqual([]);
-});
+test.each(['inspect/get', 'inspect/logs', 'services/delete', 'services/scale'])(
+  '%s loads neither server, agent nor log',
+  (command) => {
+    const loaded = loadedBy(`src/cli/commands/${command}.ts`);
+    expect(loaded).toContain('src/client/index.ts');
+    const heavy = loaded.filter((name) =>
+      /^(src\/server\/|agent\/|raft\/|fastify|pino|classic-level|msgpackr|zod|yaml)/.test(name),
+    );
+    expect(heavy).toEqual([]);
+  },
+);
 
 test('a peer loads at its start nothing that an idle one does not need', () => {
-  const loaded = ['src/cli/peer-start.ts', 'src/server.ts'].flatMap(loadedBy);
+  const loaded = ['src/cli/commands/cluster/peer-start.ts', 'src/server/main.ts'].flatMap(loadedBy);
   expect(loaded).toContain('fastify');
   const heavy = loaded.filter((name) =>
-    /^(@peculiar\/|acme-client|nodemailer|prom-client|dns-packet|blessed|agent\/|tui\/|src\/api\/openapi|src\/protocol\/(api|json-schemas)\.ts)/.test(
+    /^(@peculiar\/|acme-client|nodemailer|prom-client|dns-packet|blessed|agent\/|tui\/|src\/server\/api\/spec\/openapi|src\/protocol\/api\/(api|json-schemas)\.ts)/.test(
       name,
     ),
   );

@@ -3,11 +3,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { present } from '../../src/lib/assert.ts';
-import { hasSameOrigin } from '../../src/starting/origin.ts';
-import { programAt } from '../../src/starting/paths.ts';
-import { startedService } from '../../src/starting/service.ts';
+import { hasSameOrigin } from '../../src/cli/project/detect/origin.ts';
+import { programAt } from '../../src/cli/project/detect/paths.ts';
+import { startedService } from '../../src/cli/project/detect/service.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';

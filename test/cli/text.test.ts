@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { renderTable } from '../../src/cli/table.ts';
-import { ageOf, bytesOf, clipped, printable, widthOf } from '../../src/cli/text.ts';
+import { renderTable } from '../../src/cli/output/table.ts';
+import { ageOf, bytesOf, clipped, printable, widthOf } from '../../src/views/text.ts';
 
 const anyText = fc.string({ unit: 'binary', maxLength: 12 });
 

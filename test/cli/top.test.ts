@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import type { Usage } from '../../src/protocol/usage.ts';
+import type { Usage } from '../../src/protocol/agent/usage.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
 

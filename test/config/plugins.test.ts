@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/cluster.ts';
+import { parseCluster } from '../../src/platform/config/cluster.ts';
 
 const cluster =
   '[cluster]\nname = "home"\n[[peer]]\nid = "a"\napi = "http://127.0.0.1:1"\nraft = "127.0.0.1:2"\n';

@@ -8,12 +8,12 @@ import { promisify } from 'node:util';
 import { hash128 } from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { type BackupChunk, backupFormatAt, writeBackup } from '../../src/protocol/backup.ts';
-import type { Command, Origin } from '../../src/protocol/command.ts';
-import { encodeRow } from '../../src/state/row-codec.ts';
-import { keyOf } from '../../src/state/row.ts';
-import { emptyStateHash } from '../../src/state/state-hash.ts';
-import { State } from '../../src/state/state.ts';
-import { ChunkBuilder } from '../../src/storage/snapshot-chunk.ts';
+import type { Command, Origin } from '../../src/model/command.ts';
+import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { keyOf } from '../../src/server/state/row.ts';
+import { emptyStateHash } from '../../src/server/state/state-hash.ts';
+import { State } from '../../src/server/state/state.ts';
+import { ChunkBuilder } from '../../src/server/storage/snapshot-chunk.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { mainFile } from '../e2e/program.ts';
 
@@ -66,7 +66,7 @@ function agedState(): State {
   return state;
 }
 
-/** As the API submits both (src/api/submit.ts). */
+/** As the API submits both (src/server/api/submit.ts). */
 function putAndDelete(state: State): void {
   const { key, name, body } = gone;
   const path = `/api/settings/${name}`;

@@ -3,10 +3,10 @@
 
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { OpenApiDocument } from '../../src/api/openapi.ts';
+import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { limits, servingLimits } from '../../src/lib/limits.ts';
-import type { AuditAnswer } from '../../src/protocol/operations.ts';
-import type { Event, Node } from '../../src/protocol/objects.ts';
+import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { Event, Node } from '../../src/model/objects.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import type { Peer } from '../e2e/peer.ts';

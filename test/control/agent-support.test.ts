@@ -1,9 +1,9 @@
 // Services run only where the agent supports what they use: agents of different builds share a cluster.
 
 import { expect, test } from 'vitest';
-import type { Capability } from '../../src/protocol/capabilities.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { whyOf } from '../../src/protocol/why.ts';
+import type { Capability } from '../../src/model/capabilities.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { whyOf } from '../../src/views/explain/why.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,10 +1,10 @@
 // How many replicas a service with `scale` gets.
 
 import { expect, test } from 'vitest';
-import { Autoscaler } from '../../src/control/autoscaler.ts';
-import type { Load } from '../../src/control/replica-need.ts';
+import { Autoscaler } from '../../src/features/autoscaling/autoscaler.ts';
+import type { Load } from '../../src/features/autoscaling/replica-need.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { type Scale, scaleIssues } from '../../src/protocol/scaling.ts';
+import { type Scale, scaleIssues } from '../../src/model/services/scaling.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,7 +1,7 @@
 // How control works: when it plans, what it has in flight, how it starts, stops, and takes refusals.
 
 import { expect, test } from 'vitest';
-import { batched, creation, rolloutKey } from '../../src/control/plan.ts';
+import { batched, creation, rolloutKey } from '../../src/server/control/plan.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { applying } from '../state/lab.ts';

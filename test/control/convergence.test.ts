@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Standings } from '../../src/control/standings.ts';
+import { Standings } from '../../src/server/control/scheduler/standings.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { rolloutOf } from '../../src/protocol/rollout.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

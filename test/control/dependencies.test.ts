@@ -1,7 +1,7 @@
 // `dependsOn`: which services wait at their first start, and which manifests are refused for it.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,8 +1,8 @@
 // Drains, cordons and shutdowns of nodes, as the controllers carry them out.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { isReady } from '../../src/protocol/replica.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

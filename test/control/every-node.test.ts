@@ -1,7 +1,7 @@
 // `everyNode`: one replica on each node that the placement permits.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,8 +1,8 @@
 // Stop-first rollouts prepare the new replica before the old one stops.
 
 import { describe, expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { isHeld } from '../../src/protocol/replica.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { isHeld } from '../../src/model/services/replica.ts';
 import { ownCapabilities } from '../state/lab.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 

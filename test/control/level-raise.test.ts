@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LevelRaise } from '../../src/control/level-raise.ts';
+import { LevelRaise } from '../../src/server/control/level-raise.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 
 function setUp(members: (number | null)[]) {

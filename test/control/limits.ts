@@ -1,9 +1,9 @@
 // What a rollout may not do: stop ready replicas that it needs to keep its limits. Tests of the controllers and the simulation of whole
 // peers judge by the same function.
 
-import type { Service } from '../../src/protocol/objects.ts';
-import { isReady } from '../../src/protocol/replica.ts';
-import type { View } from '../../src/state/view.ts';
+import type { Service } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
+import type { View } from '../../src/server/state/view.ts';
 
 /**
  * Those of `stopping`, ids of assignments, that serve an index of `service` which nothing else serves, although more than `unavailable`

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 

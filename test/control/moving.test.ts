@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { whyOf } from '../../src/protocol/why.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { whyOf } from '../../src/views/explain/why.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

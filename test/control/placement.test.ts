@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { MachineFacts } from '../../src/protocol/machine-facts.ts';
-import type { Placement } from '../../src/protocol/placement-schema.ts';
-import { isReserving } from '../../src/protocol/replica.ts';
+import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import type { Placement } from '../../src/model/scheduling/placement-schema.ts';
+import { isReserving } from '../../src/model/services/replica.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,7 +1,7 @@
 // Placement by the scores of a plugin, with the real controllers and state.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { NodeScores } from '../../src/protocol/plugin-messages.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';

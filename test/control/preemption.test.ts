@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { priorityOf } from '../../src/protocol/replica.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { priorityOf } from '../../src/model/services/replica.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { choose, LeastUsed } from '../../src/control/ranking.ts';
-import { byUse, type Standing } from '../../src/control/standings.ts';
+import { choose, LeastUsed } from '../../src/server/control/scheduler/ranking.ts';
+import { byUse, type Standing } from '../../src/server/control/scheduler/standings.ts';
 import { applying, Lab } from '../state/lab.ts';
 
 const node = fc.record({

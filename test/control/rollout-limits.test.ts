@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type RolloutAction, rolloutActions } from '../../src/protocol/command.ts';
-import type { Assignment, ServiceSpec } from '../../src/protocol/objects.ts';
+import { type RolloutAction, rolloutActions } from '../../src/model/command.ts';
+import type { Assignment, ServiceSpec } from '../../src/model/objects.ts';
 import { applying } from '../state/lab.ts';
 import { stopsBelowLimit } from './limits.ts';
 import { drained, World } from './world.ts';

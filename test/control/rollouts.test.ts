@@ -1,10 +1,10 @@
 // How a new revision replaces the one before, by the rules of `spec.rollout`: the real state and controllers, agents that obey.
 
 import { expect, test } from 'vitest';
-import type { RolloutAction } from '../../src/protocol/command.ts';
-import type { Assignment, ServiceSpec } from '../../src/protocol/objects.ts';
-import { isReady } from '../../src/protocol/replica.ts';
-import { rolloutOf } from '../../src/protocol/rollout.ts';
+import type { RolloutAction } from '../../src/model/command.ts';
+import type { Assignment, ServiceSpec } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

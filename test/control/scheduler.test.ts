@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { type Reservation, SchedulingPass } from '../../src/control/scheduler.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { type Reservation, SchedulingPass } from '../../src/server/control/scheduler/scheduler.ts';
 import { applying, Lab } from '../state/lab.ts';
 
 function labWith(overrides: Partial<ServiceSpec>, nodes: readonly string[] = ['a', 'b']): Lab {

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { planTicks } from '../../src/control/ticks.ts';
+import { planTicks } from '../../src/server/control/jobs/ticks.ts';
 import { present } from '../../src/lib/assert.ts';
 import { jobLimits } from '../../src/lib/limits.ts';
 import { applyingJobs } from '../protocol/job-manifests.ts';

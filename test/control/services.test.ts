@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { rolloutOf } from '../../src/protocol/rollout.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 

@@ -1,12 +1,12 @@
 // When a service with `scale.min: 0` sleeps and wakes, with the real state, controllers and sum of the proxies' reports.
 
 import { expect, test } from 'vitest';
-import { Sleeper } from '../../src/control/sleeper.ts';
-import { FleetDemand } from '../../src/gateway/demand.ts';
-import { networkRow } from '../../src/gateway/network.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import type { Demand } from '../../src/protocol/traffic.ts';
-import { serviceState } from '../../tui/model/service-state.ts';
+import { Sleeper } from '../../src/features/autoscaling/scale-to-zero.ts';
+import { FleetDemand } from '../../src/server/dispatcher/demand.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { Demand } from '../../src/protocol/agent/traffic.ts';
+import { serviceState } from '../../src/views/model/service-state.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

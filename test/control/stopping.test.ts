@@ -1,8 +1,8 @@
 // Services that are stopped and started: what remains of them, and what an apply, a scale or a rollout makes of them meanwhile.
 
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { rolloutOf } from '../../src/protocol/rollout.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

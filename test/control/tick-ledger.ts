@@ -1,7 +1,7 @@
 // Judges jobs that tick every second, by the versions of their objects: each tick has exactly one run, or is reported as missed.
 
 import { jobLimits } from '../../src/lib/limits.ts';
-import type { OrionObject } from '../../src/protocol/objects.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
 
 export interface TickCount {
   readonly fired: number;

@@ -3,13 +3,13 @@
 
 import { assert } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { CommandBody, CommandResult } from '../../src/protocol/command.ts';
-import type { ReplicaData } from '../../src/protocol/data-schema.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import { isLive } from '../../src/protocol/replica.ts';
-import { Control } from '../../src/control/control.ts';
-import { PluginScores, type PluginScoresOptions } from '../../src/control/plugin-scores.ts';
-import type { RowChange } from '../../src/state/view.ts';
+import type { CommandBody, CommandResult } from '../../src/model/command.ts';
+import type { ReplicaData } from '../../src/model/services/data-schema.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { isLive } from '../../src/model/services/replica.ts';
+import { Control } from '../../src/server/control/control.ts';
+import { PluginScores, type PluginScoresOptions } from '../../src/server/control/scheduler/plugin-scores.ts';
+import type { RowChange } from '../../src/server/state/view.ts';
 import { Lab, ownCapabilities } from '../state/lab.ts';
 
 interface Proposal {

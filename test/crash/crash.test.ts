@@ -1,7 +1,7 @@
 // A few of the power cuts of `npm run test:crash`; and disks that lie, which they must find out.
 
 import { expect, test } from 'vitest';
-import type { Disk, DiskFile } from '../../src/storage/disk.ts';
+import type { Disk, DiskFile } from '../../src/server/storage/disk.ts';
 import { canMountImages } from '../e2e/mounts.ts';
 import { crashEverywhere } from './crash.ts';
 import { crashInRepair } from './repair.ts';

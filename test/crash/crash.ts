@@ -7,7 +7,7 @@
 import { assert, present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Disk } from '../../src/storage/disk.ts';
+import type { Disk } from '../../src/server/storage/disk.ts';
 import { type DiskOperation, type Fate, SimDisk } from '../storage/sim-disk.ts';
 import { type Expectation, judge } from './judge.ts';
 import { after, type DiskModel, emptyDisk, isWanted, type StagedModel, type Step } from './model.ts';

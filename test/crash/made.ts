@@ -10,15 +10,15 @@ import {
   type Snapshot,
 } from '../../raft/types.ts';
 import type { Prng } from '../../src/lib/prng.ts';
-import { byCodeUnits, rowKey } from '../../src/state/row.ts';
-import { encodeRow } from '../../src/state/row-codec.ts';
-import { ChunkBuilder } from '../../src/storage/snapshot-chunk.ts';
+import { byCodeUnits, rowKey } from '../../src/server/state/row.ts';
+import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { ChunkBuilder } from '../../src/server/storage/snapshot-chunk.ts';
 import { genesis, membership } from '../storage/log-fixtures.ts';
 import { type DiskModel, type ForeignState, hashOfRows, type Rows, settingRow } from './model.ts';
 
 const chunkBytes = 700;
 
-/** Genesis, as every log begins (src/peer/founding.ts). */
+/** Genesis, as every log begins (src/server/peer/membership/bootstrap.ts). */
 export function firstEntry(): PersistOperation {
   const hardState = { term: asTerm(1), vote: undefined };
   const entry = { ...entryAt(1, 1, { kind: 'genesis', genesis }), time: 0 };

@@ -7,10 +7,10 @@
 import type { ClusterId, Entry, HardState, LogBase, PersistOperation, Snapshot } from '../../raft/types.ts';
 import { asIndex, asTerm, noBase } from '../../raft/types.ts';
 import { assert, present, unreachable } from '../../src/lib/assert.ts';
-import type { SnapshotChunk } from '../../src/peer/snapshot-ports.ts';
-import { type Row, type RowKey, rowKey } from '../../src/state/row.ts';
-import { encodeRow } from '../../src/state/row-codec.ts';
-import { addDigests, hashOf, rowDigest } from '../../src/state/state-hash.ts';
+import type { SnapshotChunk } from '../../src/server/peer/snapshots/ports.ts';
+import { type Row, type RowKey, rowKey } from '../../src/server/state/row.ts';
+import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { addDigests, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
 
 export type Rows = ReadonlyMap<RowKey, Row>;
 

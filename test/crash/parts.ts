@@ -1,11 +1,11 @@
-// A peer's storage as src/storage/open.ts puts it together, on whichever disk, with small segments so that there are many.
+// A peer's storage as src/server/storage/open.ts puts it together, on whichever disk, with small segments so that there are many.
 
 import { join } from 'node:path';
-import type { LogStore, StateStore } from '../../src/peer/ports.ts';
-import type { Disk } from '../../src/storage/disk.ts';
-import { openSegmentLog } from '../../src/storage/segment-log.ts';
-import type { LevelAt } from '../../src/storage/state-database.ts';
-import { openStateStore } from '../../src/storage/state-store.ts';
+import type { LogStore, StateStore } from '../../src/server/peer/ports.ts';
+import type { Disk } from '../../src/server/storage/disk.ts';
+import { openSegmentLog } from '../../src/server/storage/segment-log.ts';
+import type { LevelAt } from '../../src/server/storage/state-database.ts';
+import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { clock, peerId } from '../storage/log-fixtures.ts';
 import type { Parts } from './play.ts';
 

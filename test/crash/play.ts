@@ -10,8 +10,8 @@ import {
   type Snapshot,
 } from '../../raft/types.ts';
 import { assert, present, unreachable } from '../../src/lib/assert.ts';
-import type { LoadedState, LogStore, StateStore } from '../../src/peer/ports.ts';
-import type { SnapshotStore } from '../../src/peer/snapshot-ports.ts';
+import type { LoadedState, LogStore, StateStore } from '../../src/server/peer/ports.ts';
+import type { SnapshotStore } from '../../src/server/peer/snapshots/ports.ts';
 import { plain } from '../storage/log-fixtures.ts';
 import { termRunsOf } from '../storage/memory-log-store.ts';
 import { changesBetween, type DiskModel, type Rows, stateAt, type Step } from './model.ts';

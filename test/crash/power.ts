@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { makeImage, mountImage } from '../e2e/mounts.ts';
 import { until } from '../e2e/until.ts';
 import { judge } from './judge.ts';

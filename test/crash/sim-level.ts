@@ -8,9 +8,9 @@
 
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { byCodeUnits } from '../../src/state/row.ts';
-import { type Disk, type DiskFile, readWhole } from '../../src/storage/disk.ts';
-import type { Level, LevelAt, LevelBatch, LevelIterator } from '../../src/storage/state-database.ts';
+import { byCodeUnits } from '../../src/server/state/row.ts';
+import { type Disk, type DiskFile, readWhole } from '../../src/server/storage/disk.ts';
+import type { Level, LevelAt, LevelBatch, LevelIterator } from '../../src/server/storage/state-database.ts';
 
 type View = ReturnType<Level['snapshot']>;
 type Change = readonly [key: string, value: Buffer | undefined];

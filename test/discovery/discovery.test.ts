@@ -5,9 +5,9 @@ import {
   type AnnouncedPeer,
   encodeAnnouncement,
   parseAnnouncement,
-} from '../../src/discovery/announcement.ts';
-import { Discovery } from '../../src/discovery/discovery.ts';
-import type { ChannelEvents, OpenChannel } from '../../src/discovery/multicast.ts';
+} from '../../src/platform/discovery/announcement.ts';
+import { Discovery } from '../../src/platform/discovery/discovery.ts';
+import type { ChannelEvents, OpenChannel } from '../../src/platform/discovery/multicast.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 

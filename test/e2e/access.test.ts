@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import type { SecurityAnswer } from '../../src/protocol/machines.ts';
+import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';

@@ -1,7 +1,7 @@
 // Agents that die, with and without what they run.
 
 import { afterEach, expect, test } from 'vitest';
-import type { Assignment } from '../../src/protocol/objects.ts';
+import type { Assignment } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { killHard } from './leftovers.ts';

@@ -1,7 +1,7 @@
 // `orion cluster add|promote|remove` against real peers: what they print, their JSON, their exit codes, a failure of each.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { MembersAnswer } from '../../src/protocol/api.ts';
+import type { MembersAnswer } from '../../src/protocol/api/api.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
 

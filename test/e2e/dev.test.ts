@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readDevState, type DevState } from '../../src/cli/dev/dev-state.ts';
 import { isAlive as lives } from '../../src/cli/dev/process-identity.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
+import type { Assignment } from '../../src/model/objects.ts';
 import { killHard, pidsWritingBelow } from './leftovers.ts';
 import { mainFile } from './program.ts';
 import { echoScript } from './services.ts';

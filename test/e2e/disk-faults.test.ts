@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
+import type { Setting } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { canMountTmpfs, fillUp, mountTmpfs } from './mounts.ts';

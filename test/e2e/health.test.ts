@@ -3,7 +3,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Assignment, Event, Service } from '../../src/protocol/objects.ts';
+import type { Assignment, Event, Service } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 

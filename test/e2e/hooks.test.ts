@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Event } from '../../src/protocol/objects.ts';
+import type { Event } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { Shell } from './shell.ts';
 

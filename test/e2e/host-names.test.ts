@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Node } from '../../src/protocol/objects.ts';
+import type { Node } from '../../src/model/objects.ts';
 import { canOwnHosts, ownHostNames } from './host-names.ts';
 import { request } from './http.ts';
 import { freePorts } from './ports.ts';

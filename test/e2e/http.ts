@@ -2,7 +2,7 @@
 
 import type { Security } from '../../src/lib/endpoint.ts';
 import { textOf } from '../../src/lib/http.ts';
-import { nodeHttp } from '../../src/lib/node-http.ts';
+import { nodeHttp } from '../../src/platform/net/node-http.ts';
 
 /** Long enough for any answer that the API owes within 2 s; a hung peer fails the request instead of the test run. */
 const defaultTimeoutMs = 5_000;

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { Node } from '../../src/protocol/objects.ts';
+import type { Node } from '../../src/model/objects.ts';
 import { jobsText } from '../protocol/job-manifests.ts';
 import { Cluster } from './cluster.ts';
 import { SyncCounter, writtenBytes } from './disk-use.ts';

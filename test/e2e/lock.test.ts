@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
+import type { Assignment } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { buildOf, isInHistory, releasedCommit } from '../released/build.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';

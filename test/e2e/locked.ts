@@ -5,17 +5,17 @@
 import { createPublicKey } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { present } from '../../src/lib/assert.ts';
-import { recipientOf } from '../../src/protocol/security.ts';
-import { tokenOfBox } from '../../src/security/box-token.ts';
-import { issueHere } from '../../src/security/certificate.ts';
-import { certify, newMachineKeys, recordOf, type Signer, signerOf } from '../../src/security/certify.ts';
-import { newSecret, sealAuthorityKey, sealSecret } from '../../src/security/cluster-secret.ts';
-import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
-import { writeFirstCommand } from '../../src/security/first-command.ts';
-import { type Identity, newDomain } from '../../src/security/identity.ts';
-import { newAuthority } from '../../src/security/issuing.ts';
-import { keyHashOf } from '../../src/security/public-key.ts';
-import { newRecoveryKey } from '../../src/security/recovery-key.ts';
+import { recipientOf } from '../../src/model/security/security.ts';
+import { tokenOfBox } from '../../src/platform/pki/machine-token.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { certify, newMachineKeys, recordOf, type Signer, signerOf } from '../../src/platform/pki/certify.ts';
+import { newSecret, sealAuthorityKey, sealSecret } from '../../src/platform/pki/cluster-secret.ts';
+import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
+import { writeFirstCommand } from '../../src/platform/pki/first-command.ts';
+import { type Identity, newDomain } from '../../src/platform/pki/identity.ts';
+import { newAuthority } from '../../src/platform/pki/issuing.ts';
+import { keyHashOf } from '../../src/platform/pki/public-key.ts';
+import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 
 export interface LockedCluster {

@@ -1,7 +1,7 @@
 // The main job: a cluster, a service, and a leader that dies. Real processes, real files, real sockets.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Assignment, Setting } from '../../src/protocol/objects.ts';
+import type { Assignment, Setting } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { echoScript, Watcher } from './services.ts';

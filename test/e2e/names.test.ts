@@ -3,9 +3,9 @@
 import { Resolver } from 'node:dns/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import { addressOfService } from '../../src/protocol/service-address.ts';
-import { type ProviderServer, startProvider } from '../records/provider-server.ts';
-import { webhook } from '../records/webhook-server.ts';
+import { addressOfService } from '../../src/model/network/service-address.ts';
+import { type ProviderServer, startProvider } from '../dns-records/provider-server.ts';
+import { webhook } from '../dns-records/webhook-server.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { freePorts } from './ports.ts';

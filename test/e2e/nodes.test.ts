@@ -3,7 +3,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assignment, Node } from '../../src/protocol/objects.ts';
+import type { Assignment, Node } from '../../src/model/objects.ts';
 import { orion } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';

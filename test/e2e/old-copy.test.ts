@@ -5,7 +5,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
-import type { Problem } from '../../src/protocol/api.ts';
+import type { Problem } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { type Answer, request } from './http.ts';
 import { configFileOf, configOf, type Peer } from './peer.ts';

@@ -4,8 +4,8 @@
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import type { Notice } from '../../src/plugins/notify/channel.ts';
-import type { Event, Node, Run } from '../../src/protocol/objects.ts';
+import type { Notice } from '../../src/features/plugins/notify/channel.ts';
+import type { Event, Node, Run } from '../../src/model/objects.ts';
 import { orion } from '../cli/terminal.ts';
 import { startWebhook } from '../plugins/receivers.ts';
 import type { Cluster } from './cluster.ts';

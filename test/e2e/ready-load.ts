@@ -4,8 +4,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import { isReady } from '../../src/protocol/replica.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import { request } from './http.ts';
 
 /** Bounds only a hang, in milliseconds. */

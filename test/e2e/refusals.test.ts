@@ -6,11 +6,11 @@ import { lookup } from 'node:dns';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
-import { nodeHttp } from '../../src/lib/node-http.ts';
-import { openWebSocket } from '../../src/lib/sockets.ts';
-import { clusterKeysOf } from '../../src/security/cluster-keys.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
-import { AccessTokens } from '../../src/security/tokens.ts';
+import { nodeHttp } from '../../src/platform/net/node-http.ts';
+import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { testCluster } from '../security/test-cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
+import type { Setting } from '../../src/model/objects.ts';
 import { RegisterLoad } from './register-load.ts';
 import { until } from './until.ts';
 

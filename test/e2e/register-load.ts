@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../src/lib/assert.ts';
 import type { Prng } from '../../src/lib/prng.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
+import type { Setting } from '../../src/model/objects.ts';
 import { request, wasNotSent } from './http.ts';
 
 /** Keys that one client writes in turn: the state stays small however long it runs. */

@@ -1,8 +1,8 @@
 // `orion rehearse` and its pause, in a locked cluster of real processes.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { trackEffects } from '../../src/cli/rehearsal/effects.ts';
-import { dispensableLeader, type FaultReport } from '../../src/cli/rehearsal/rehearsal.ts';
+import { trackEffects } from '../../src/cli/commands/cluster/rehearsal/effects.ts';
+import { dispensableLeader, type FaultReport } from '../../src/cli/commands/cluster/rehearsal/rehearsal.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { orion } from '../cli/terminal.ts';
 import type { Cluster } from './cluster.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import type { RevisionView } from '../../src/protocol/api.ts';
+import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { ReadyLoad } from './ready-load.ts';
 import { versionScript } from './services.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
+import type { Setting } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { RegisterLoad } from './register-load.ts';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Assignment, Event } from '../../src/protocol/objects.ts';
+import type { Assignment, Event } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { freePorts } from './ports.ts';

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import { nodeHttp } from '../../src/lib/node-http.ts';
+import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { projectRoot } from './program.ts';

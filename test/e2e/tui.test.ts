@@ -4,7 +4,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import type { Service } from '../../src/protocol/objects.ts';
+import type { Service } from '../../src/model/objects.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { mainFile } from './program.ts';

@@ -9,8 +9,8 @@ import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { findProxies } from '../../src/lib/proxy-processes.ts';
-import { watchdogVariable } from '../../src/lib/watchdog.ts';
+import { findProxies } from '../../src/platform/process/proxy-processes.ts';
+import { watchdogVariable } from '../../src/platform/process/watchdog.ts';
 import { isPidAlive } from '../agent/rig.ts';
 import { builtFile } from '../lib/built.ts';
 import { Cluster } from './cluster.ts';
@@ -22,7 +22,7 @@ const env = { [watchdogVariable]: '2' };
 
 /** Runs `startup` and then `main` under a watchdog. It exits when its input ends. */
 function watched({ startup = '', main = '' }) {
-  const source = `import { withWatchdog } from '${pathToFileURL(builtFile('src/lib/watchdog.ts')).href}';
+  const source = `import { withWatchdog } from '${pathToFileURL(builtFile('src/platform/process/watchdog.ts')).href}';
     await withWatchdog('test', async () => { console.log('begun'); ${startup} });
     process.stdin.resume(); ${main}`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', source], {

@@ -1,7 +1,7 @@
 // Replicas as the machine sees them: processes that bear the mark of an assignment, whatever agents and peers say of them.
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { agentVariable, assignmentVariable } from '../../agent/process-table.ts';
+import { agentVariable, assignmentVariable } from '../../agent/runtimes/process/process-table.ts';
 
 export interface Copy {
   readonly pid: number;

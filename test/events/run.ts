@@ -9,7 +9,7 @@ import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { sourceLimits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Node, Service } from '../../src/protocol/objects.ts';
+import type { Node, Service } from '../../src/model/objects.ts';
 import type { TestEngine } from '../agent/containers/engine.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';

@@ -1,7 +1,7 @@
 // Bytes for raw sockets: HTTP that is broken somewhere, and frames of WebSockets that nobody should send.
 
 import * as fc from 'fast-check';
-import type { OpenApiDocument } from '../../src/api/openapi.ts';
+import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 
 /** Paths that take a WebSocket. */
 const upgrades = ['/ws', '/api/watch'];

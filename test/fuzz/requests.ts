@@ -1,7 +1,7 @@
 // Requests of every operation of the API, sound and unsound, made from its document.
 
 import * as fc from 'fast-check';
-import type { OpenApiDocument, Operation } from '../../src/api/openapi.ts';
+import type { OpenApiDocument, Operation } from '../../src/server/api/spec/openapi.ts';
 import type { WireRequest } from '../contract/wire.ts';
 import { soundValue, spoiledText } from './values.ts';
 

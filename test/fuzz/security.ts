@@ -8,25 +8,25 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ErrorCode, isOrionError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { agentUpSchema } from '../../src/protocol/agent.ts';
-import { parseTolerant } from '../../src/protocol/capabilities.ts';
+import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
+import { parseTolerant } from '../../src/model/capabilities.ts';
 import {
   joinBodySchema,
   lockBodySchema,
   newMachineSchema,
   offerBodySchema,
   renewBodySchema,
-} from '../../src/protocol/machines.ts';
-import { parseFields } from '../../src/protocol/parse-fields.ts';
-import { newMachineKeys } from '../../src/security/certify.ts';
-import { clusterKeysOf } from '../../src/security/cluster-keys.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
-import { encodeInvitation, newInvitation, parseInvitation } from '../../src/security/invitation.ts';
-import { provedKey, provedMachine } from '../../src/security/proved-machine.ts';
-import { keyHashOf, parsePublicKey } from '../../src/security/public-key.ts';
-import { newRecoveryKey, parseRecoveryKey } from '../../src/security/recovery-key.ts';
-import { newBoxKeys, seal, sealTo, unseal, unsealFrom } from '../../src/security/sealing.ts';
-import { AccessTokens } from '../../src/security/tokens.ts';
+} from '../../src/protocol/api/machines.ts';
+import { parseFields } from '../../src/model/documents/parse-fields.ts';
+import { newMachineKeys } from '../../src/platform/pki/certify.ts';
+import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { encodeInvitation, newInvitation, parseInvitation } from '../../src/platform/pki/invitation.ts';
+import { provedKey, provedMachine } from '../../src/platform/pki/proved-machine.ts';
+import { keyHashOf, parsePublicKey } from '../../src/platform/pki/public-key.ts';
+import { newRecoveryKey, parseRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
+import { newBoxKeys, seal, sealTo, unseal, unsealFrom } from '../../src/platform/pki/sealing.ts';
+import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { testCluster } from '../security/test-cluster.ts';
 
 interface Parser {

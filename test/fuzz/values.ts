@@ -1,7 +1,7 @@
 // Values made from JSON Schemas: sound ones, and sound ones in which something is wrong.
 
 import * as fc from 'fast-check';
-import type { JsonSchema } from '../../src/protocol/json-schemas.ts';
+import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
 
 type Schemas = Readonly<Record<string, JsonSchema>>;
 

@@ -6,10 +6,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { authorityIn } from '../../src/cli/credentials.ts';
-import type { SecurityAnswer } from '../../src/protocol/machines.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
+import { authorityIn } from '../../src/cli/connection/credentials.ts';
+import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
+import type { Setting } from '../../src/model/objects.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { WriteLoad } from '../e2e/load.ts';
 import type { Peer } from '../e2e/peer.ts';

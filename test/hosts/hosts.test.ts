@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Node } from '../../src/protocol/objects.ts';
+import type { Node } from '../../src/model/objects.ts';
 import { request } from '../e2e/http.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { echoScript } from '../e2e/services.ts';

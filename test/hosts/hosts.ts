@@ -13,7 +13,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { bootId, identify, isAlive } from '../../agent/process-table.ts';
+import { bootId, identify, isAlive } from '../../agent/runtimes/process/process-table.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import { until } from '../e2e/until.ts';

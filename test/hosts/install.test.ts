@@ -3,7 +3,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { ClusterView } from '../../src/protocol/api.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import { echoScript } from '../e2e/services.ts';
 import { until } from '../e2e/until.ts';

@@ -1,6 +1,6 @@
 // Boxes of a cluster that get other addresses, as DHCP gives them.
 
-import type { Node } from '../../src/protocol/objects.ts';
+import type { Node } from '../../src/model/objects.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import type { Box } from './box.ts';
 import type { Hosts } from './hosts.ts';

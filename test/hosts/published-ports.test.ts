@@ -1,7 +1,7 @@
 // Every box answers for a service whose only replica listens on the loopback of one of them.
 
 import { afterEach, expect, test } from 'vitest';
-import type { Node } from '../../src/protocol/objects.ts';
+import type { Node } from '../../src/model/objects.ts';
 import { request } from '../e2e/http.ts';
 import { echoScript } from '../e2e/services.ts';
 import { startCluster } from './cluster.ts';

@@ -1,7 +1,7 @@
 // Replicas of a service on boxes, as other boxes see them, and as the machine does.
 
 import { readFileSync } from 'node:fs';
-import type { Assignment } from '../../src/protocol/objects.ts';
+import type { Assignment } from '../../src/model/objects.ts';
 import { request } from '../e2e/http.ts';
 import type { Box } from './box.ts';
 import type { Hosts } from './hosts.ts';

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { identify, isAlive } from '../../agent/process-table.ts';
+import { identify, isAlive } from '../../agent/runtimes/process/process-table.ts';
 
 const units = '/etc/systemd/system';
 const enabled = join(units, 'multi-user.target.wants');

@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import { issueHere } from '../../src/security/certificate.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
-import { type Authority, newAuthority } from '../../src/security/issuing.ts';
-import { newKeyPair } from '../../src/security/key-pairs.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { type Authority, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { projectRoot } from '../e2e/program.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { importFile } from '../../src/importing/importing.ts';
-import { addressOfService } from '../../src/protocol/service-address.ts';
+import { importFile } from '../../src/cli/project/import/importing.ts';
+import { addressOfService } from '../../src/model/network/service-address.ts';
 import { folderWith, servicesIn } from './folder.ts';
 
 const imported = async (

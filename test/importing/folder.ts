@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { variablesOfFile } from '../../src/importing/variables.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
-import type { ManifestService } from '../../src/protocol/command.ts';
+import { variablesOfFile } from '../../src/cli/project/import/variables.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import type { ManifestService } from '../../src/model/command.ts';
 
 /** Absolute; it goes with the test. */
 export function folderWith(files: Readonly<Record<string, string>>, name = 'shop'): string {

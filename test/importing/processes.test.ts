@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { importFile } from '../../src/importing/importing.ts';
+import { importFile } from '../../src/cli/project/import/importing.ts';
 import { folderWith, servicesIn } from './folder.ts';
 
 async function imported(

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { loadCluster } from '../../src/config/cluster.ts';
+import { loadCluster } from '../../src/platform/config/cluster.ts';
 import {
   beginBox,
   type Box,
@@ -14,11 +14,11 @@ import {
   isUnfinished,
   readBox,
   writeBox,
-} from '../../src/install/box.ts';
-import { ownName, ownPlace } from '../../src/install/own-name.ts';
-import type { Runner } from '../../src/install/runner.ts';
-import { foundBox } from '../../src/install/set-up.ts';
-import { issueHere } from '../../src/security/certificate.ts';
+} from '../../src/cli/install/machine.ts';
+import { ownName, ownPlace } from '../../src/cli/install/own-name.ts';
+import type { Runner } from '../../src/cli/install/runner.ts';
+import { foundBox } from '../../src/cli/install/set-up.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 const box: Box = {

@@ -2,7 +2,7 @@
 
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { System } from '../../src/install/system.ts';
+import type { System } from '../../src/cli/install/system.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 export async function fakeSystem(run: System['run'] = () => ''): Promise<System> {

@@ -3,12 +3,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Box } from '../../src/install/box.ts';
-import type { Finding } from '../../src/install/finding.ts';
-import { examineInstallation, type Installation } from '../../src/install/installed-checks.ts';
-import { daemonsOf } from '../../src/install/units.ts';
-import { buildOf, stampFile } from '../../src/lib/build.ts';
-import { version } from '../../src/protocol/version.ts';
+import type { Box } from '../../src/cli/install/machine.ts';
+import type { Finding } from '../../src/cli/install/finding.ts';
+import { examineInstallation, type Installation } from '../../src/cli/install/installed-checks.ts';
+import { daemonsOf } from '../../src/cli/install/units.ts';
+import { buildOf, stampFile } from '../../src/platform/build.ts';
+import { version } from '../../src/model/version.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
 const box: Box = { role: 'founder', name: 'pi-1', cluster: 'home', peers: [] };

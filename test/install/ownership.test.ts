@@ -9,7 +9,7 @@ import {
   reclaimConfig,
   reclaimDirectory,
   reclaimVariables,
-} from '../../src/install/ownership.ts';
+} from '../../src/cli/install/ownership.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { put } from './fake-system.ts';
 

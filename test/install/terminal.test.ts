@@ -3,7 +3,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { Terminal } from '../../src/install/terminal.ts';
+import { Terminal } from '../../src/cli/install/terminal.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 

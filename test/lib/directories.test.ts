@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { makeDirectories } from '../../src/lib/directories.ts';
+import { makeDirectories } from '../../src/platform/fs/directories.ts';
 
 let folder: string;
 beforeEach(() => {

@@ -3,7 +3,7 @@ import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { listenAlone, soleSocketOf } from '../../src/lib/sole-socket.ts';
+import { listenAlone, soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 
 let directory: string;
 let path: string;

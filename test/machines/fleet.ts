@@ -5,9 +5,9 @@
 //   pi-3   like pi-2, with its data on another disk
 
 import assert from 'node:assert/strict';
-import type { Finding } from '../../src/install/finding.ts';
-import type { ClusterView } from '../../src/protocol/api.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
+import type { Finding } from '../../src/cli/install/finding.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
+import type { Assignment } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
 import { control, Machine } from './machine.ts';
 import { databasePort } from './writer.ts';

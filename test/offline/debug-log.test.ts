@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { asIndex, asTerm, type Entry } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
-import { debugLog } from '../../src/offline/debug-log.ts';
-import type { LogItem } from '../../src/storage/inspect.ts';
-import { createCommandCodec } from '../../src/storage/codec.ts';
-import { openStorage } from '../../src/storage/open.ts';
+import { debugLog } from '../../src/server/offline/debug-log.ts';
+import type { LogItem } from '../../src/server/storage/inspect.ts';
+import { createCommandCodec } from '../../src/server/storage/codec.ts';
+import { openStorage } from '../../src/server/storage/open.ts';
 import { type Outcome, orion } from '../cli/terminal.ts';
 import {
   commands,

@@ -14,11 +14,11 @@ import {
   type Member,
 } from '../../raft/types.ts';
 import { hash128 } from '../../src/lib/hash.ts';
-import type { Origin } from '../../src/protocol/command.ts';
+import type { Origin } from '../../src/model/command.ts';
 import { type BackupHeader, writeBackup } from '../../src/protocol/backup.ts';
-import { chunksOf } from '../../src/peer/snapshot-ports.ts';
-import type { Row } from '../../src/state/row.ts';
-import { openStorage, type Storage } from '../../src/storage/open.ts';
+import { chunksOf } from '../../src/server/peer/snapshots/ports.ts';
+import type { Row } from '../../src/server/state/row.ts';
+import { openStorage, type Storage } from '../../src/server/storage/open.ts';
 
 export const startMs = 1_700_000_000_000;
 

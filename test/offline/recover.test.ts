@@ -2,9 +2,9 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { asPeerId } from '../../raft/types.ts';
-import { windowBegins } from '../../src/state/window.ts';
-import { recover } from '../../src/offline/recover.ts';
-import { openStorage } from '../../src/storage/open.ts';
+import { windowBegins } from '../../src/server/state/window.ts';
+import { recover } from '../../src/server/offline/recover.ts';
+import { openStorage } from '../../src/server/storage/open.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { look, makeDirectory, others, startMs, writeConfig } from './fixtures.ts';
 

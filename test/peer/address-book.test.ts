@@ -1,8 +1,8 @@
 // Where members are reached: what they say themselves, and what the configuration says.
 
 import { expect, test } from 'vitest';
-import { AddressBook } from '../../src/peer/address-book.ts';
-import type { HeardPlace } from '../../src/peer/saved-places.ts';
+import { AddressBook } from '../../src/server/peer/membership/address-book.ts';
+import type { HeardPlace } from '../../src/server/peer/membership/saved-places.ts';
 import { member } from '../raft/node.ts';
 import { noPlaces } from './no-places.ts';
 

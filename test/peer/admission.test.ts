@@ -3,9 +3,14 @@
 import { expect, test, vi } from 'vitest';
 import { makeGenesis } from '../../raft/genesis.ts';
 import { asClusterId, asIndex, asPeerId, asStoreId, type Member, type StoreId } from '../../raft/types.ts';
-import { type AdmissionFacts, isWelcome, refusalOf, supersededReason } from '../../src/peer/admission.ts';
-import { diskRollbackReason, reportsDiskRollback } from '../../src/peer/disk-rollback.ts';
-import type { PeerIdentity } from '../../src/peer/ports.ts';
+import {
+  type AdmissionFacts,
+  isWelcome,
+  refusalOf,
+  supersededReason,
+} from '../../src/server/peer/membership/admission.ts';
+import { diskRollbackReason, reportsDiskRollback } from '../../src/server/peer/membership/disk-rollback.ts';
+import type { PeerIdentity } from '../../src/server/peer/ports.ts';
 import { allUp, once, portsFor, storeOf, TestPeer } from '../transport/rig.ts';
 
 const member = (name: string): Member => ({

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { asPeerId, asStoreId, type StoreId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { Alarms } from '../../src/peer/alarms.ts';
-import type { Alarm, PeerMessage } from '../../src/peer/ports.ts';
+import { Alarms } from '../../src/server/peer/alarms.ts';
+import type { Alarm, PeerMessage } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const [a, b] = [asPeerId('a'), asPeerId('b')];

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { asIndex, type Snapshot } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { chunksOf } from '../../src/peer/snapshot-ports.ts';
-import { rowKey } from '../../src/state/row.ts';
+import { chunksOf } from '../../src/server/peer/snapshots/ports.ts';
+import { rowKey } from '../../src/server/state/row.ts';
 import { settingRow } from '../api/fake-rows.ts';
 import { MemoryStateStore } from '../storage/memory-state-store.ts';
 import { setUp, snapshot, turn } from './applier-rig.ts';

@@ -1,11 +1,11 @@
 // An applier over a store whose flushes end when a test says so.
 
 import { asIndex, asTerm, type Entry, type Snapshot } from '../../raft/types.ts';
-import { Applier } from '../../src/peer/applier.ts';
-import type { StateFlush } from '../../src/peer/ports.ts';
-import { State } from '../../src/state/state.ts';
-import { emptyStateHash } from '../../src/state/state-hash.ts';
-import { createCommandCodec } from '../../src/storage/codec.ts';
+import { Applier } from '../../src/server/peer/applier.ts';
+import type { StateFlush } from '../../src/server/peer/ports.ts';
+import { State } from '../../src/server/state/state.ts';
+import { emptyStateHash } from '../../src/server/state/state-hash.ts';
+import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { emptyStateImage, MemoryStateStore } from '../storage/memory-state-store.ts';
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { asIndex, asPeerId, asStoreId, asTerm } from '../../raft/types.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { encodeNote } from '../../src/peer/member-note.ts';
+import { encodeNote } from '../../src/server/peer/membership/member-note.ts';
 import { codec, setUp, turn } from './applier-rig.ts';
 
 test('one flush is in flight, also while the applier stops: its end is the end of the last one', async () => {

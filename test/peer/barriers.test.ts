@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { asIndex, type RequestId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { type BarrierOutcome, Barriers } from '../../src/peer/barriers.ts';
+import { type BarrierOutcome, Barriers } from '../../src/server/peer/barriers.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 function setUp(): {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { certificateAlarms } from '../../src/peer/certificate-alarms.ts';
-import type { CredentialRow, SecurityRow } from '../../src/protocol/security.ts';
-import type { Certificate } from '../../src/protocol/objects.ts';
-import { SecurityRecords } from '../../src/state/security-records.ts';
+import { certificateAlarms } from '../../src/server/peer/certificate-alarms.ts';
+import type { CredentialRow, SecurityRow } from '../../src/model/security/security.ts';
+import type { Certificate } from '../../src/model/objects.ts';
+import { SecurityRecords } from '../../src/server/state/security-records.ts';
 
 const cluster: SecurityRow = {
   kind: 'Security',

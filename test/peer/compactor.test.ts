@@ -3,7 +3,12 @@
 import { expect, test } from 'vitest';
 import { asIndex, asStoreId, type LogIndex } from '../../raft/types.ts';
 import type { MemberProgress, RaftStatus } from '../../raft/status.ts';
-import { type CompactionBounds, Compactor, cutUpTo, type LogFacts } from '../../src/peer/compactor.ts';
+import {
+  type CompactionBounds,
+  Compactor,
+  cutUpTo,
+  type LogFacts,
+} from '../../src/server/peer/snapshots/compactor.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const bounds: CompactionBounds = {

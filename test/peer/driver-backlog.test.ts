@@ -6,8 +6,8 @@ import { makeGenesis } from '../../raft/genesis.ts';
 import { Raft } from '../../raft/raft.ts';
 import { asIndex, asPeerId, asStoreId, asTerm, type Entry, noBase } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { Driver } from '../../src/peer/driver.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import { Driver } from '../../src/server/peer/driver.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 /** Counts what is applied in one turn of the loop, and lets time pass with it. */

@@ -7,8 +7,8 @@ import { Raft } from '../../raft/raft.ts';
 import { asIndex, asPeerId, asStoreId, asTerm, noBase, type Entry } from '../../raft/types.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { Driver } from '../../src/peer/driver.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import { Driver } from '../../src/server/peer/driver.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 /** A peer alone, which elects itself as soon as its disk writes; its disk ends a write when told to. */

@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest';
 import { asIndex, asRequestId, asStoreId, asTerm, type RequestId } from '../../raft/types.ts';
-import { answerForward, forwardWrite } from '../../src/peer/forwarding.ts';
-import { PeerRequests } from '../../src/peer/peer-requests.ts';
-import type { ForwardAnswer, PeerMessage } from '../../src/peer/ports.ts';
-import { Proposals, type Settlement } from '../../src/peer/proposals.ts';
-import { createCommandCodec } from '../../src/storage/codec.ts';
+import { answerForward, forwardWrite } from '../../src/server/peer/forwarding.ts';
+import { PeerRequests } from '../../src/server/peer/peer-requests.ts';
+import type { ForwardAnswer, PeerMessage } from '../../src/server/peer/ports.ts';
+import { Proposals, type Settlement } from '../../src/server/peer/proposals.ts';
+import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const leader = asStoreId('leader');

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { asIndex } from '../../raft/types.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import { KeptSnapshot } from '../../src/peer/kept-snapshot.ts';
-import type { SnapshotSource } from '../../src/peer/snapshot-ports.ts';
+import { KeptSnapshot } from '../../src/server/peer/snapshots/kept-snapshot.ts';
+import type { SnapshotSource } from '../../src/server/peer/snapshots/ports.ts';
 
 test('a state that cannot be read any more is closed, and whoever asks next gets another', async () => {
   const events: string[] = [];

@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { Core } from '../../src/peer/core.ts';
-import { LeaderCalls } from '../../src/peer/leader-calls.ts';
-import { LeadershipTracker } from '../../src/peer/leadership-tracker.ts';
-import { parsePeerMessage } from '../../src/transport/wire.ts';
+import type { Core } from '../../src/server/peer/core.ts';
+import { LeaderCalls } from '../../src/server/peer/leader-calls.ts';
+import { LeadershipTracker } from '../../src/server/peer/leadership-tracker.ts';
+import { parsePeerMessage } from '../../src/server/transport/wire.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 test('however much there is to say of a failure, it fits a message: one that does not would end the link', async () => {

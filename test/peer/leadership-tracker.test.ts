@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { RaftStatus } from '../../raft/status.ts';
 import { asTerm } from '../../raft/types.ts';
-import { LeadershipTracker } from '../../src/peer/leadership-tracker.ts';
+import { LeadershipTracker } from '../../src/server/peer/leadership-tracker.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const told = (term: number, controlUntilMs: number | undefined): RaftStatus =>

@@ -2,12 +2,12 @@
 
 import { raftDefaults } from '../../raft/config.ts';
 import { asPeerId } from '../../raft/types.ts';
-import { compactionDefaults } from '../../src/peer/compactor.ts';
-import { Peer } from '../../src/peer/peer.ts';
-import type { PeerOptions } from '../../src/peer/peer-options.ts';
-import type { Transport } from '../../src/peer/ports.ts';
-import { supportedLevel } from '../../src/protocol/level.ts';
-import { createCommandCodec } from '../../src/storage/codec.ts';
+import { compactionDefaults } from '../../src/server/peer/snapshots/compactor.ts';
+import { Peer } from '../../src/server/peer/peer.ts';
+import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
+import type { Transport } from '../../src/server/peer/ports.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { MemoryStateStore } from '../storage/memory-state-store.ts';
 import { MemorySeenRuns } from './memory-seen-runs.ts';
 import { noPlaces } from './no-places.ts';

@@ -15,10 +15,13 @@ import {
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { AddressBook } from '../../src/peer/address-book.ts';
-import { type ChangeSettlement, PendingMemberChanges } from '../../src/peer/pending-member-changes.ts';
-import type { PeerAddress } from '../../src/peer/ports.ts';
-import { Roster } from '../../src/peer/roster.ts';
+import { AddressBook } from '../../src/server/peer/membership/address-book.ts';
+import {
+  type ChangeSettlement,
+  PendingMemberChanges,
+} from '../../src/server/peer/membership/pending-member-changes.ts';
+import type { PeerAddress } from '../../src/server/peer/ports.ts';
+import { Roster } from '../../src/server/peer/membership/roster.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { noPlaces } from './no-places.ts';
 

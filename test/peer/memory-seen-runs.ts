@@ -1,7 +1,7 @@
 // Seen runs in memory, for tests of the parts that use them. A simulated disk that keeps the object makes it survive a restart.
 
 import type { StoreId } from '../../raft/types.ts';
-import type { SeenRun, SeenRuns } from '../../src/peer/seen-runs.ts';
+import type { SeenRun, SeenRuns } from '../../src/server/peer/membership/seen-runs.ts';
 
 export class MemorySeenRuns implements SeenRuns {
   readonly #last = new Map<StoreId, SeenRun>();

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { MismatchFlagWriter } from '../../src/peer/mismatch-flag-writer.ts';
+import { MismatchFlagWriter } from '../../src/server/peer/mismatch-flag-writer.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

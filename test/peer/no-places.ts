@@ -1,5 +1,5 @@
 // An address book that does not outlive its peer.
 
-import type { SavedPlaces } from '../../src/peer/saved-places.ts';
+import type { SavedPlaces } from '../../src/server/peer/membership/saved-places.ts';
 
 export const noPlaces: SavedPlaces = { places: [], save: () => undefined };

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
-import { type PeerRequestOutcome, PeerRequests } from '../../src/peer/peer-requests.ts';
-import type { CallAnswer, PeerMessage } from '../../src/peer/ports.ts';
+import { type PeerRequestOutcome, PeerRequests } from '../../src/server/peer/peer-requests.ts';
+import type { CallAnswer, PeerMessage } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const leader = asStoreId('leader');

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { asIndex, asTerm, type Entry, type RequestId, type Snapshot } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { CommandResult } from '../../src/protocol/command.ts';
-import { Proposals, type Settlement } from '../../src/peer/proposals.ts';
+import type { CommandResult } from '../../src/model/command.ts';
+import { Proposals, type Settlement } from '../../src/server/peer/proposals.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const done: CommandResult = { kind: 'done' };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RateLimiter } from '../../src/peer/rate-limiter.ts';
+import { RateLimiter } from '../../src/server/peer/rate-limiter.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 test('portions that are taken together are sent one after the other, at the rate; after a pause one is sent at once', () => {

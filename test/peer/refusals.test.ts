@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { PeerView } from '../../src/peer/control-plane.ts';
-import type { Lifecycle } from '../../src/peer/lifecycle.ts';
+import type { PeerView } from '../../src/server/peer/control-plane.ts';
+import type { Lifecycle } from '../../src/server/peer/lifecycle.ts';
 import {
   assertLevel,
   assertServing,
@@ -11,7 +11,7 @@ import {
   noLeader,
   notReady,
   tooBusy,
-} from '../../src/peer/refusals.ts';
+} from '../../src/server/peer/refusals.ts';
 
 const memberOf = (peerId: string): object => ({ peerId, storeId: `store-${peerId}` });
 const [a, b, c] = ['a', 'b', 'c'].map(memberOf);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { asStoreId, asTerm } from '../../raft/types.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { SnapshotSink } from '../../src/peer/snapshot-ports.ts';
+import type { SnapshotSink } from '../../src/server/peer/snapshots/ports.ts';
 import { fill, type Follower, leader, SnapshotRig, term, turns } from './snapshot-rig.ts';
 
 async function rigWith(index = 9): Promise<SnapshotRig> {

@@ -12,10 +12,13 @@ import {
 } from '../../raft/types.ts';
 import type { RaftStatus } from '../../raft/status.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { StateStore } from '../../src/peer/ports.ts';
-import type { SnapshotReceiverMessage, SnapshotSenderMessage } from '../../src/peer/snapshot-ports.ts';
-import { SnapshotReceiver } from '../../src/peer/snapshot-receiver.ts';
-import { SnapshotSender } from '../../src/peer/snapshot-sender.ts';
+import type { StateStore } from '../../src/server/peer/ports.ts';
+import type {
+  SnapshotReceiverMessage,
+  SnapshotSenderMessage,
+} from '../../src/server/peer/snapshots/ports.ts';
+import { SnapshotReceiver } from '../../src/server/peer/snapshots/receiver.ts';
+import { SnapshotSender } from '../../src/server/peer/snapshots/sender.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { emptyStateImage, type MemoryStateImage, MemoryStateStore } from '../storage/memory-state-store.ts';
 import { pointAt, setting, settingKey } from '../storage/state-store-suite.ts';

@@ -2,9 +2,9 @@
 
 import { asIndex, asPeerId, asStoreId, type Configuration, type Member } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Alarm, PeerMessage } from '../../src/peer/ports.ts';
-import { StateCheck } from '../../src/peer/state-check.ts';
-import type { Standing } from '../../src/peer/state-comparison.ts';
+import type { Alarm, PeerMessage } from '../../src/server/peer/ports.ts';
+import { StateCheck } from '../../src/server/peer/state-check.ts';
+import type { Standing } from '../../src/server/peer/state-comparison.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 export const memberOf = (name: string): Member => ({

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { MemberProgress } from '../../raft/status.ts';
 import { asIndex, type StoreId } from '../../raft/types.ts';
-import { transferTargetOf } from '../../src/peer/transfer-target.ts';
+import { transferTargetOf } from '../../src/server/peer/transfer-target.ts';
 import { memberOf } from './state-check-rig.ts';
 
 const nowMs = 10_000;

@@ -1,8 +1,8 @@
-// Orders to hand leadership over: each settles once, whatever becomes of the core's answer (T1 of src/peer/transfers.ts).
+// Orders to hand leadership over: each settles once, whatever becomes of the core's answer (T1 of src/server/peer/transfers.ts).
 
 import { expect, test } from 'vitest';
 import { asStoreId, type Input } from '../../raft/types.ts';
-import { Transfers } from '../../src/peer/transfers.ts';
+import { Transfers } from '../../src/server/peer/transfers.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const b = asStoreId('b');

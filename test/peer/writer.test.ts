@@ -4,11 +4,11 @@ import { asIndex, asStoreId, asTerm, type RequestId, type StoreId } from '../../
 import { present } from '../../src/lib/assert.ts';
 import { isOrionError, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { LeadershipTracker } from '../../src/peer/leadership-tracker.ts';
-import { PeerRequests } from '../../src/peer/peer-requests.ts';
-import type { ForwardAnswer } from '../../src/peer/ports.ts';
-import { Proposals } from '../../src/peer/proposals.ts';
-import { type Route, Writer } from '../../src/peer/writer.ts';
+import { LeadershipTracker } from '../../src/server/peer/leadership-tracker.ts';
+import { PeerRequests } from '../../src/server/peer/peer-requests.ts';
+import type { ForwardAnswer } from '../../src/server/peer/ports.ts';
+import { Proposals } from '../../src/server/peer/proposals.ts';
+import { type Route, Writer } from '../../src/server/peer/writer.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -5,7 +5,7 @@ import { createServer as createHttpServer, type IncomingHttpHeaders } from 'node
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { onTestFinished } from 'vitest';
-import { readLines } from '../../src/lib/lines.ts';
+import { readLines } from '../../src/platform/net/lines.ts';
 import type { SelfSigned } from '../proxy/http/self-signed.ts';
 
 async function listen(server: Server): Promise<number> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import { parseDocument, parseDocuments } from '../../src/protocol/document.ts';
+import { parseDocument, parseDocuments } from '../../src/model/documents/document.ts';
 
 test('where one document is asked for, a second one is refused with its line', () => {
   let thrown: unknown;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { drainMessageOf, partsOfDrain } from '../../src/protocol/node.ts';
+import { drainMessageOf, partsOfDrain } from '../../src/model/scheduling/node.ts';
 
 test('what blocks a drain stays one part, whatever it says', () => {
   const failure = 'web 0: its replacement on pi-2 failed: no such file; see its log';

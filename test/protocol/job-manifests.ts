@@ -1,7 +1,7 @@
 // Manifests with jobs, for tests.
 
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 
 /** Fields by the name of the job; without others, it runs `true`. */
 export type Jobs = Readonly<Record<string, object>>;

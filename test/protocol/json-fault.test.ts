@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonFault, repeatedKeys } from '../../src/protocol/json-fault.ts';
+import { jsonFault, repeatedKeys } from '../../src/model/documents/json-fault.ts';
 
 test.each([
   ['', 1, 1, 'a value is expected'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { levelOf } from '../../src/protocol/log-level.ts';
+import { levelOf } from '../../src/protocol/agent/log-level.ts';
 
 test.each([
   ['{"level":30,"time":1,"msg":"pino"}', 'info'],

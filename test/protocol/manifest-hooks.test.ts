@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { Manifest } from '../../src/protocol/command.ts';
-import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
-import { levelOf } from '../../src/protocol/spec-level.ts';
+import type { Manifest } from '../../src/model/command.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
 
 const manifestsOf = (hooks: string): readonly Manifest[] =>
   parseManifests(

@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
-import { objectSchemas } from '../../src/protocol/objects.ts';
-import { lastTicksBetween, ticksBetween } from '../../src/protocol/schedule.ts';
-import { levelOf } from '../../src/protocol/spec-level.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { objectSchemas } from '../../src/model/objects.ts';
+import { lastTicksBetween, ticksBetween } from '../../src/model/jobs/schedule.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
 import { applyingJobs, jobsText } from './job-manifests.ts';
 
 const parsed = (fields: object) => parseManifests(jobsText({ a: fields }), 'json');

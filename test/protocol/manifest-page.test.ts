@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { manifestRouteSchema } from '../../src/protocol/manifest-route-schema.ts';
-import { manifestServiceSchema } from '../../src/protocol/manifest-schema.ts';
+import { manifestRouteSchema } from '../../src/model/manifest/route-schema.ts';
+import { manifestServiceSchema } from '../../src/model/manifest/schema.ts';
 
 const page = readFileSync(new URL('../../docs/manifest.md', import.meta.url), 'utf8');
 

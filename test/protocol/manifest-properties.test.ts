@@ -2,10 +2,10 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Manifest } from '../../src/protocol/command.ts';
-import { compactYaml } from '../../src/protocol/compact-yaml.ts';
-import { type DocumentFormat, parseDocument } from '../../src/protocol/document.ts';
-import { parseManifests, renderManifests, requestFor } from '../../src/protocol/manifest.ts';
+import type { Manifest } from '../../src/model/command.ts';
+import { compactYaml } from '../../src/model/documents/compact-yaml.ts';
+import { type DocumentFormat, parseDocument } from '../../src/model/documents/document.ts';
+import { parseManifests, renderManifests, requestFor } from '../../src/model/manifest/manifest.ts';
 
 /** One valid service, with `fields` added or replaced. */
 const withFields = (fields: object): string =>

@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import { isOrionError, type OrionError } from '../../src/lib/errors.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Manifest } from '../../src/protocol/command.ts';
-import type { DocumentFormat } from '../../src/protocol/document.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { Manifest } from '../../src/model/command.ts';
+import type { DocumentFormat } from '../../src/model/documents/document.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 
 const header = 'apiVersion: orion/v1\nkind: Config\nmetadata: {name: home}\n';
 /** One valid service, with `fields` added. */

@@ -3,11 +3,11 @@
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { Manifest } from '../../src/protocol/command.ts';
-import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import type { Placement } from '../../src/protocol/placement-schema.ts';
-import { levelOf } from '../../src/protocol/spec-level.ts';
+import type { Manifest } from '../../src/model/command.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { Placement } from '../../src/model/scheduling/placement-schema.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
 
 const manifestsOf = (placement: string): readonly Manifest[] =>
   parseManifests(

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import {
   factsOf,
   malformedReference,
   settingIssues,
   settingsOf,
   workloadWith,
-} from '../../src/protocol/references.ts';
+} from '../../src/model/services/references.ts';
 import { spec } from '../state/lab.ts';
 
 type Settings = Readonly<Record<string, string>>;

@@ -2,12 +2,12 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { Manifest } from '../../src/protocol/command.ts';
-import { parseCapabilities } from '../../src/protocol/capabilities.ts';
-import { takenBy, unsupportedFields } from '../../src/protocol/field-capabilities.ts';
-import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
-import { levelOf } from '../../src/protocol/spec-level.ts';
+import type { Manifest } from '../../src/model/command.ts';
+import { parseCapabilities } from '../../src/model/capabilities.ts';
+import { takenBy, unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
 
 const manifestsOf = (resources: string): readonly Manifest[] =>
   parseManifests(

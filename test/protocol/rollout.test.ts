@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Assignment, Condition, Service } from '../../src/protocol/objects.ts';
-import { rolloutOf } from '../../src/protocol/rollout.ts';
+import type { Assignment, Condition, Service } from '../../src/model/objects.ts';
+import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { assignment, service } from '../cli/objects.ts';
 
 const condition = (

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseManifests, renderManifests } from '../../src/protocol/manifest.ts';
-import { workloadWith } from '../../src/protocol/references.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { workloadWith } from '../../src/model/services/references.ts';
 
 const manifest = (service: object): string =>
   JSON.stringify({

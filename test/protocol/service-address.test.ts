@@ -2,7 +2,7 @@
 
 import { isIPv4 } from 'node:net';
 import { expect, test } from 'vitest';
-import { addressOfService } from '../../src/protocol/service-address.ts';
+import { addressOfService } from '../../src/model/network/service-address.ts';
 
 test('every name gives an address on loopback, above those that systems use', () => {
   const addresses = Array.from({ length: 5_000 }, (_, i) => addressOfService(`web-${i}`));

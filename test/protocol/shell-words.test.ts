@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { splitShellWords } from '../../src/protocol/shell-words.ts';
+import { splitShellWords } from '../../src/model/manifest/shell-words.ts';
 
 test.each<[string, string[]]>([
   ['', []],

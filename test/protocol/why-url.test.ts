@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Service } from '../../src/protocol/objects.ts';
-import { whyUrl } from '../../src/protocol/why-url.ts';
+import type { Service } from '../../src/model/objects.ts';
+import { whyUrl } from '../../src/views/explain/why-url.ts';
 import { applying, Lab } from '../state/lab.ts';
 
 const route = (name: string, spec: object) => ({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Assignment, Event, Node, Service } from '../../src/protocol/objects.ts';
-import { workloadWith } from '../../src/protocol/references.ts';
-import { judgeNodes, missingReplicas, whyOf } from '../../src/protocol/why.ts';
+import type { Assignment, Event, Node, Service } from '../../src/model/objects.ts';
+import { workloadWith } from '../../src/model/services/references.ts';
+import { judgeNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
 import { assignment, node, service } from '../cli/objects.ts';
 
 /** Needs two cores, 1 GiB, port 80 and a node with an ssd. */

@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Demand } from '../../src/protocol/traffic.ts';
+import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { DemandTracker } from '../../src/proxy/demand.ts';
 import { httpLimits } from '../../src/proxy/http/limits.ts';
 import { WaitingRoom } from '../../src/proxy/http/waiting-room.ts';

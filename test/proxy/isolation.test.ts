@@ -11,9 +11,9 @@ import { present } from '../../src/lib/assert.ts';
 import { AccessLog } from '../../src/proxy/access-log.ts';
 import type { Answered } from '../../src/proxy/observer.ts';
 import { OpenedSecrets } from '../../src/proxy/opened-secrets.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
-import { newBoxKeys } from '../../src/security/sealing.ts';
-import { openSecret, sealSecretFor } from '../../src/security/secrets.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
+import { openSecret, sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 

@@ -6,7 +6,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { proxyLimits } from '../../src/lib/limits.ts';
-import { addressOfService } from '../../src/protocol/service-address.ts';
+import { addressOfService } from '../../src/model/network/service-address.ts';
 import { until } from '../e2e/until.ts';
 import { freePort, type Machine, serviceRow, startMachine, startProgram } from './lab.ts';
 

@@ -1,11 +1,11 @@
 // While a cluster is upgraded, builds of two releases apply the same log: at each level, this build must make of it what the release did that
-// brought the level, to the letter. Where a test here fails, what apply writes has changed without a level (src/protocol/level.ts, L3).
+// brought the level, to the letter. Where a test here fails, what apply writes has changed without a level (src/model/level.ts, L3).
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import type { Applicable } from '../../src/state/state.ts';
+import type { Applicable } from '../../src/server/state/state.ts';
 import { newState } from '../state/lab.ts';
 
 interface RecordedLog {

@@ -6,8 +6,8 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import type { Collection, Collections } from '../../src/protocol/kinds.ts';
-import type { AuditAnswer } from '../../src/protocol/operations.ts';
+import type { Collection, Collections } from '../../src/model/kinds.ts';
+import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import { Program, projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';

@@ -11,7 +11,7 @@ import { assert } from '../../src/lib/assert.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import type { Program } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
-import { collectionOf, objectKinds } from '../../src/protocol/kinds.ts';
+import { collectionOf, objectKinds } from '../../src/model/kinds.ts';
 import { headerIn } from '../upgrade/states.ts';
 import { type Build, buildOf, currentBuild } from './build.ts';
 import { type Expected, type Held, home, pack, takeHome } from './home.ts';

@@ -5,8 +5,8 @@
 import * as fc from 'fast-check';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { supportedLevel } from '../../src/protocol/level.ts';
-import type { Applicable } from '../../src/state/state.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import type { Applicable } from '../../src/server/state/state.ts';
 import { newState } from '../state/lab.ts';
 import { life, live } from '../state/lives.ts';
 

@@ -3,7 +3,7 @@
 
 import { appendFileSync } from 'node:fs';
 import { afterEach, beforeEach, vi } from 'vitest';
-import { State } from '../../src/state/state.ts';
+import { State } from '../../src/server/state/state.ts';
 
 const entriesMax = 150;
 

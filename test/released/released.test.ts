@@ -5,12 +5,12 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asPeerId } from '../../raft/types.ts';
 import { type Assignment, OrionClient } from '../../src/client/index.ts';
-import { restoreBackup } from '../../src/offline/restore.ts';
-import { replay } from '../../src/offline/replay.ts';
-import type { Collection } from '../../src/protocol/kinds.ts';
-import type { AgentIdentity } from '../../src/protocol/agent-directory.ts';
-import type { Row } from '../../src/state/row.ts';
-import { openStorage, type Storage } from '../../src/storage/open.ts';
+import { restoreBackup } from '../../src/server/offline/restore.ts';
+import { replay } from '../../src/server/offline/replay.ts';
+import type { Collection } from '../../src/model/kinds.ts';
+import type { AgentIdentity } from '../../src/protocol/agent/agent-directory.ts';
+import type { Row } from '../../src/server/state/row.ts';
+import { openStorage, type Storage } from '../../src/server/storage/open.ts';
 import { until } from '../e2e/until.ts';
 import { type Expected, type Held, home, releases, takeHome, unpack } from './home.ts';
 

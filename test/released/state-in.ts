@@ -3,8 +3,8 @@
 import { cpSync, rmSync } from 'node:fs';
 import { asPeerId } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
-import { replay } from '../../src/offline/replay.ts';
-import { openStorage } from '../../src/storage/open.ts';
+import { replay } from '../../src/server/offline/replay.ts';
+import { openStorage } from '../../src/server/storage/open.ts';
 import { home } from './home.ts';
 
 /** The last entry in the state, and its hash: as the peer wrote them down, or with `fromLog` as this build applies the whole log. */

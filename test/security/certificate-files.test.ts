@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { OrionError } from '../../src/lib/errors.ts';
-import { issueHere } from '../../src/security/certificate.ts';
-import { readCertificateFiles } from '../../src/security/certificate-files.ts';
-import type { Authority } from '../../src/security/issuing.ts';
-import { newKeyPair } from '../../src/security/key-pairs.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { readCertificateFiles } from '../../src/features/certificates/certificate-files.ts';
+import type { Authority } from '../../src/platform/pki/issuing.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 
 const dayMs = 86_400_000;
 const nowMs = Date.parse('2026-06-01T00:00:00Z');

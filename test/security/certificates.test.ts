@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { issueHere } from '../../src/security/certificate.ts';
-import { type Identity, identityOf, newDomain } from '../../src/security/identity.ts';
-import { type Authority, crossCertificate, issueLeaf, newAuthority } from '../../src/security/issuing.ts';
-import { newKeyPair } from '../../src/security/key-pairs.ts';
-import { domainOf, fingerprintOf, Trust } from '../../src/security/trust.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { type Identity, identityOf, newDomain } from '../../src/platform/pki/identity.ts';
+import { type Authority, crossCertificate, issueLeaf, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
+import { domainOf, fingerprintOf, Trust } from '../../src/platform/pki/trust.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 const nowMs = Date.parse('2026-01-01');

@@ -1,7 +1,7 @@
 import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { CredentialFile } from '../../src/security/credentials.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { testCluster } from './test-cluster.ts';
 

@@ -3,14 +3,14 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { issueHere } from '../../src/security/certificate.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
 import {
   authorityFor,
   isLocalHost,
   issueLocal,
   type LocalAuthority,
   newLocalAuthority,
-} from '../../src/security/local-authorities.ts';
+} from '../../src/features/certificates/local-cas.ts';
 
 const options = { cluster: 'home', nowMs: Date.now(), issue: issueHere };
 

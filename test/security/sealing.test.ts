@@ -1,8 +1,8 @@
 import crypto, { KeyObject, randomBytes, sign, verify } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { clusterKeysOf } from '../../src/security/cluster-keys.ts';
-import { newKeyPair } from '../../src/security/key-pairs.ts';
+import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import {
   type BoxKeys,
   derivedKey,
@@ -11,7 +11,7 @@ import {
   sealTo,
   unseal,
   unsealFrom,
-} from '../../src/security/sealing.ts';
+} from '../../src/platform/pki/sealing.ts';
 
 const secret = Buffer.from('correct horse battery staple');
 

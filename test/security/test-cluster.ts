@@ -1,12 +1,12 @@
 // A cluster's authority in this process, and credentials that it signs: quick, since nothing is asked of another process.
 
 import { mkdirSync } from 'node:fs';
-import { issueHere } from '../../src/security/certificate.ts';
-import { CredentialFile, type Credentials } from '../../src/security/credentials.ts';
-import { type Identity, newDomain } from '../../src/security/identity.ts';
-import { type Authority, issueLeaf, newAuthority } from '../../src/security/issuing.ts';
-import { newKeyPair } from '../../src/security/key-pairs.ts';
-import { newBoxKeys } from '../../src/security/sealing.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
+import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
+import { type Identity, newDomain } from '../../src/platform/pki/identity.ts';
+import { type Authority, issueLeaf, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
+import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 
 export interface TestCluster {
   readonly domain: string;

@@ -8,9 +8,9 @@ import { text } from 'node:stream/consumers';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { CredentialFile } from '../../src/security/credentials.ts';
-import { Entrance } from '../../src/security/entrance.ts';
-import { judgementOf } from '../../src/security/tls.ts';
+import { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import { Entrance } from '../../src/platform/pki/entrance.ts';
+import { judgementOf } from '../../src/platform/pki/tls.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { type TestCluster, testCluster } from './test-cluster.ts';
 

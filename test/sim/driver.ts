@@ -2,7 +2,7 @@
 // Owns: core, loop, and what clients wait for. Does not own: the state (applier.ts), the disk's image, the network.
 //
 // S1. Inputs only enqueue; a turn of the loop steps the core with each, then carries out its effects in the order of
-//     `Ready`'s fields, as src/peer/driver.ts does.
+//     `Ready`'s fields, as src/server/peer/driver.ts does.
 // S2. A run that ended does nothing any more: clients that waited hear nothing.
 
 import type { RaftConfig } from '../../raft/config.ts';

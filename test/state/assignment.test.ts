@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying, Lab } from './lab.ts';
 
 /** Two nodes, and a service of two replicas. */

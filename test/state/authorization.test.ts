@@ -1,11 +1,15 @@
 // The role `developer` must not lead to root.
 
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import type { Mount } from '../../src/protocol/container-schema.ts';
-import type { JobSpec, ServiceSpec } from '../../src/protocol/objects.ts';
-import { checkMountsSetting, openToDevelopers, permittedDirectories } from '../../src/protocol/privileges.ts';
-import { protectionOf, refusalForDeveloper } from '../../src/state/authorization.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
+import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
+import {
+  checkMountsSetting,
+  openToDevelopers,
+  permittedDirectories,
+} from '../../src/model/security/privileges.ts';
+import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { applying, Lab, spec } from './lab.ts';
 
 function secure(level = 3, mode: 'locked' | 'converting' = 'locked'): Lab {

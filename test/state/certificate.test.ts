@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import type { Certificate } from '../../src/protocol/objects.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { Certificate } from '../../src/model/objects.ts';
 import { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
 

@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying, hashOfRows, Lab, rowsOf } from './lab.ts';
 
 type Wish = readonly [index: number, node: string];

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { IdIndex } from '../../src/state/id-index.ts';
+import { IdIndex } from '../../src/server/state/id-index.ts';
 
 test('it finds exactly the ids that it holds, while it grows and wraps around', () => {
   const steps = fc.array(fc.tuple(fc.nat(700), fc.nat(700)), { maxLength: 8 });

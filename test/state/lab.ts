@@ -2,25 +2,21 @@
 // a test in which a row is changed in place fails where that happens.
 
 import { assert } from '../../src/lib/assert.ts';
-import {
-  announcedCapabilities,
-  type Capability,
-  parseCapabilities,
-} from '../../src/protocol/capabilities.ts';
+import { announcedCapabilities, type Capability, parseCapabilities } from '../../src/model/capabilities.ts';
 import type {
   CommandBody,
   CommandResult,
   ManifestService,
   Origin,
   SeenEvent,
-} from '../../src/protocol/command.ts';
-import type { MachineFacts } from '../../src/protocol/machine-facts.ts';
-import type { Assignment, Node, ReplicaReport, Service, ServiceSpec } from '../../src/protocol/objects.ts';
-import { rolledOut, rollingOut } from '../../src/protocol/progress.ts';
-import { encodeRow } from '../../src/state/row-codec.ts';
-import { keyOf, type Row, type RowKey } from '../../src/state/row.ts';
-import { addDigests, emptyStateHash, hashOf, rowDigest } from '../../src/state/state-hash.ts';
-import { type Applicable, type ApplyOutcome, State } from '../../src/state/state.ts';
+} from '../../src/model/command.ts';
+import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import type { Assignment, Node, ReplicaReport, Service, ServiceSpec } from '../../src/model/objects.ts';
+import { rolledOut, rollingOut } from '../../src/model/services/progress.ts';
+import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { keyOf, type Row, type RowKey } from '../../src/server/state/row.ts';
+import { addDigests, emptyStateHash, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
+import { type Applicable, type ApplyOutcome, State } from '../../src/server/state/state.ts';
 
 const clusterId = '0123456789abcdef0123456789abcdef';
 /** Of agents of this build. */
@@ -142,7 +138,7 @@ export class Lab {
     return result.kind === 'refused' ? result.code : undefined;
   }
 
-  /** What follows is applied at `level` (src/protocol/level.ts). */
+  /** What follows is applied at `level` (src/model/level.ts). */
   raiseLevel(level: number): void {
     this.run({ kind: 'level.raise', fence: this.fence, level });
   }

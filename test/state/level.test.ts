@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { supportedLevel } from '../../src/protocol/level.ts';
-import { State } from '../../src/state/state.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import { State } from '../../src/server/state/state.ts';
 import { applying, hashOfRows, Lab, rowsOf } from './lab.ts';
 
 const raiseTo = (level: number, term = 1) => ({ kind: 'level.raise' as const, fence: { term }, level });

@@ -3,9 +3,9 @@
 import * as fc from 'fast-check';
 import { unreachable } from '../../src/lib/assert.ts';
 import { recordLimits } from '../../src/lib/limits.ts';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { supportedLevel } from '../../src/protocol/level.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying, Lab, seen } from './lab.ts';
 
 const serviceNames = ['api', 'api-v2', 'web'] as const;

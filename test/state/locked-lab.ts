@@ -1,6 +1,6 @@
 // The state of a locked cluster, which keeps secrets.
 
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { Lab } from './lab.ts';
 
 const founding: CommandBody = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { CommandBody, CommandResult } from '../../src/protocol/command.ts';
-import type { ServiceSpec } from '../../src/protocol/objects.ts';
+import type { CommandBody, CommandResult } from '../../src/model/command.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying, Lab } from './lab.ts';
 
 /** At level 2, three nodes, and a service of one replica that runs on node1. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { applying, Lab, spec } from './lab.ts';
 
 const actionsOf = (lab: Lab, body: CommandBody): unknown => {

@@ -3,15 +3,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { EntryResult, Origin } from '../../src/protocol/command.ts';
-import type { OperationRow } from '../../src/protocol/records.ts';
-import { atOnce } from '../../src/state/contents.ts';
-import { answerWithoutRun } from '../../src/state/apply/operation.ts';
-import { operationsIn } from '../../src/state/operation-codec.ts';
-import { type OperationBounds, Operations } from '../../src/state/operations.ts';
-import { decodeRow, encodeRow } from '../../src/state/row-codec.ts';
-import { type BundleRow, keyOf, type Row, type RowKey } from '../../src/state/row.ts';
-import { addDigests, hashOf } from '../../src/state/state-hash.ts';
+import type { EntryResult, Origin } from '../../src/model/command.ts';
+import type { OperationRow } from '../../src/model/records.ts';
+import { atOnce } from '../../src/server/state/contents.ts';
+import { answerWithoutRun } from '../../src/server/state/apply/operation.ts';
+import { operationsIn } from '../../src/server/state/operation-codec.ts';
+import { type OperationBounds, Operations } from '../../src/server/state/operations.ts';
+import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
+import { type BundleRow, keyOf, type Row, type RowKey } from '../../src/server/state/row.ts';
+import { addDigests, hashOf } from '../../src/server/state/state-hash.ts';
 import { hashOfRows } from './lab.ts';
 
 function row(index: number, more: Partial<OperationRow> = {}): OperationRow {

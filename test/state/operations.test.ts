@@ -1,8 +1,8 @@
 // What is remembered of users' writes, and what one hears that comes again.
 
 import { describe, expect, test } from 'vitest';
-import type { CommandBody, EntryResult, Origin } from '../../src/protocol/command.ts';
-import { State } from '../../src/state/state.ts';
+import type { CommandBody, EntryResult, Origin } from '../../src/model/command.ts';
+import { State } from '../../src/server/state/state.ts';
 import { applying, contentOf, hashOfRows, Lab, rowsOf } from './lab.ts';
 
 function originOf(operation: string, more: Partial<Origin> = {}): Origin {

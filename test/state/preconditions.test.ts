@@ -1,7 +1,7 @@
 // If-Match and If-None-Match, as docs/http-api.md describes them, for every command that takes them.
 
 import { expect, test } from 'vitest';
-import type { CommandBody, Preconditions } from '../../src/protocol/command.ts';
+import type { CommandBody, Preconditions } from '../../src/model/command.ts';
 import { applying, Lab } from './lab.ts';
 
 function labWithAll(): Lab {

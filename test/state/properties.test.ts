@@ -3,13 +3,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { milli } from '../../src/protocol/fit.ts';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import { resultOf } from '../../src/protocol/progress.ts';
-import { settingsOf } from '../../src/protocol/references.ts';
-import type { ObjectRow, Row, RowKey } from '../../src/state/row.ts';
-import { same } from '../../src/state/same.ts';
-import { State } from '../../src/state/state.ts';
+import { milli } from '../../src/model/scheduling/fit.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { resultOf } from '../../src/model/services/progress.ts';
+import { settingsOf } from '../../src/model/services/references.ts';
+import type { ObjectRow, Row, RowKey } from '../../src/server/state/row.ts';
+import { same } from '../../src/server/state/same.ts';
+import { State } from '../../src/server/state/state.ts';
 import { contentOf, hashOfRows, newState, objectsOf, rowsOf } from './lab.ts';
 import { life, live, nodeNames } from './lives.ts';
 

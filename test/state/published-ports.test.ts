@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { Lab } from './lab.ts';
 import { answerTo, asked, service } from './written.ts';
 

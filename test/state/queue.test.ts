@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { queueLimits } from '../../src/lib/limits.ts';
-import { messageStates, type QueueStep, type StepOutcome } from '../../src/protocol/queue-records.ts';
-import { State } from '../../src/state/state.ts';
+import { messageStates, type QueueStep, type StepOutcome } from '../../src/model/jobs/queue-records.ts';
+import { State } from '../../src/server/state/state.ts';
 import { hashOfRows, Lab, rowsOf } from './lab.ts';
 
 function apply(lab: Lab, steps: readonly QueueStep[]): readonly StepOutcome[] | undefined {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isReady } from '../../src/protocol/replica.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import { applying, Lab } from './lab.ts';
 
 const health = { ready: { http: '/healthz' } };

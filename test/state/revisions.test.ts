@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import type { RevisionRow } from '../../src/protocol/records.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { RevisionRow } from '../../src/model/records.ts';
 import { applying, Lab } from './lab.ts';
 
 const undo = (revision?: number): CommandBody => ({

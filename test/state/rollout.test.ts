@@ -1,7 +1,7 @@
 // What apply makes of rollouts that go back: one entry, judged by the state that it finds.
 
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { applying, Lab } from './lab.ts';
 

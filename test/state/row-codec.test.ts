@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeRow, encodeRow } from '../../src/state/row-codec.ts';
-import type { Row, RowKey } from '../../src/state/row.ts';
-import { emptyStateHash, hashOf, IncrementalHash, rowDigest } from '../../src/state/state-hash.ts';
+import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
+import type { Row, RowKey } from '../../src/server/state/row.ts';
+import { emptyStateHash, hashOf, IncrementalHash, rowDigest } from '../../src/server/state/state-hash.ts';
 
 const asRow = (value: unknown): Row => value as Row;
 

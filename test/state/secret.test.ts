@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
 

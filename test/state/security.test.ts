@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { CommandBody, Origin } from '../../src/protocol/command.ts';
-import type { JoinedMachine } from '../../src/protocol/security.ts';
-import { State } from '../../src/state/state.ts';
+import type { CommandBody, Origin } from '../../src/model/command.ts';
+import type { JoinedMachine } from '../../src/model/security/security.ts';
+import { State } from '../../src/server/state/state.ts';
 import { hashOfRows, Lab, rowsOf } from './lab.ts';
 
 const machine = (

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { contentsOf } from '../../src/state/contents.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { contentsOf } from '../../src/server/state/contents.ts';
 import { Lab, rowsOf } from './lab.ts';
 
 const end = (n: number, endsMs = Number.MAX_SAFE_INTEGER): CommandBody => ({

@@ -1,8 +1,8 @@
 // The rules of the state as a whole: order, refusal, bugs, write-behind.
 
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { rowKey } from '../../src/state/row.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { rowKey } from '../../src/server/state/row.ts';
 import { applying, contentOf, Lab, newState, spec, startMs } from './lab.ts';
 
 const noop = (index: number) => ({ index, term: 1, time: startMs, payload: { kind: 'noop' as const } });

@@ -3,9 +3,9 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type * as hashes from '../../src/lib/hash.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { supportedLevel } from '../../src/protocol/level.ts';
-import { encodeRow } from '../../src/state/row-codec.ts';
-import { State } from '../../src/state/state.ts';
+import { supportedLevel } from '../../src/model/level.ts';
+import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { State } from '../../src/server/state/state.ts';
 import { applying, hashOfRows, Lab, rowsOf } from './lab.ts';
 
 const digested = vi.hoisted(() => ({ chars: 0 }));

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { CommandBody } from '../../src/protocol/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { applying, Lab } from './lab.ts';
 
 const put = (name: string, data: string): CommandBody => ({ kind: 'setting.put', name, data });

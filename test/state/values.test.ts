@@ -3,12 +3,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Setting } from '../../src/protocol/objects.ts';
-import { withConditions } from '../../src/state/conditions.ts';
-import { byCodeUnits } from '../../src/state/row.ts';
-import { same } from '../../src/state/same.ts';
-import { Table } from '../../src/state/table.ts';
-import { timestamp } from '../../src/state/timestamp.ts';
+import type { Setting } from '../../src/model/objects.ts';
+import { withConditions } from '../../src/server/state/conditions.ts';
+import { byCodeUnits } from '../../src/server/state/row.ts';
+import { same } from '../../src/server/state/same.ts';
+import { Table } from '../../src/server/state/table.ts';
+import { timestamp } from '../../src/server/state/timestamp.ts';
 
 const setting = (name: string, data = ''): Setting => ({
   kind: 'Setting',

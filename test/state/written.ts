@@ -1,7 +1,7 @@
 // Requests as people write them, and what apply answers.
 
-import type { CommandBody } from '../../src/protocol/command.ts';
-import { parseManifests } from '../../src/protocol/manifest.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Lab } from './lab.ts';
 
 /** A request with the manifest of one owner, as people write it. */

@@ -3,7 +3,13 @@ import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
-import { type Batch, BatchEncoder, decodeEntries, decodeHeader, isTorn } from '../../src/storage/batch.ts';
+import {
+  type Batch,
+  BatchEncoder,
+  decodeEntries,
+  decodeHeader,
+  isTorn,
+} from '../../src/server/storage/batch.ts';
 import { command, commands, configuration, plain, someStore } from './log-fixtures.ts';
 
 const batch: Batch = {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { expect, test } from 'vitest';
-import type { Command } from '../../src/protocol/command.ts';
-import { createCommandCodec } from '../../src/storage/codec.ts';
+import type { Command } from '../../src/model/command.ts';
+import { createCommandCodec } from '../../src/server/storage/codec.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 40 });
 const words = fc.dictionary(

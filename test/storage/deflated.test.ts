@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { expect, test } from 'vitest';
-import { openStateStore } from '../../src/storage/state-store.ts';
+import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { pointAt, setting, settingKey } from './state-store-suite.ts';
 import { tempDirectory } from './temp-directory.ts';
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type Disk, readWhole } from '../../src/storage/disk.ts';
+import { type Disk, readWhole } from '../../src/server/storage/disk.ts';
 
 export function diskSuite(name: string, make: () => Promise<{ disk: Disk; directory: string }>): void {
   test(`${name}: what is written at a position is read back, and a short read tells the end`, async () => {

@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readWhole } from '../../src/storage/disk.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
+import { readWhole } from '../../src/server/storage/disk.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { diskSuite } from './disk-suite.ts';
 import { SimDisk } from './sim-disk.ts';
 import { tempDirectory } from './temp-directory.ts';

@@ -1,7 +1,7 @@
 // A disk on which a process dies: from one operation on nothing is done any more. What was done before stays, as the page
 // cache stays when a process is killed.
 
-import type { Disk, DiskFile } from '../../src/storage/disk.ts';
+import type { Disk, DiskFile } from '../../src/server/storage/disk.ts';
 
 export class DyingDisk {
   /** Operations so far. */

@@ -1,7 +1,7 @@
 // What people are told of a disk that failed: what to do about that failure.
 
 import { expect, test } from 'vitest';
-import { diskFailed } from '../../src/storage/faults.ts';
+import { diskFailed } from '../../src/server/storage/faults.ts';
 
 test.each([
   ["EACCES: permission denied, open '/data/superblock-a'", /must own its data directory/],

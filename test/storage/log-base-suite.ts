@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import {
   command,
   commands,

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { asIndex, asTerm, type HardState, type PersistOperation } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { commands, persistOf, snapshotAt, someStore } from './log-fixtures.ts';
 import {
   allows,

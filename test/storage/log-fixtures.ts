@@ -14,7 +14,7 @@ import {
   type Snapshot,
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 
 export const peerId = asPeerId('pi-1');
 export const someStore = asStoreId('0123456789abcdef0123456789abcdef');

@@ -13,8 +13,8 @@ import {
 } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
-import { openSegmentLog, type SegmentLogOptions } from '../../src/storage/segment-log.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
+import { openSegmentLog, type SegmentLogOptions } from '../../src/server/storage/segment-log.ts';
 import { clock, command, peerId, persistOf, plain, readAll, snapshotAt, someStore } from './log-fixtures.ts';
 import { termRunsOf } from './memory-log-store.ts';
 import type { SimDisk } from './sim-disk.ts';

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
-import type { StatePosition } from '../../src/storage/log-state-match.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
+import type { StatePosition } from '../../src/server/storage/log-state-match.ts';
 import { flip, isSegment } from './damage.ts';
 import {
   commands,

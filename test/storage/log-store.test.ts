@@ -1,7 +1,7 @@
 import { systemClock } from '../../src/lib/clock.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
-import { nodeDisk } from '../../src/storage/node-disk.ts';
-import { openSegmentLog } from '../../src/storage/segment-log.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
+import { openSegmentLog } from '../../src/server/storage/segment-log.ts';
 import { peerId, someStore } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';
 import { logBaseSuite } from './log-base-suite.ts';

@@ -17,7 +17,7 @@ import {
 } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import type { LogStats, LogStore, RestoredLog, StoreIdentity, TermRun } from '../../src/peer/ports.ts';
+import type { LogStats, LogStore, RestoredLog, StoreIdentity, TermRun } from '../../src/server/peer/ports.ts';
 
 /** What is durable. */
 export interface MemoryImage {

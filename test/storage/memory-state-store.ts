@@ -5,12 +5,12 @@ import type { Snapshot } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { LoadedState, StateFlush, StateStore } from '../../src/peer/ports.ts';
-import type { SnapshotChunk, SnapshotSink, SnapshotSource } from '../../src/peer/snapshot-ports.ts';
-import { decodeRow, encodeRow } from '../../src/state/row-codec.ts';
-import type { Row, RowKey } from '../../src/state/row.ts';
-import { addDigests, hashOf, rowDigest } from '../../src/state/state-hash.ts';
-import { badChunk, ChunkBuilder, readChunk } from '../../src/storage/snapshot-chunk.ts';
+import type { LoadedState, StateFlush, StateStore } from '../../src/server/peer/ports.ts';
+import type { SnapshotChunk, SnapshotSink, SnapshotSource } from '../../src/server/peer/snapshots/ports.ts';
+import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
+import type { Row, RowKey } from '../../src/server/state/row.ts';
+import { addDigests, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
+import { badChunk, ChunkBuilder, readChunk } from '../../src/server/storage/snapshot-chunk.ts';
 
 /** Rows as text, so that nobody changes a stored row through the object that was stored. */
 type Texts = Map<RowKey, string>;

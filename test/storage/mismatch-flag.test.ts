@@ -1,7 +1,7 @@
 // What is kept of a state that differs: there or not, after any power cut, and gone with the state.
 
 import { expect, test } from 'vitest';
-import { openMismatchFlag } from '../../src/storage/mismatch-flag.ts';
+import { openMismatchFlag } from '../../src/server/storage/mismatch-flag.ts';
 import { SimDisk } from './sim-disk.ts';
 
 const directory = '/data/state';

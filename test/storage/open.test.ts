@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { openStorage } from '../../src/storage/open.ts';
+import { openStorage } from '../../src/server/storage/open.ts';
 import { builtFile } from '../lib/built.ts';
 import { commands, peerId, persistOf, readAll } from './log-fixtures.ts';
 import { pointAt, setting, settingKey } from './state-store-suite.ts';

@@ -1,6 +1,6 @@
 // A process that opens the states in argv[2] and says what it found.
 
-import { openStateStore } from '../../src/storage/state-store.ts';
+import { openStateStore } from '../../src/server/storage/state-store.ts';
 
 const store = await openStateStore({ directory: process.argv[2] ?? '' });
 const { discarded } = await store.load();

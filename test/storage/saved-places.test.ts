@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
-import type { HeardPlace } from '../../src/peer/saved-places.ts';
-import { openSavedPlaces } from '../../src/storage/saved-places.ts';
+import type { HeardPlace } from '../../src/server/peer/membership/saved-places.ts';
+import { openSavedPlaces } from '../../src/server/storage/saved-places.ts';
 import { SimDisk } from './sim-disk.ts';
 
 const directory = '/data';

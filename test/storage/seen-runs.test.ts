@@ -4,9 +4,9 @@ import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { SeenRun } from '../../src/peer/seen-runs.ts';
-import { frame } from '../../src/storage/frame.ts';
-import { openSeenRuns } from '../../src/storage/seen-runs.ts';
+import type { SeenRun } from '../../src/server/peer/membership/seen-runs.ts';
+import { frame } from '../../src/server/storage/frame.ts';
+import { openSeenRuns } from '../../src/server/storage/seen-runs.ts';
 import { type Fate, SimDisk } from './sim-disk.ts';
 
 const directory = '/data';

@@ -3,7 +3,7 @@
 // Owns: what is durable. Its answers repeat bit for bit from the seed of its generator.
 
 import { Prng } from '../../src/lib/prng.ts';
-import type { Disk, DiskFile } from '../../src/storage/disk.ts';
+import type { Disk, DiskFile } from '../../src/server/storage/disk.ts';
 import { SimNames } from './sim-names.ts';
 
 const sectorBytes = 512;

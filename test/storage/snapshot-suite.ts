@@ -3,9 +3,9 @@
 import { expect, test } from 'vitest';
 import type { Snapshot } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { StateStore } from '../../src/peer/ports.ts';
-import type { SnapshotChunk, SnapshotSource } from '../../src/peer/snapshot-ports.ts';
-import type { Row, RowKey } from '../../src/state/row.ts';
+import type { StateStore } from '../../src/server/peer/ports.ts';
+import type { SnapshotChunk, SnapshotSource } from '../../src/server/peer/snapshots/ports.ts';
+import type { Row, RowKey } from '../../src/server/state/row.ts';
 import { pointAt, setting, settingKey } from './state-store-suite.ts';
 
 type Open = () => Promise<StateStore>;

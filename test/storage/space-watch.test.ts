@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { asIndex } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { LogStore } from '../../src/peer/ports.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { command, persistOf } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asIndex, asStoreId, asPeerId, asTerm } from '../../raft/types.ts';
-import type { FlushPoint, StateStore } from '../../src/peer/ports.ts';
-import { type Row, rowKey } from '../../src/state/row.ts';
+import type { FlushPoint, StateStore } from '../../src/server/peer/ports.ts';
+import { type Row, rowKey } from '../../src/server/state/row.ts';
 
 export function setting(name: string, data: string, resourceVersion = '1'): Row {
   const at = '2026-01-02T03:04:05.678Z';

@@ -1,9 +1,9 @@
 import { ClassicLevel } from 'classic-level';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { StateStore } from '../../src/peer/ports.ts';
-import { levelKey } from '../../src/state/row.ts';
-import { openStateStore } from '../../src/storage/state-store.ts';
+import type { StateStore } from '../../src/server/peer/ports.ts';
+import { levelKey } from '../../src/server/state/row.ts';
+import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { emptyStateImage, MemoryStateStore } from './memory-state-store.ts';
 import { sent, snapshotSuite } from './snapshot-suite.ts';
 import { pointAt, setting, settingKey, stateStoreSuite } from './state-store-suite.ts';

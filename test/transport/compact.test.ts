@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { asStoreId, type Message } from '../../raft/types.ts';
-import { compactFrame, parseCompact } from '../../src/transport/compact.ts';
-import { FrameDecoder, headerBytes } from '../../src/transport/frames.ts';
+import { compactFrame, parseCompact } from '../../src/server/transport/compact.ts';
+import { FrameDecoder, headerBytes } from '../../src/server/transport/frames.ts';
 
 const [from, to] = [asStoreId('a'), asStoreId('b')];
 const count = fc.oneof(fc.nat(3), fc.maxSafeNat());

@@ -3,11 +3,11 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { PeerMessage } from '../../src/peer/ports.ts';
-import type { Connection, ConnectionHandlers } from '../../src/transport/connection.ts';
-import { encodeFrame, FrameDecoder } from '../../src/transport/frames.ts';
-import { protocol } from '../../src/transport/handshake.ts';
-import { Link } from '../../src/transport/link.ts';
+import type { PeerMessage } from '../../src/server/peer/ports.ts';
+import type { Connection, ConnectionHandlers } from '../../src/server/transport/connection.ts';
+import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
+import { protocol } from '../../src/server/transport/handshake.ts';
+import { Link } from '../../src/server/transport/link.ts';
 import { ManualClock } from './manual-clock.ts';
 import { append, heartbeat, TestPeer } from './rig.ts';
 

@@ -8,8 +8,8 @@ import { EntryCache } from '../../raft/entry-cache.ts';
 import { removedMax } from '../../raft/membership.ts';
 import { asIndex, asPeerId, asStoreId, asTerm, type Entry, type Member } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { encodeFrame, FrameDecoder, headerBytes, type Decoded } from '../../src/transport/frames.ts';
-import { parsePeerMessage } from '../../src/transport/wire.ts';
+import { encodeFrame, FrameDecoder, headerBytes, type Decoded } from '../../src/server/transport/frames.ts';
+import { parsePeerMessage } from '../../src/server/transport/wire.ts';
 
 /** What the wire carries: JSON-like values with bytes and undefined. */
 const value = fc.letrec((tie) => ({

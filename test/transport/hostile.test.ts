@@ -3,7 +3,7 @@
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { encodeFrame, FrameDecoder } from '../../src/transport/frames.ts';
+import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, append, heartbeat, linked, once, portsFor, received, TestPeer, throughProxy } from './rig.ts';
 

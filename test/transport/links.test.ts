@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { asClusterId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { encodeFrame } from '../../src/transport/frames.ts';
+import { encodeFrame } from '../../src/server/transport/frames.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, append, heartbeat, linked, once, portsFor, received, TestPeer, throughProxy } from './rig.ts';
 

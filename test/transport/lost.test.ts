@@ -5,7 +5,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../src/lib/clock.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { probe } from '../../src/transport/probe.ts';
+import { probe } from '../../src/server/transport/probe.ts';
 import { allUp, linked, portsFor, TestPeer } from './rig.ts';
 
 const servers: Server[] = [];

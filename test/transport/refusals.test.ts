@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { purposes } from '../../src/transport/handshake.ts';
+import { purposes } from '../../src/server/transport/handshake.ts';
 import { until } from '../e2e/until.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, linked, once, portsFor, storeOf, TestPeer, type PeerOptions } from './rig.ts';

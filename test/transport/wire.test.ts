@@ -14,9 +14,9 @@ import {
   sound,
 } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { PeerMessage } from '../../src/peer/ports.ts';
-import { parseHandshake } from '../../src/transport/handshake.ts';
-import { inProtocol, parsePeerMessage } from '../../src/transport/wire.ts';
+import type { PeerMessage } from '../../src/server/peer/ports.ts';
+import { parseHandshake } from '../../src/server/transport/handshake.ts';
+import { inProtocol, parsePeerMessage } from '../../src/server/transport/wire.ts';
 
 const addressed = { from: asStoreId('a'), to: asStoreId('b'), term: asTerm(3) };
 const genesis = {

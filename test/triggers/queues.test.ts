@@ -1,14 +1,14 @@
 // Queues through the HTTP API, the client library and the command line.
 
 import { expect, test, vi } from 'vitest';
-import { Batcher } from '../../src/api/queues/batcher.ts';
-import { LongPolls } from '../../src/api/queues/long-polls.ts';
+import { Batcher } from '../../src/features/queues/batcher.ts';
+import { LongPolls } from '../../src/features/queues/long-polls.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import type { QueueClient } from '../../src/client/queue.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits, queueLimits } from '../../src/lib/limits.ts';
-import type { Delivery } from '../../src/protocol/queues.ts';
+import type { Delivery } from '../../src/protocol/api/queues.ts';
 import { orion } from '../cli/terminal.ts';
 import { until } from '../e2e/until.ts';
 import { ManualClock } from '../transport/manual-clock.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Canvas } from '../../tui/model/canvas.ts';
-import { clean, cut, pad, span, widthOf, window, wrap, wrapWords } from '../../tui/model/cells.ts';
-import { textOf } from '../../tui/model/table.ts';
+import { Canvas } from '../../src/views/model/canvas.ts';
+import { clean, cut, pad, span, widthOf, window, wrap, wrapWords } from '../../src/views/model/cells.ts';
+import { textOf } from '../../src/views/model/table.ts';
 
 test.each([
   ['plain', 5],

@@ -1,8 +1,8 @@
 // What keys and commands do to the cluster, what they ask before, and command mode.
 
 import { describe, expect, test } from 'vitest';
-import { emptyMemory, parseMemory } from '../../tui/model/memory.ts';
-import type { Effect, Write } from '../../tui/model/messages.ts';
+import { emptyMemory, parseMemory } from '../../src/views/model/memory.ts';
+import type { Effect, Write } from '../../src/views/model/messages.ts';
 import { demoStats } from './demo-cluster.ts';
 import { node } from './demo.ts';
 import { Driver } from './driver.ts';

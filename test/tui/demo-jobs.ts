@@ -1,6 +1,6 @@
 // Jobs, runs and a plugin for the demo's cluster.
 
-import type { Job, OrionObject, Run } from '../../src/protocol/objects.ts';
+import type { Job, OrionObject, Run } from '../../src/model/objects.ts';
 import { ago, metadata, workload } from './demo.ts';
 
 export function run(name: string, ageSeconds: number, result: Partial<Run['status']>): Run {

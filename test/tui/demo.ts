@@ -11,7 +11,7 @@ import type {
   Service,
   Setting,
   Workload,
-} from '../../src/protocol/objects.ts';
+} from '../../src/model/objects.ts';
 
 /** The wall clock of the demo. */
 export const demoMs = Date.parse('2026-03-01T12:00:00.000Z');

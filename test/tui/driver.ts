@@ -1,13 +1,13 @@
 // A model under test: keys and data in, the screen as text out. Time stands still unless a test moves it.
 
 import { present } from '../../src/lib/assert.ts';
-import type { PlannedMove } from '../../src/protocol/rebalance.ts';
-import type { Canvas } from '../../tui/model/canvas.ts';
-import { emptyMemory } from '../../tui/model/memory.ts';
-import type { Effect, Input, Key } from '../../tui/model/messages.ts';
+import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
+import type { Canvas } from '../../src/views/model/canvas.ts';
+import { emptyMemory } from '../../src/views/model/memory.ts';
+import type { Effect, Input, Key } from '../../src/views/model/messages.ts';
 import { Model } from '../../tui/model/model.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
-import type { UsageWish } from '../../tui/model/usage.ts';
+import type { UsageWish } from '../../src/views/model/usage.ts';
 import {
   demoMoves,
   demoNodeHistory,

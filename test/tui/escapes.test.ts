@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { OrionObject } from '../../src/protocol/objects.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
 import { demoObjects } from './demo.ts';
 import { Driver } from './driver.ts';
 

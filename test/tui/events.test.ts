@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { eventsOf } from '../../tui/model/views/events.ts';
+import { eventsOf } from '../../src/views/pages/events.ts';
 
 test("a service's events include those of its former replicas, and none of a service with a similar name", () => {
   const names = ['api-0-1z', 'api-0-0-1z', 'api-v2-0-1z'];

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ProblemError } from '../../src/client/problem.ts';
+import { ProblemError } from '../../src/protocol/api/problem.ts';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
-import { errorMeanings } from '../../src/protocol/error-meanings.ts';
-import { failureText } from '../../tui/failure-text.ts';
+import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
+import { failureText } from '../../src/views/live/failure-text.ts';
 
 const problem = (code: ErrorCode, detail: string, help: string): ProblemError =>
   new ProblemError({ type: '', title: '', status: 500, code, detail, help });

@@ -3,8 +3,8 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import { Feed } from '../../tui/feed.ts';
-import type { Input } from '../../tui/model/messages.ts';
+import { Feed } from '../../src/views/live/feed.ts';
+import type { Input } from '../../src/views/model/messages.ts';
 import { answers, type Behaviour, type FakePeer, fakePeer, stopFakePeers } from '../client/fake-peer.ts';
 import { until } from '../e2e/until.ts';
 import { demoCluster, demoStats } from './demo-cluster.ts';

@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Route } from '../../src/protocol/objects.ts';
+import type { Route } from '../../src/model/objects.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
 import { demoJobs } from './demo-jobs.ts';

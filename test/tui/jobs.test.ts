@@ -1,7 +1,7 @@
 // Keys and commands on jobs and runs. golden.test.ts has their screens.
 
 import { expect, test } from 'vitest';
-import type { Run } from '../../src/protocol/objects.ts';
+import type { Run } from '../../src/model/objects.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { demoJobs, run } from './demo-jobs.ts';
 import { Driver } from './driver.ts';

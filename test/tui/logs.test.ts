@@ -1,8 +1,8 @@
 // Logs on the screen: follow, hold, wrap, search, the ring.
 
 import { expect, test } from 'vitest';
-import type { LogLine } from '../../src/protocol/logs.ts';
-import { addLines, linesMax, newLogSession } from '../../tui/model/log-session.ts';
+import type { LogLine } from '../../src/protocol/agent/logs.ts';
+import { addLines, linesMax, newLogSession } from '../../src/views/model/log-session.ts';
 import { Driver } from './driver.ts';
 
 const line = (index: number, text: string): LogLine => ({

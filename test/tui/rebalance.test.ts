@@ -1,9 +1,9 @@
 // A rebalance from the screen: shown first, then one move after another.
 
 import { expect, test } from 'vitest';
-import type { Assignment } from '../../src/protocol/objects.ts';
-import type { PlannedMove } from '../../src/protocol/rebalance.ts';
-import type { Effect } from '../../tui/model/messages.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
+import type { Effect } from '../../src/views/model/messages.ts';
 import { demoMoves } from './demo-cluster.ts';
 import { replica } from './demo.ts';
 import { Driver } from './driver.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { KeyNames, mouseOf } from '../../tui/keys.ts';
 import { memoryPath, readMemory, writeMemory } from '../../tui/memory-file.ts';
-import { emptyMemory } from '../../tui/model/memory.ts';
+import { emptyMemory } from '../../src/views/model/memory.ts';
 import { coloursOf, isAsciiOnly } from '../../tui/theme.ts';
 
 describe('a terminal', () => {

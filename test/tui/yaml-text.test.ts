@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { textOf } from '../../tui/model/table.ts';
-import { yamlLines } from '../../tui/model/yaml-text.ts';
+import { textOf } from '../../src/views/model/table.ts';
+import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { demoObjects } from './demo.ts';
 
 const yaml = (value: unknown): string => yamlLines(value).map(textOf).join('\n');

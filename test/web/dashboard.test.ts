@@ -3,7 +3,7 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { serverCertificate } from '../acme/pebble.ts';
+import { serverCertificate } from '../certificates/pebble.ts';
 import { orion } from '../cli/terminal.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { until } from '../e2e/until.ts';

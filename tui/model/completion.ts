@@ -1,9 +1,9 @@
 // Completion of command lines: views and verbs first, then what the words of that verb stand for.
 
-import { isActive } from '../../src/protocol/jobs.ts';
-import { objectNames, verbs } from './verbs.ts';
-import type { View } from './view.ts';
-import type { World } from './world.ts';
+import { isActive } from '../../src/model/jobs/jobs.ts';
+import { objectNames, verbs } from '../../src/views/model/verbs.ts';
+import type { View } from '../../src/views/model/view.ts';
+import type { World } from '../../src/views/model/world.ts';
 
 /** What the last word of `text` may become, the likeliest first. */
 export function completions(

@@ -1,17 +1,17 @@
 // The frame around every view: who and how fresh, the Raft strip, the banner, the title, and below the line of hints or
 // of typing.
 
-import type { Canvas } from './canvas.ts';
-import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from './cells.ts';
-import { answersTo } from './dialog.ts';
-import type { Banner } from './freshness.ts';
-import type { Glyphs } from './glyphs.ts';
+import type { Canvas } from '../../src/views/model/canvas.ts';
+import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from '../../src/views/model/cells.ts';
+import { answersTo } from '../../src/views/model/dialog.ts';
+import type { Banner } from '../../src/views/model/freshness.ts';
+import type { Glyphs } from '../../src/views/model/glyphs.ts';
 import { cursorColumn } from './line-editor.ts';
 import type { Mode } from './mode.ts';
-import type { ViewId } from './view-ids.ts';
+import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { views } from './views.ts';
-import { duration, grouped } from './wording.ts';
-import type { World } from './world.ts';
+import { duration, grouped } from '../../src/views/model/wording.ts';
+import type { World } from '../../src/views/model/world.ts';
 
 /** Rows above the body, without a banner, and below it. */
 export const rowsAbove = 3;

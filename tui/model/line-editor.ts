@@ -1,6 +1,6 @@
 // One line of text being typed: for commands, filters and numbers. Keys in, text out.
 
-import { characters, widthOf } from './cells.ts';
+import { characters, widthOf } from '../../src/views/model/cells.ts';
 
 export interface Editor {
   readonly text: string;

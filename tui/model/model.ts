@@ -6,22 +6,22 @@
 // M4. Data that comes late (of a log that was closed, of a service that nobody looks at) changes nothing.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { actions } from './actions.ts';
+import { actions } from '../../src/views/model/actions.ts';
 import { browseKey, browseMouse, targetsOf } from './browsing.ts';
 import { hasPane, paintBody, tableWidth } from './body.ts';
-import { Canvas } from './canvas.ts';
-import { paintQuestion } from './dialog.ts';
+import { Canvas } from '../../src/views/model/canvas.ts';
+import { paintQuestion } from '../../src/views/model/dialog.ts';
 import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
-import type { PeerEvent } from './freshness.ts';
-import { addLines } from './log-session.ts';
-import type { Effect, Input, Now } from './messages.ts';
-import type { Outcome } from './outcome.ts';
+import type { PeerEvent } from '../../src/views/model/freshness.ts';
+import { addLines } from '../../src/views/model/log-session.ts';
+import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
+import type { Outcome } from '../../src/views/model/outcome.ts';
 import { type ModelOptions, State } from './state.ts';
 import { suggestionOf, typeKey } from './typing.ts';
-import { historyOf, isSameWish, type UsageWish } from './usage.ts';
-import type { Body, ViewContext } from './view.ts';
+import { historyOf, isSameWish, type UsageWish } from '../../src/views/model/usage.ts';
+import type { Body, ViewContext } from '../../src/views/model/view.ts';
 import { viewOf } from './views.ts';
-import { describeWrite } from './writes.ts';
+import { describeWrite } from '../../src/views/model/writes.ts';
 
 /** The least that is drawn; smaller terminals get a line that says so. */
 const smallest = { width: 40, height: 8 };

@@ -4,11 +4,11 @@
 // P2. A view comes back as it was left: selection, filter, order.
 
 import { assert, present } from '../../src/lib/assert.ts';
-import { type ListState, newListState } from './list-state.ts';
-import type { LogSession } from './log-session.ts';
-import type { Sort } from './memory.ts';
-import { type Ref, refText } from './refs.ts';
-import type { ViewId } from './view-ids.ts';
+import { type ListState, newListState } from '../../src/views/model/list-state.ts';
+import type { LogSession } from '../../src/views/model/log-session.ts';
+import type { Sort } from '../../src/views/model/memory.ts';
+import { type Ref, refText } from '../../src/views/model/refs.ts';
+import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { viewOf } from './views.ts';
 
 export interface Place {

@@ -1,11 +1,20 @@
 // How a table is drawn: widths of columns, the heading, the rows between top and bottom.
 // Answers what lies where, so that a click finds its row or its column.
 
-import { type Canvas, type Area } from './canvas.ts';
-import { cut, type Ground, type Line, lineWidth, pad, type Span, window, widthOf } from './cells.ts';
-import type { Glyphs } from './glyphs.ts';
-import { type ListState, scrolled } from './list-state.ts';
-import { arrange, type Row, selectedIndex, type Shown, type TableBody } from './table.ts';
+import { type Canvas, type Area } from '../../src/views/model/canvas.ts';
+import {
+  cut,
+  type Ground,
+  type Line,
+  lineWidth,
+  pad,
+  type Span,
+  window,
+  widthOf,
+} from '../../src/views/model/cells.ts';
+import type { Glyphs } from '../../src/views/model/glyphs.ts';
+import { type ListState, scrolled } from '../../src/views/model/list-state.ts';
+import { arrange, type Row, selectedIndex, type Shown, type TableBody } from '../../src/views/model/table.ts';
 
 /** Cells between two columns. */
 const gap = 2;

@@ -1,10 +1,10 @@
 // The writes that the user's role allows on an object: one list for buttons, shortcuts and the palette. Keys, questions and effects are
 // those of the terminal UI.
 
-import { collectionOf, type ObjectKind } from '../../src/protocol/kinds.ts';
-import { actions } from '../../tui/model/actions.ts';
-import { span } from '../../tui/model/cells.ts';
-import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
+import { collectionOf, type ObjectKind } from '../../src/model/kinds.ts';
+import { actions } from '../../src/views/model/actions.ts';
+import { span } from '../../src/views/model/cells.ts';
+import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { capitalized } from '../ui/text.tsx';

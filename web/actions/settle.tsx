@@ -1,10 +1,10 @@
 // Carries out the outcome of an action of `tui/model`: a navigation, a question, a write or a message.
 
 import type { VNode } from 'preact';
-import { writesOf } from '../../tui/model/dialog.ts';
-import type { Effect } from '../../tui/model/messages.ts';
-import type { Outcome, Question } from '../../tui/model/outcome.ts';
-import type { ViewId } from '../../tui/model/view-ids.ts';
+import { writesOf } from '../../src/views/model/dialog.ts';
+import type { Effect } from '../../src/views/model/messages.ts';
+import type { Outcome, Question } from '../../src/views/model/outcome.ts';
+import type { ViewId } from '../../src/views/model/view-ids.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';

@@ -3,7 +3,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { JsonSchema } from '../../src/protocol/json-schemas.ts';
+import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
 import { complete, type Completion, indentAfter } from './completion.ts';
 
 interface CodeFieldProps {

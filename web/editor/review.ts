@@ -4,7 +4,7 @@
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError, type Issue, messageOf } from '../../src/lib/errors.ts';
-import type { ApplyAnswer } from '../../src/protocol/api.ts';
+import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
 import { client } from '../session/session.ts';
 
 const typingPauseMs = 500;

@@ -3,18 +3,18 @@
 // S1. Changes enter the model at once, but renders are paced: the busier the cluster, the longer the pause between two.
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
-import type { PeerView } from '../../src/protocol/api.ts';
-import { type ObjectKind, objectKinds } from '../../src/protocol/kinds.ts';
-import { Feed } from '../../tui/feed.ts';
-import { Freshness } from '../../tui/model/freshness.ts';
-import { glyphsFor } from '../../tui/model/glyphs.ts';
-import { newListState } from '../../tui/model/list-state.ts';
-import type { Input } from '../../tui/model/messages.ts';
-import { type Outcome, say } from '../../tui/model/outcome.ts';
-import type { Ref } from '../../tui/model/refs.ts';
-import type { ViewContext } from '../../tui/model/view.ts';
-import { World } from '../../tui/model/world.ts';
-import { describeWrite } from '../../tui/model/writes.ts';
+import type { PeerView } from '../../src/protocol/api/api.ts';
+import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
+import { Feed } from '../../src/views/live/feed.ts';
+import { Freshness } from '../../src/views/model/freshness.ts';
+import { glyphsFor } from '../../src/views/model/glyphs.ts';
+import { newListState } from '../../src/views/model/list-state.ts';
+import type { Input } from '../../src/views/model/messages.ts';
+import { type Outcome, say } from '../../src/views/model/outcome.ts';
+import type { Ref } from '../../src/views/model/refs.ts';
+import type { ViewContext } from '../../src/views/model/view.ts';
+import { World } from '../../src/views/model/world.ts';
+import { describeWrite } from '../../src/views/model/writes.ts';
 import { client, may, openClient } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 

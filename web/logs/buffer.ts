@@ -1,6 +1,6 @@
 // The lines of a log view: the newest ones within a bound, and those of them that match the search.
 
-import type { LogLine } from '../../src/protocol/logs.ts';
+import type { LogLine } from '../../src/protocol/agent/logs.ts';
 
 interface Bounds {
   readonly lines: number;

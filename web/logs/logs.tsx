@@ -4,7 +4,7 @@ import './logs.css';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { limits } from '../../src/lib/limits.ts';
-import type { LogLine } from '../../src/protocol/logs.ts';
+import type { LogLine } from '../../src/protocol/agent/logs.ts';
 import { useParam } from '../router.ts';
 import { asText, Lines } from './lines.tsx';
 import { useLogStream } from './stream.ts';

@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { pause } from '../../src/client/pause.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { SeenLines } from '../../src/protocol/seen-lines.ts';
+import { SeenLines } from '../../src/protocol/agent/seen-lines.ts';
 import { client } from '../session/session.ts';
 import { LogBuffer } from './buffer.ts';
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
-import { loginFragment } from '../../src/protocol/sessions.ts';
+import { loginFragment } from '../../src/model/security/sessions.ts';
 import { navigate } from '../router.ts';
 import { useSignal } from '../signal.ts';
 import { Login } from './login.tsx';

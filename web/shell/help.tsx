@@ -1,7 +1,7 @@
 // The list of shortcuts, and the switch that turns them off (WCAG 2.1.4).
 
 import type { VNode } from 'preact';
-import { actions } from '../../tui/model/actions.ts';
+import { actions } from '../../src/views/model/actions.ts';
 import { useSignal } from '../signal.ts';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { preference } from '../ui/preference.ts';

@@ -1,8 +1,8 @@
 // The sections of the dashboard: one table for the router, the sidebar, the shortcuts and the palette.
 
 import type { FunctionComponent } from 'preact';
-import type { Role } from '../../src/protocol/roles.ts';
-import { rebalance } from '../../tui/model/node-questions.ts';
+import type { Role } from '../../src/model/security/roles.ts';
+import { rebalance } from '../../src/views/model/node-questions.ts';
 import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';

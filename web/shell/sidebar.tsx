@@ -1,7 +1,7 @@
 // Navigation, theme and account. On a phone it is the menu.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/cli/text.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import logo from '../logo.svg';
 import { logOut, useSession } from '../session/session.ts';

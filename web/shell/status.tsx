@@ -1,7 +1,7 @@
 // How current the page is: the peer that it hears, the age of its data, and trouble with the cluster.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/cli/text.ts';
+import { printable } from '../../src/views/text.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { capitalized } from '../ui/text.tsx';

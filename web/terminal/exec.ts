@@ -1,9 +1,9 @@
-// Connects a terminal with a program beside a replica, over a tunnel (src/protocol/tunnel.ts).
+// Connects a terminal with a program beside a replica, over a tunnel (src/protocol/agent/tunnel.ts).
 
 import type { Terminal } from '@xterm/xterm';
 import { limits } from '../../src/lib/limits.ts';
-import { type TunnelFrameKind, tunnelFrames } from '../../src/protocol/tunnel-frames.ts';
-import type { TerminalSize, TunnelRequest } from '../../src/protocol/tunnel.ts';
+import { type TunnelFrameKind, tunnelFrames } from '../../src/protocol/agent/tunnel-frames.ts';
+import type { TerminalSize, TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
 import { openSocket } from '../session/session.ts';
 
 /** A browser cannot pause a WebSocket, so output is skipped while this much waits to be drawn. */

@@ -4,7 +4,7 @@ import 'uplot/dist/uPlot.min.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
-import { newestOf, peakOf, type Series } from '../../tui/model/graph.ts';
+import { newestOf, peakOf, type Series } from '../../src/views/model/graph.ts';
 import { minuteText, timeText } from './text.tsx';
 
 const height = 130;

@@ -1,11 +1,11 @@
 // A table of `tui/model` as HTML. Filter, order and page are in the URL. Only the rows of one page are rendered.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { parseFilter } from '../../tui/model/filter.ts';
-import { newListState } from '../../tui/model/list-state.ts';
-import { arrange, type Row, textOf } from '../../tui/model/table.ts';
-import type { Body, View } from '../../tui/model/view.ts';
-import { grouped } from '../../tui/model/wording.ts';
+import { parseFilter } from '../../src/views/model/filter.ts';
+import { newListState } from '../../src/views/model/list-state.ts';
+import { arrange, type Row, textOf } from '../../src/views/model/table.ts';
+import type { Body, View } from '../../src/views/model/view.ts';
+import { grouped } from '../../src/views/model/wording.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Empty } from './parts.tsx';

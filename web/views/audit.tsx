@@ -1,11 +1,11 @@
 // The writes of users, newest first.
 
 import type { VNode } from 'preact';
-import type { OperationView } from '../../src/protocol/operations.ts';
-import { emptyText, valueOf } from '../../tui/model/answer.ts';
-import { span } from '../../tui/model/cells.ts';
-import { type Column, rowsOf } from '../../tui/model/table.ts';
-import { useAnswer } from '../live/answers.ts';
+import type { OperationView } from '../../src/protocol/api/operations.ts';
+import { emptyText, valueOf } from '../../src/views/model/response.ts';
+import { span } from '../../src/views/model/cells.ts';
+import { type Column, rowsOf } from '../../src/views/model/table.ts';
+import { useAnswer } from '../live/responses.ts';
 import { useParam } from '../router.ts';
 import { client } from '../session/session.ts';
 import { Table } from '../ui/table.tsx';

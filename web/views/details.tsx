@@ -2,13 +2,13 @@
 // heading after an empty line. A plugin has YAML instead of fields.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/cli/text.ts';
-import type { Condition } from '../../src/protocol/objects.ts';
-import type { Line } from '../../tui/model/cells.ts';
-import { objectOf } from '../../tui/model/refs.ts';
-import { textOf } from '../../tui/model/table.ts';
-import { describeLines } from '../../tui/model/views/describe.ts';
-import { useCurrentUsage } from '../live/answers.ts';
+import { printable } from '../../src/views/text.ts';
+import type { Condition } from '../../src/model/objects.ts';
+import type { Line } from '../../src/views/model/cells.ts';
+import { objectOf } from '../../src/views/model/refs.ts';
+import { textOf } from '../../src/views/model/table.ts';
+import { describeLines } from '../../src/views/pages/describe.ts';
+import { useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, Code, spans, Time, withLocalTimes } from '../ui/text.tsx';

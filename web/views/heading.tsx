@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { printable } from '../../src/cli/text.ts';
+import { printable } from '../../src/views/text.ts';
 import { type Command, deleteKey } from '../actions/commands.ts';
 
 export function Heading(props: {

@@ -1,22 +1,22 @@
 // Lists whose columns come from the terminal UI, with bars in place of its glyphs.
 
 import type { VNode } from 'preact';
-import { gpuModels } from '../../src/cli/gpu-text.ts';
-import { bytesOf, coresOf, printable } from '../../src/cli/text.ts';
-import type { Ref } from '../../tui/model/refs.ts';
-import type { View } from '../../tui/model/view.ts';
-import { assignmentsView } from '../../tui/model/views/assignments.ts';
-import { jobsView } from '../../tui/model/views/jobs.ts';
-import { nodesView } from '../../tui/model/views/nodes.ts';
-import { planView } from '../../tui/model/views/plan.ts';
-import { pluginsView } from '../../tui/model/views/plugins.ts';
-import { routesView } from '../../tui/model/views/routes.ts';
-import { runsView } from '../../tui/model/views/runs.ts';
-import { servicesView } from '../../tui/model/views/services.ts';
-import { settingsView } from '../../tui/model/views/settings.ts';
-import { topView } from '../../tui/model/views/top.ts';
-import { pairs } from '../../tui/model/wording.ts';
-import { useAnswer, useCurrentUsage } from '../live/answers.ts';
+import { gpuModels } from '../../src/views/gpu-text.ts';
+import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
+import type { Ref } from '../../src/views/model/refs.ts';
+import type { View } from '../../src/views/model/view.ts';
+import { assignmentsView } from '../../src/views/pages/assignments.ts';
+import { jobsView } from '../../src/views/pages/jobs.ts';
+import { nodesView } from '../../src/views/pages/nodes.ts';
+import { planView } from '../../src/views/pages/plan.ts';
+import { pluginsView } from '../../src/views/pages/plugins.ts';
+import { routesView } from '../../src/views/pages/routes.ts';
+import { runsView } from '../../src/views/pages/runs.ts';
+import { servicesView } from '../../src/views/pages/services.ts';
+import { settingsView } from '../../src/views/pages/settings.ts';
+import { topView } from '../../src/views/pages/top.ts';
+import { pairs } from '../../src/views/model/wording.ts';
+import { useAnswer, useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client, may } from '../session/session.ts';
 import { Meter } from '../ui/parts.tsx';

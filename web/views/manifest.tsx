@@ -2,12 +2,12 @@
 
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { briefService, inOrder } from '../../src/protocol/brief-service.ts';
-import { askedIn, documentOf } from '../../src/protocol/manifest.ts';
-import type { Service } from '../../src/protocol/objects.ts';
-import type { Line } from '../../tui/model/cells.ts';
-import { textOf } from '../../tui/model/table.ts';
-import { yamlLines } from '../../tui/model/yaml-text.ts';
+import { briefService, inOrder } from '../../src/model/manifest/brief-service.ts';
+import { askedIn, documentOf } from '../../src/model/manifest/manifest.ts';
+import type { Service } from '../../src/model/objects.ts';
+import type { Line } from '../../src/views/model/cells.ts';
+import { textOf } from '../../src/views/model/table.ts';
+import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Editor } from '../shell/on-demand.ts';

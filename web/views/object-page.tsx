@@ -2,16 +2,16 @@
 
 import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { OrionObject } from '../../src/protocol/objects.ts';
-import { shownState } from '../../src/protocol/replica.ts';
-import type { Role } from '../../src/protocol/roles.ts';
-import { type Span, span } from '../../tui/model/cells.ts';
-import { jobSpan, runSpan } from '../../tui/model/job-state.ts';
-import { objectOf, type Ref, refText } from '../../tui/model/refs.ts';
-import { serviceState } from '../../tui/model/service-state.ts';
-import { nodeSpan, stateSpan } from '../../tui/model/wording.ts';
-import { replicaName } from '../../tui/model/world.ts';
-import { yamlLines } from '../../tui/model/yaml-text.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
+import { shownState } from '../../src/model/services/replica.ts';
+import type { Role } from '../../src/model/security/roles.ts';
+import { type Span, span } from '../../src/views/model/cells.ts';
+import { jobSpan, runSpan } from '../../src/views/model/job-state.ts';
+import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
+import { serviceState } from '../../src/views/model/service-state.ts';
+import { nodeSpan, stateSpan } from '../../src/views/model/wording.ts';
+import { replicaName } from '../../src/views/model/world.ts';
+import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
 import { logsPath, pathOf } from '../paths.ts';

@@ -1,14 +1,14 @@
 // Everything that needs attention: the problems of the terminal UI, and those of routes and certificates.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/cli/text.ts';
-import type { OrionObject } from '../../src/protocol/objects.ts';
-import { routeProblem } from '../../src/protocol/route-state.ts';
-import { span } from '../../tui/model/cells.ts';
-import { type Problem, problemsOf } from '../../tui/model/problems.ts';
-import { refOf, refText } from '../../tui/model/refs.ts';
-import { textOf } from '../../tui/model/table.ts';
-import { plural } from '../../tui/model/wording.ts';
+import { printable } from '../../src/views/text.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
+import { routeProblem } from '../../src/views/explain/route-state.ts';
+import { span } from '../../src/views/model/cells.ts';
+import { type Problem, problemsOf } from '../../src/views/model/problems.ts';
+import { refOf, refText } from '../../src/views/model/refs.ts';
+import { textOf } from '../../src/views/model/table.ts';
+import { plural } from '../../src/views/model/wording.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Icon } from '../ui/icon.tsx';

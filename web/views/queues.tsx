@@ -1,12 +1,12 @@
 // The queues that have messages. They are no objects, so the watch does not carry them.
 
 import type { VNode } from 'preact';
-import type { Queue } from '../../src/protocol/queues.ts';
-import { emptyText, valueOf } from '../../tui/model/answer.ts';
-import { span } from '../../tui/model/cells.ts';
-import { type Column, rowsOf } from '../../tui/model/table.ts';
-import { grouped } from '../../tui/model/wording.ts';
-import { useAnswer } from '../live/answers.ts';
+import type { Queue } from '../../src/protocol/api/queues.ts';
+import { emptyText, valueOf } from '../../src/views/model/response.ts';
+import { span } from '../../src/views/model/cells.ts';
+import { type Column, rowsOf } from '../../src/views/model/table.ts';
+import { grouped } from '../../src/views/model/wording.ts';
+import { useAnswer } from '../live/responses.ts';
 import { client } from '../session/session.ts';
 import { Table } from '../ui/table.tsx';
 

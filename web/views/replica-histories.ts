@@ -2,8 +2,8 @@
 // service go on through a rollout or a scale-down.
 
 import { limits } from '../../src/lib/limits.ts';
-import type { ServiceUsage } from '../../src/protocol/usage.ts';
-import type { Series } from '../../tui/model/graph.ts';
+import type { ServiceUsage } from '../../src/protocol/agent/usage.ts';
+import type { Series } from '../../src/views/model/graph.ts';
 
 type Figure = 'cpu' | 'memory' | 'eventLoopLagMs';
 

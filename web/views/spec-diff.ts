@@ -1,6 +1,6 @@
 // The values in which two specs differ. A list counts as one value, as in the plan of an apply.
 
-import { isRaw } from '../../src/protocol/raw.ts';
+import { isRaw } from '../../src/model/documents/raw.ts';
 
 interface Difference {
   readonly path: string;

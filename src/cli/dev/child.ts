@@ -7,7 +7,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { relative, sep } from 'node:path';
 import { assert, present } from '../../lib/assert.ts';
-import type { StopMessage } from '../stop-request.ts';
+import type { StopMessage } from '../commands/cluster/stop-request.ts';
 
 const tailLines = 8;
 

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../client/index.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { openClient } from '../open-client.ts';
+import { openClient } from '../connection/open-client.ts';
 import { Child } from './child.ts';
 import { writeDevState, type DevProcess } from './dev-state.ts';
-import { type DevFolder, makeFolder } from './folder.ts';
+import { type DevFolder, makeFolder } from './directory.ts';
 import { ownIdentity } from './process-identity.ts';
 
 /** How long a start may take on a slow disk before it counts as failed, in milliseconds. */

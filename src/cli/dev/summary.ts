@@ -1,10 +1,10 @@
 // What `orion dev` prints once everything runs: what runs where, what to look at, and what to break.
 
 import type { OrionClient } from '../../client/index.ts';
-import type { Assignment } from '../../protocol/objects.ts';
-import { isReady } from '../../protocol/replica.ts';
-import { renderPorts } from '../columns.ts';
-import { renderTable, type Column, type TableStyle } from '../table.ts';
+import type { Assignment } from '../../model/objects.ts';
+import { isReady } from '../../model/services/replica.ts';
+import { renderPorts } from '../output/columns.ts';
+import { renderTable, type Column, type TableStyle } from '../output/table.ts';
 import type { Child } from './child.ts';
 import type { DevCluster } from './dev-cluster.ts';
 

@@ -2,7 +2,7 @@
 // port of it its port `http` is.
 
 import type { Answer } from 'dns-packet';
-import { addressOfService } from '../../protocol/service-address.ts';
+import { addressOfService } from '../../model/network/service-address.ts';
 import type { NetworkTable } from '../table.ts';
 import { type Question, rcodes, type Reply } from './messages.ts';
 

@@ -4,7 +4,7 @@
 
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { messageOf } from '../../lib/errors.ts';
-import { certificateSecret } from '../../protocol/network.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { ProxySecrets } from '../secrets.ts';
 import type { NetworkTable } from '../table.ts';
 

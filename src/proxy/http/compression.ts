@@ -2,7 +2,7 @@
 
 import { constants, createGzip, type Gzip } from 'node:zlib';
 import { acceptsGzip } from '../../lib/accept-encoding.ts';
-import type { AnswerHead } from './answer-head.ts';
+import type { AnswerHead } from './response-head.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 

@@ -6,8 +6,8 @@
 import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
 import { splice } from '../splice.ts';
-import { changedAnswer, switchingHead } from './answer-changes.ts';
-import type { AnswerHead } from './answer-head.ts';
+import { changedAnswer, switchingHead } from './response-changes.ts';
+import type { AnswerHead } from './response-head.ts';
 import type { BodySink } from './compression.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';

@@ -1,7 +1,7 @@
 // A route as requests need it: all that can be prepared is, once for each change of its row.
 
 import { BlockList, isIP } from 'node:net';
-import { type RouteSpec, routeTimeoutSeconds } from '../../protocol/route-schema.ts';
+import { type RouteSpec, routeTimeoutSeconds } from '../../model/network/route-schema.ts';
 import { parsePath } from './paths.ts';
 import type { HeadChanges } from './request-head.ts';
 

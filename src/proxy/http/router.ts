@@ -1,6 +1,6 @@
-// Finds the route of a request, by the rules of protocol/route-choice.ts.
+// Finds the route of a request, by the rules of src/model/network/route-choice.ts.
 
-import { hostNamesFor, isBelow } from '../../protocol/route-choice.ts';
+import { hostNamesFor, isBelow } from '../../model/network/route-choice.ts';
 import type { NetworkTable } from '../table.ts';
 import { httpLimits } from './limits.ts';
 

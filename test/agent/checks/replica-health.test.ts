@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { ReplicaHealth, type KnownHealth } from '../../../agent/checks/replica-health.ts';
-import type { ImageCheck } from '../../../agent/runtime.ts';
-import type { Health } from '../../../src/protocol/health.ts';
+import type { ImageCheck } from '../../../agent/runtimes/runtime.ts';
+import type { Health } from '../../../src/model/services/health.ts';
 import { FakeClock } from '../../lib/fake-clock.ts';
 import { broken, ok, ScriptedProbe } from './scripted-probe.ts';
 

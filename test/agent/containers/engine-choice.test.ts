@@ -5,7 +5,7 @@ import { realpathSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { EngineChoice } from '../../../agent/containers/engine-choice.ts';
+import { EngineChoice } from '../../../agent/runtimes/containers/engine-choice.ts';
 import { temporaryDirectory } from '../rig.ts';
 
 /** `agents`: one container for each. */

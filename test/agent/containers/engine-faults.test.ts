@@ -8,14 +8,14 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { runCommandContainer } from '../../../agent/containers/command-container.ts';
-import { writeRun } from '../../../agent/containers/container-run.ts';
-import { ContainerRuntime } from '../../../agent/containers/container-runtime.ts';
-import { Engine, EngineGone } from '../../../agent/containers/engine.ts';
-import { runInContainer } from '../../../agent/containers/exec.ts';
-import { LogPositionFile } from '../../../agent/containers/log-position.ts';
-import { guardFileOf } from '../../../agent/guard.ts';
-import { bootId, identify } from '../../../agent/process-table.ts';
+import { runCommandContainer } from '../../../agent/runtimes/containers/command-container.ts';
+import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
+import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
+import { Engine, EngineGone } from '../../../agent/runtimes/containers/engine.ts';
+import { runInContainer } from '../../../agent/runtimes/containers/exec.ts';
+import { LogPositionFile } from '../../../agent/runtimes/containers/log-position.ts';
+import { guardFileOf } from '../../../agent/runtimes/process/lease-guard.ts';
+import { bootId, identify } from '../../../agent/runtimes/process/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
 import {
   agentFor,

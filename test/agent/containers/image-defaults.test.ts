@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { imageCheckOf, stopSignalOf } from '../../../agent/containers/image-defaults.ts';
-import { idOf } from '../../../agent/containers/image-pins.ts';
+import { imageCheckOf, stopSignalOf } from '../../../agent/runtimes/containers/image-defaults.ts';
+import { idOf } from '../../../agent/runtimes/containers/image-pins.ts';
 import { script } from '../rig.ts';
 
 const workload = script('', { level: 3, image: 'web' });

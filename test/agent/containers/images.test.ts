@@ -3,11 +3,11 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { ContainerRuntime } from '../../../agent/containers/container-runtime.ts';
-import type { RuntimeOptions } from '../../../agent/runtime.ts';
+import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
+import type { RuntimeOptions } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
-import type { Assigned } from '../../../src/protocol/agent.ts';
-import type { Workload } from '../../../src/protocol/objects.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../../src/model/objects.ts';
 import { agentFor, assigned, gateway, script, temporaryDirectory } from '../rig.ts';
 import { handleOf, RuntimeRig } from '../runtime-suite.ts';
 import { noContainers, TestEngine } from './engine.ts';

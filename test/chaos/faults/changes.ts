@@ -2,7 +2,7 @@
 // `heal` completes it, as an operator would.
 
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { SecurityAnswer } from '../../../src/protocol/machines.ts';
+import type { SecurityAnswer } from '../../../src/protocol/api/machines.ts';
 import { mainFile } from '../../e2e/program.ts';
 import { largeManifest } from '../../e2e/services.ts';
 import type { Daemon } from '../daemon.ts';

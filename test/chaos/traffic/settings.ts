@@ -1,6 +1,6 @@
 // Workloads on settings: registers, a set that only grows, and writes that are repeated under their idempotency keys.
 
-import type { Setting } from '../../../src/protocol/objects.ts';
+import type { Setting } from '../../../src/model/objects.ts';
 import { isOk } from '../history.ts';
 import type { Request } from '../http.ts';
 import type { Condition } from '../linearizability/settings.ts';

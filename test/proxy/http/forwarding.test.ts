@@ -5,7 +5,7 @@ import http from 'node:http';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { until } from '../../gateway/harness.ts';
+import { until } from '../../dispatcher/harness.ts';
 import { ask, exchangeRaw, startRig } from './rig.ts';
 
 test('a request arrives as it was sent, with headers that say who asks', async () => {

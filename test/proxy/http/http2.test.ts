@@ -5,7 +5,7 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { until } from '../../gateway/harness.ts';
+import { until } from '../../dispatcher/harness.ts';
 import { answerFrames, hasRequest, requestFrames } from './frames.ts';
 import { listening, startRig } from './rig.ts';
 

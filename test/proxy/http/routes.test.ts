@@ -5,7 +5,7 @@ import http from 'node:http';
 import { expect, test, vi } from 'vitest';
 import { parsePath } from '../../../src/proxy/http/paths.ts';
 import { UnderWay } from '../../../src/proxy/http/under-way.ts';
-import { until } from '../../gateway/harness.ts';
+import { until } from '../../dispatcher/harness.ts';
 import { type Rig, startRig } from './rig.ts';
 
 /** Services that answer with their name and what they were asked for. */

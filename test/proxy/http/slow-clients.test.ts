@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { httpLimits } from '../../../src/proxy/http/limits.ts';
 import { UnderWay, type Watched } from '../../../src/proxy/http/under-way.ts';
-import { until } from '../../gateway/harness.ts';
+import { until } from '../../dispatcher/harness.ts';
 import { startRig } from './rig.ts';
 
 const added = vi.spyOn(UnderWay.prototype, 'add');

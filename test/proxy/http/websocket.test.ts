@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { type RawData, WebSocket, WebSocketServer } from 'ws';
-import { until } from '../../gateway/harness.ts';
+import { until } from '../../dispatcher/harness.ts';
 import { startRig } from './rig.ts';
 
 test('a WebSocket passes messages both ways, survives changes of routes, and is counted when it ends', async () => {

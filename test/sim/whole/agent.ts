@@ -2,16 +2,16 @@
 // when it is struck, what must hold.
 //
 // A1. What runs on the box outlives the agent; so does all that the agent has written down.
-// A2. An agent that cannot reach the leader is connected with it by a peer that can (src/gateway/relay.ts).
+// A2. An agent that cannot reach the leader is connected with it by a peer that can (src/server/dispatcher/relay.ts).
 // A3. An agent that was away while all peers that it knew were replaced needs other `--peers`.
 
-import type { Replica } from '../../../src/protocol/agent-directory.ts';
-import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent.ts';
-import { announcedCapabilities, parseCapabilities } from '../../../src/protocol/capabilities.ts';
+import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
+import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent/agent.ts';
+import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import { DesiredSet } from '../../../agent/desired.ts';
-import { createSequence } from '../../../agent/status.ts';
+import { DesiredSet } from '../../../agent/session/desired.ts';
+import { createSequence } from '../../../agent/replicas/status.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
 import type { SimBox } from './box.ts';

@@ -3,13 +3,13 @@
 //
 // B1. A program does what its version says: `good` serves soon, `deaf` never, `crashing` ends soon after each start. An attempt of a job
 //     succeeds soon.
-// B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/lease.ts).
+// B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
 import { present } from '../../../src/lib/assert.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import type { Assigned } from '../../../src/protocol/agent.ts';
-import type { Handle } from '../../../agent/runtime.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { versionOf } from './workload.ts';

@@ -3,8 +3,8 @@
 
 import { asPeerId, type Message, type StoreId } from '../../../raft/types.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import type { PeerMessage } from '../../../src/peer/ports.ts';
-import type { RowChange } from '../../../src/state/view.ts';
+import type { PeerMessage } from '../../../src/server/peer/ports.ts';
+import type { RowChange } from '../../../src/server/state/view.ts';
 import { calmNetwork } from '../faults.ts';
 import { digestOf, mix } from '../digest.ts';
 import { Violation } from '../observation.ts';

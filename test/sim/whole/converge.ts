@@ -3,10 +3,10 @@
 
 import { membersOf } from '../../../raft/membership.ts';
 import { assert, present } from '../../../src/lib/assert.ts';
-import { encodeRow } from '../../../src/state/row-codec.ts';
-import { byCodeUnits, keyOf } from '../../../src/state/row.ts';
-import { State } from '../../../src/state/state.ts';
-import type { View } from '../../../src/state/view.ts';
+import { encodeRow } from '../../../src/server/state/row-codec.ts';
+import { byCodeUnits, keyOf } from '../../../src/server/state/row.ts';
+import { State } from '../../../src/server/state/state.ts';
+import type { View } from '../../../src/server/state/view.ts';
 import { Violation } from '../observation.ts';
 import { seenBy } from './client.ts';
 import type { WholeCluster } from './cluster.ts';

@@ -3,12 +3,12 @@
 // D1. They never stop a ready replica that a service needs to keep `unavailable` of its rollout (test/control/limits.ts). Where a new
 //     replica has no place beside the old one, one replica at a time may go first.
 
-import type { CommandBody } from '../../../src/protocol/command.ts';
-import type { Service } from '../../../src/protocol/objects.ts';
-import { isRecreated } from '../../../src/protocol/recreate.ts';
-import { isLive } from '../../../src/protocol/replica.ts';
-import { rolloutRules } from '../../../src/protocol/rollout-policy.ts';
-import type { View } from '../../../src/state/view.ts';
+import type { CommandBody } from '../../../src/model/command.ts';
+import type { Service } from '../../../src/model/objects.ts';
+import { isRecreated } from '../../../src/model/services/recreate.ts';
+import { isLive } from '../../../src/model/services/replica.ts';
+import { rolloutRules } from '../../../src/model/services/rollout-policy.ts';
+import type { View } from '../../../src/server/state/view.ts';
 import { stopsBelowLimit } from '../../control/limits.ts';
 import { Violation } from '../observation.ts';
 import { stateOf } from './workload.ts';

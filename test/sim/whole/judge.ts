@@ -13,13 +13,13 @@ import {
   type StoreId,
   type Term,
 } from '../../../raft/types.ts';
-import type { Peer } from '../../../src/peer/peer.ts';
+import type { Peer } from '../../../src/server/peer/peer.ts';
 import { assert } from '../../../src/lib/assert.ts';
 import type { RaftConfig } from '../../../raft/config.ts';
-import type { Command } from '../../../src/protocol/command.ts';
-import { createCommandCodec } from '../../../src/storage/codec.ts';
-import { State } from '../../../src/state/state.ts';
-import type { RowChange, View } from '../../../src/state/view.ts';
+import type { Command } from '../../../src/model/command.ts';
+import { createCommandCodec } from '../../../src/server/storage/codec.ts';
+import { State } from '../../../src/server/state/state.ts';
+import type { RowChange, View } from '../../../src/server/state/view.ts';
 import { Checker } from '../checker.ts';
 import { CommittedDurable } from '../invariants/committed-durable.ts';
 import { Electable } from '../invariants/electable.ts';

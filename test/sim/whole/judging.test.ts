@@ -13,9 +13,9 @@ import {
   type Member,
   type Message,
 } from '../../../raft/types.ts';
-import type { MembersAnswer } from '../../../src/protocol/api.ts';
-import type { Command } from '../../../src/protocol/command.ts';
-import { createCommandCodec } from '../../../src/storage/codec.ts';
+import type { MembersAnswer } from '../../../src/protocol/api/api.ts';
+import type { Command } from '../../../src/model/command.ts';
+import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import { Reached } from '../invariants/reached.ts';
 import { a, b, c, committed, second, started, testInvariants, written } from '../made-up.ts';
 import type { Observation } from '../observation.ts';

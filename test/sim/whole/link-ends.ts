@@ -1,7 +1,7 @@
 // The two ends of a link between simulated peers: one process each, with what it was told of the others, and whom it lets in.
 
 import type { StoreId } from '../../../raft/types.ts';
-import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../../../src/peer/ports.ts';
+import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../../../src/server/peer/ports.ts';
 import type { SimProcess } from './process.ts';
 
 /** One process on the network. */

@@ -12,7 +12,7 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import type { PeerIdentity, PeerMessage, Transport } from '../../../src/peer/ports.ts';
+import type { PeerIdentity, PeerMessage, Transport } from '../../../src/server/peer/ports.ts';
 import { drawFrom, type NetworkFaults } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { dials, type End, isRefused, type Known, type Link } from './link-ends.ts';

@@ -4,9 +4,9 @@
 // M1. An operation takes effect at its end: one that its process did not live to see never happened.
 
 import type { Prng } from '../../../src/lib/prng.ts';
-import type { Peer } from '../../../src/peer/peer.ts';
-import type { LogStore, StateStore, Transport } from '../../../src/peer/ports.ts';
-import type { Disk, DiskFile } from '../../../src/storage/disk.ts';
+import type { Peer } from '../../../src/server/peer/peer.ts';
+import type { LogStore, StateStore, Transport } from '../../../src/server/peer/ports.ts';
+import type { Disk, DiskFile } from '../../../src/server/storage/disk.ts';
 import { drawFrom, type DiskFaults } from '../faults.ts';
 import type { SimProcess } from './process.ts';
 

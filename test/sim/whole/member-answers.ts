@@ -7,7 +7,7 @@
 // A3. A change that is done stands in the log as it was told: committed, and without voters on their way out.
 
 import type { Configuration, Entry, Membership, StoreId } from '../../../raft/types.ts';
-import type { MemberRequest, MembersAnswer } from '../../../src/protocol/api.ts';
+import type { MemberRequest, MembersAnswer } from '../../../src/protocol/api/api.ts';
 import { Violation } from '../observation.ts';
 import { configurationOf } from './ledger.ts';
 

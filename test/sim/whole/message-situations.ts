@@ -1,7 +1,7 @@
 // Counts what messages between peers tell of rare situations: states on their way, and what happens meanwhile.
 
 import type { StoreId } from '../../../raft/types.ts';
-import type { PeerMessage } from '../../../src/peer/ports.ts';
+import type { PeerMessage } from '../../../src/server/peer/ports.ts';
 import type { Situations } from './situations.ts';
 
 export class MessageSituations {

@@ -2,10 +2,10 @@
 // run or request must not pass for one of a later run or request.
 //
 // N1. Each run of a store has a higher number than any run before.
-// N2. A store uses each request number once, in all of its runs (Q3 of src/peer/peer-requests.ts).
+// N2. A store uses each request number once, in all of its runs (Q3 of src/server/peer/peer-requests.ts).
 
 import type { StoreId } from '../../../raft/types.ts';
-import type { PeerMessage } from '../../../src/peer/ports.ts';
+import type { PeerMessage } from '../../../src/server/peer/ports.ts';
 import { Violation } from '../observation.ts';
 
 export class Numbers {

@@ -2,7 +2,7 @@
 // Times are in virtual milliseconds; chances are in [0, 1].
 
 import { raftDefaults } from '../../../raft/config.ts';
-import { type CompactionBounds, compactionDefaults } from '../../../src/peer/compactor.ts';
+import { type CompactionBounds, compactionDefaults } from '../../../src/server/peer/snapshots/compactor.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { drawFaults } from '../draw-faults.ts';
 import { calmDisk, calmNetwork, drawFrom, type FaultPlan } from '../faults.ts';

@@ -5,7 +5,7 @@ import './bounds.ts';
 import { expect, test } from 'vitest';
 import { present } from '../../../src/lib/assert.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { supportedLevel } from '../../../src/protocol/level.ts';
+import { supportedLevel } from '../../../src/model/level.ts';
 import { TickLedger } from '../../control/tick-ledger.ts';
 import { applyingJobs } from '../../protocol/job-manifests.ts';
 import { Trace } from '../trace.ts';

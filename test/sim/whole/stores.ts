@@ -4,14 +4,20 @@
 import { join } from 'node:path';
 import type { ClusterId, Entry, LogIndex, PeerId, PersistOperation } from '../../../raft/types.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
-import type { SeenRuns } from '../../../src/peer/seen-runs.ts';
-import type { LoadedState, LogStats, LogStore, RestoredLog, StateStore } from '../../../src/peer/ports.ts';
-import type { MismatchFlag } from '../../../src/peer/mismatch-flag.ts';
-import type { Disk } from '../../../src/storage/disk.ts';
-import { openMismatchFlag } from '../../../src/storage/mismatch-flag.ts';
-import { openSeenRuns } from '../../../src/storage/seen-runs.ts';
-import { openStateStore } from '../../../src/storage/state-store.ts';
-import { openSegmentLog } from '../../../src/storage/segment-log.ts';
+import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
+import type {
+  LoadedState,
+  LogStats,
+  LogStore,
+  RestoredLog,
+  StateStore,
+} from '../../../src/server/peer/ports.ts';
+import type { MismatchFlag } from '../../../src/server/peer/mismatch-flag.ts';
+import type { Disk } from '../../../src/server/storage/disk.ts';
+import { openMismatchFlag } from '../../../src/server/storage/mismatch-flag.ts';
+import { openSeenRuns } from '../../../src/server/storage/seen-runs.ts';
+import { openStateStore } from '../../../src/server/storage/state-store.ts';
+import { openSegmentLog } from '../../../src/server/storage/segment-log.ts';
 import { simLevelAt } from '../../crash/sim-level.ts';
 import type { Drive } from './drive.ts';
 
@@ -39,7 +45,7 @@ export interface WatchedStores {
   readonly mismatchFlag: MismatchFlag;
 }
 
-/** In the order of src/storage/open.ts; `disk` is how `drive` is used. */
+/** In the order of src/server/storage/open.ts; `disk` is how `drive` is used. */
 export async function openWatchedStores(options: {
   readonly drive: Drive;
   readonly disk: Disk;

@@ -1,10 +1,10 @@
-// One run of an agent, as far as replicas are concerned: the agent's own state machine of a replica (agent/replica.ts) and its own
-// reports, over the programs of a simulated box. It follows agent/supervisor.ts, whose rules (V) it cites.
+// One run of an agent, as far as replicas are concerned: the agent's own state machine of a replica (agent/replicas/replica.ts) and its own
+// reports, over the programs of a simulated box. It follows agent/replicas/supervisor.ts, whose rules (V) it cites.
 
-import { isAttempt } from '../../../agent/attempt.ts';
-import { LaunchGate } from '../../../agent/launch-gate.ts';
-import type { Replica } from '../../../src/protocol/agent-directory.ts';
-import type { Assigned } from '../../../src/protocol/agent.ts';
+import { isAttempt } from '../../../agent/replicas/attempt.ts';
+import { LaunchGate } from '../../../agent/replicas/launch-gate.ts';
+import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
@@ -14,8 +14,8 @@ import {
   type ReplicaEffect,
   type ReplicaInput,
   step,
-} from '../../../agent/replica.ts';
-import { type Status, statusOf, withIsolation } from '../../../agent/status.ts';
+} from '../../../agent/replicas/replica.ts';
+import { type Status, statusOf, withIsolation } from '../../../agent/replicas/status.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';

@@ -4,9 +4,9 @@
 import { present } from '../../../src/lib/assert.ts';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import { type CommandBody, rolloutActions } from '../../../src/protocol/command.ts';
-import type { Service, ServiceSpec } from '../../../src/protocol/objects.ts';
-import type { View } from '../../../src/state/view.ts';
+import { type CommandBody, rolloutActions } from '../../../src/model/command.ts';
+import type { Service, ServiceSpec } from '../../../src/model/objects.ts';
+import type { View } from '../../../src/server/state/view.ts';
 import { drawFrom, type Span } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Situations } from './situations.ts';

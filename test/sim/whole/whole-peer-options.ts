@@ -2,7 +2,7 @@
 
 import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import type { RowChange, View } from '../../../src/state/view.ts';
+import type { RowChange, View } from '../../../src/server/state/view.ts';
 import type { Observation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import type { VirtualTime } from '../virtual-time.ts';

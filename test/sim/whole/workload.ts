@@ -4,10 +4,10 @@
 //
 // `web` is rolled out step by step, `db` is recreated, and `shard` has its replicas apart. At feature level 1 there is `web` alone.
 
-import type { CommandBody, Origin } from '../../../src/protocol/command.ts';
-import type { Assignment, Service, ServiceSpec, Workload } from '../../../src/protocol/objects.ts';
-import { isLive } from '../../../src/protocol/replica.ts';
-import type { View } from '../../../src/state/view.ts';
+import type { CommandBody, Origin } from '../../../src/model/command.ts';
+import type { Assignment, Service, ServiceSpec, Workload } from '../../../src/model/objects.ts';
+import { isLive } from '../../../src/model/services/replica.ts';
+import type { View } from '../../../src/server/state/view.ts';
 import { Violation } from '../observation.ts';
 import type { SimAgent } from './agent.ts';
 

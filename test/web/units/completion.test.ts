@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { jsonSchemas } from '../../../src/protocol/json-schemas.ts';
+import { jsonSchemas } from '../../../src/protocol/api/json-schemas.ts';
 import { complete } from '../../../web/editor/completion.ts';
 
 const { Manifest } = jsonSchemas();

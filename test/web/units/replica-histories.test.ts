@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ServiceUsage } from '../../../src/protocol/usage.ts';
+import type { ServiceUsage } from '../../../src/protocol/agent/usage.ts';
 import { ReplicaHistories } from '../../../web/views/replica-histories.ts';
 
 const usageOf = (assignment: string, cpu: readonly number[]): ServiceUsage => ({

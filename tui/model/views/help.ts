@@ -1,9 +1,9 @@
 // Help: every view and every key, from the same tables that make them work.
 
-import { type Line, span } from '../cells.ts';
-import { actions } from '../actions.ts';
-import { verbs } from '../verbs.ts';
-import type { View } from '../view.ts';
+import { type Line, span } from '../../../src/views/model/cells.ts';
+import { actions } from '../../../src/views/model/actions.ts';
+import { verbs } from '../../../src/views/model/verbs.ts';
+import type { View } from '../../../src/views/model/view.ts';
 
 const moving: readonly (readonly [string, string])[] = [
   ['up down j k', 'one row; PageUp PageDown, g G or Home End: more'],

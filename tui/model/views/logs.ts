@@ -1,7 +1,7 @@
 // Logs: what a service, or one replica of it, writes.
 
-import { span } from '../cells.ts';
-import type { View } from '../view.ts';
+import { span } from '../../../src/views/model/cells.ts';
+import type { View } from '../../../src/views/model/view.ts';
 
 export const logsView: View = {
   id: 'logs',

@@ -1,11 +1,11 @@
 // A list of the objects of one kind, for kinds that have no view of their own.
 
-import { type ObjectKind, kinds } from '../../../src/protocol/kinds.ts';
-import type { OrionObject } from '../../../src/protocol/objects.ts';
-import { refOf } from '../refs.ts';
-import { type Column, rowsOf } from '../table.ts';
-import type { View, ViewContext } from '../view.ts';
-import { age, ageSeconds } from '../wording.ts';
+import { type ObjectKind, kinds } from '../../../src/model/kinds.ts';
+import type { OrionObject } from '../../../src/model/objects.ts';
+import { refOf } from '../../../src/views/model/refs.ts';
+import { type Column, rowsOf } from '../../../src/views/model/table.ts';
+import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { age, ageSeconds } from '../../../src/views/model/wording.ts';
 
 export function plainView(kind: ObjectKind): View {
   const { plural, short } = kinds[kind];

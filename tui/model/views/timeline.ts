@@ -1,10 +1,10 @@
 // Timeline: events on an axis of time, a lane for each object, so that what happened together stands together.
 
-import type { Event } from '../../../src/protocol/objects.ts';
-import { type Line, pad, type Span, span, type Tone } from '../cells.ts';
-import type { Glyphs } from '../glyphs.ts';
-import type { View, ViewContext } from '../view.ts';
-import { eventsOf, latestFirst, regardingText } from './events.ts';
+import type { Event } from '../../../src/model/objects.ts';
+import { type Line, pad, type Span, span, type Tone } from '../../../src/views/model/cells.ts';
+import type { Glyphs } from '../../../src/views/model/glyphs.ts';
+import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { eventsOf, latestFirst, regardingText } from '../../../src/views/pages/events.ts';
 
 /** Spans of time that the axis may show, in milliseconds: the first that holds all events of the last day. */
 const spansMs = [10, 60, 6 * 60, 24 * 60].map((minutes) => minutes * 60_000);

@@ -1,19 +1,19 @@
 // Why: what every node says to one more replica, filter by filter; for a replica, also why it is how it is.
 // For a job or a run: what starts the job, and what prevents that.
 
-import { bindingLines } from '../../../src/protocol/binding.ts';
-import { asService } from '../../../src/protocol/jobs.ts';
-import type { Assignment, Job, Service } from '../../../src/protocol/objects.ts';
-import { messageOfReplica, shownState } from '../../../src/protocol/replica.ts';
-import { placementText } from '../../../src/protocol/placement.ts';
-import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/protocol/why.ts';
-import { whyJob } from '../../../src/protocol/why-job.ts';
-import { type Line, span } from '../cells.ts';
-import { jobOf, objectOf, type Ref, refText } from '../refs.ts';
-import { serviceState, whyOfService } from '../service-state.ts';
-import type { View, ViewContext } from '../view.ts';
-import { plural, stateSpan } from '../wording.ts';
-import { replicaName } from '../world.ts';
+import { bindingLines } from '../../../src/model/services/binding.ts';
+import { asService } from '../../../src/model/jobs/jobs.ts';
+import type { Assignment, Job, Service } from '../../../src/model/objects.ts';
+import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
+import { placementText } from '../../../src/model/scheduling/placement.ts';
+import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
+import { whyJob } from '../../../src/views/explain/why-job.ts';
+import { type Line, span } from '../../../src/views/model/cells.ts';
+import { jobOf, objectOf, type Ref, refText } from '../../../src/views/model/refs.ts';
+import { serviceState, whyOfService } from '../../../src/views/model/service-state.ts';
+import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { plural, stateSpan } from '../../../src/views/model/wording.ts';
+import { replicaName } from '../../../src/views/model/world.ts';
 
 export const whyView: View = {
   id: 'why',

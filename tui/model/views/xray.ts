@@ -1,14 +1,14 @@
 // XRay: from a service through its replicas to the nodes under them, in one tree.
 
-import type { Assignment, Service } from '../../../src/protocol/objects.ts';
-import { shownState } from '../../../src/protocol/replica.ts';
-import { type Line, span } from '../cells.ts';
-import { refOf } from '../refs.ts';
-import { serviceState, whyOfService } from '../service-state.ts';
-import { lineRow, type Row } from '../table.ts';
-import type { View, ViewContext } from '../view.ts';
-import { nodeSpan, percent, plural, stateSpan } from '../wording.ts';
-import { replicaName } from '../world.ts';
+import type { Assignment, Service } from '../../../src/model/objects.ts';
+import { shownState } from '../../../src/model/services/replica.ts';
+import { type Line, span } from '../../../src/views/model/cells.ts';
+import { refOf } from '../../../src/views/model/refs.ts';
+import { serviceState, whyOfService } from '../../../src/views/model/service-state.ts';
+import { lineRow, type Row } from '../../../src/views/model/table.ts';
+import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { nodeSpan, percent, plural, stateSpan } from '../../../src/views/model/wording.ts';
+import { replicaName } from '../../../src/views/model/world.ts';
 
 /** With more replicas than this, services are closed at first. */
 const openMax = 500;

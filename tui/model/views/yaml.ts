@@ -1,9 +1,9 @@
 // YAML: an object exactly as the API answers it.
 
-import { span } from '../cells.ts';
-import { objectOf, refText } from '../refs.ts';
-import type { View } from '../view.ts';
-import { yamlLines } from '../yaml-text.ts';
+import { span } from '../../../src/views/model/cells.ts';
+import { objectOf, refText } from '../../../src/views/model/refs.ts';
+import type { View } from '../../../src/views/model/view.ts';
+import { yamlLines } from '../../../src/views/model/yaml-text.ts';
 
 export const yamlView: View = {
   id: 'yaml',

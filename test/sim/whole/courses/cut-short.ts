@@ -1,6 +1,6 @@
 // The power of a follower goes while the beginning of its log is being cut off, or while the flush does not end that would let it be
 // cut. What it starts with must go together: no entry is gone that the state does not hold (R9), and none is missed in the log
-// (F2 of src/storage/log-files.ts).
+// (F2 of src/server/storage/log-files.ts).
 
 import { drawFrom } from '../../faults.ts';
 import { Course } from '../stage.ts';

@@ -1,5 +1,5 @@
 // A follower applies entries, but its state finds no room for them, or takes long to be synced. Then it is left behind, and is sent
-// a whole state. What it held before must not come on top of that (W5 of src/peer/applier.ts): it writes a little more, and
+// a whole state. What it held before must not come on top of that (W5 of src/server/peer/applier.ts): it writes a little more, and
 // is started anew.
 
 import { drawFrom } from '../../faults.ts';

@@ -1,7 +1,7 @@
 // A leader of five and one of its followers are cut off from the others as those take in what the leader was told to write. They
 // elect another one, write on, and cut their logs: the state that the old leader is sent goes past writes that it, or that follower,
 // still waits for. They are in that state; and nobody leads any more until their time is up. They must not count as refused (P3 of
-// src/peer/proposals.ts, X1 of src/peer/forwarding.ts).
+// src/server/peer/proposals.ts, X1 of src/server/peer/forwarding.ts).
 
 import { limits } from '../../../../src/lib/limits.ts';
 import { Course, leads } from '../stage.ts';

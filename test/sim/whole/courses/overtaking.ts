@@ -1,6 +1,6 @@
 // A leader of five loses entries that one other peer holds, leads again and writes in their place; and then that other peer leads
 // and commits them. Whoever still waits for those entries must not have been told that they will never be (P3 of
-// src/peer/proposals.ts).
+// src/server/peer/proposals.ts).
 
 import { Course, leads } from '../stage.ts';
 import type { WholePeer } from '../whole-peer.ts';

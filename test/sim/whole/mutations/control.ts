@@ -5,8 +5,8 @@ import type { Mutation } from '../../mutations/mutation.ts';
 export const controlMutations: readonly Mutation[] = [
   {
     name: 'an old replica stops before its successor is healthy',
-    source: 'S2 of control/rollout-steps.ts',
-    file: 'src/control/rollout-steps.ts',
+    source: 'S2 of src/server/control/services/rollout-steps.ts',
+    file: 'src/server/control/services/rollout-steps.ts',
     edits: [
       {
         find: 'if (!rollout.isHealthy(slot.current)) moving.add(slot.index);',
@@ -17,13 +17,13 @@ export const controlMutations: readonly Mutation[] = [
   {
     name: 'a replica of a recreated service starts beside the old ones',
     source: 'A8 of state/apply/assignment.ts',
-    file: 'src/protocol/recreate.ts',
+    file: 'src/model/services/recreate.ts',
     edits: [{ find: 'if (!isRecreated(service)) {', replace: 'if (siblings.length > 0) {' }],
   },
   {
     name: 'replicas that are apart share a node',
     source: 'docs/manifest.md, `apart`',
-    file: 'src/protocol/fit.ts',
+    file: 'src/model/scheduling/fit.ts',
     edits: [
       {
         find: 'check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),',
@@ -33,30 +33,30 @@ export const controlMutations: readonly Mutation[] = [
   },
   {
     name: 'a node that returns starts a replica beside a leftover of its service',
-    source: 'L2 of agent/launch-gate.ts; found in this project',
-    file: 'agent/launch-gate.ts',
+    source: 'L2 of agent/replicas/launch-gate.ts; found in this project',
+    file: 'agent/replicas/launch-gate.ts',
     edits: [{ find: 'filter(({ forgotten }) => forgotten);', replace: 'filter(() => false);' }],
   },
   {
     name: 'an agent learns of new peers only in its next session',
-    source: 'S6 of gateway/session.ts; found in this project',
-    file: 'src/gateway/gateway.ts',
+    source: 'S6 of src/server/dispatcher/session.ts; found in this project',
+    file: 'src/server/dispatcher/dispatcher.ts',
     edits: [
       { find: 'else session.tellPeers(peers);', replace: 'else session.tellPeers(peers.slice(0, 1));' },
     ],
   },
   {
     name: 'a node is given up before its lease is over',
-    source: 'I1 of agent/lease.ts',
-    file: 'src/control/liveness.ts',
+    source: 'I1 of agent/replicas/lease.ts',
+    file: 'src/server/control/liveness.ts',
     edits: [
       { find: 'if (silentMs > limits.nodeDownMs)', replace: 'if (silentMs > limits.nodeUnknownMs + 1_000)' },
     ],
   },
   {
     name: 'a rollout waits for a time in the future that an earlier leader wrote',
-    source: 'P5 of control/rollout-progress.ts; found in this project',
-    file: 'src/control/rollout-progress.ts',
+    source: 'P5 of src/server/control/services/rollout-progress.ts; found in this project',
+    file: 'src/server/control/services/rollout-progress.ts',
     edits: [{ find: 'if (timeMs <= wallMs) return timeMs;', replace: 'if (timeMs > 0) return timeMs;' }],
   },
 ];

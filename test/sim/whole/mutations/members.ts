@@ -6,7 +6,7 @@ export const memberMutations: readonly Mutation[] = [
   {
     name: 'a change counts as done once it is appended',
     source: 'C2; nothing is committed yet',
-    file: 'src/peer/pending-member-changes.ts',
+    file: 'src/server/peer/membership/pending-member-changes.ts',
     edits: [
       {
         find: 'return this.#pending.setPlace(outcome.requestId, outcome);',
@@ -20,7 +20,7 @@ export const memberMutations: readonly Mutation[] = [
   {
     name: 'a change that another leader took over counts as refused',
     source: 'C3; a change of leader proves nothing',
-    file: 'src/peer/pending-member-changes.ts',
+    file: 'src/server/peer/membership/pending-member-changes.ts',
     edits: [{ find: 'late: unknown,', replace: 'late: overtaken,' }],
   },
   {

@@ -2,10 +2,10 @@
 
 import type { Mutation } from '../../mutations/mutation.ts';
 
-const applier = 'src/peer/applier.ts';
-const driver = 'src/peer/driver.ts';
-const proposals = 'src/peer/proposals.ts';
-const peerRequests = 'src/peer/peer-requests.ts';
+const applier = 'src/server/peer/applier.ts';
+const driver = 'src/server/peer/driver.ts';
+const proposals = 'src/server/peer/proposals.ts';
+const peerRequests = 'src/server/peer/peer-requests.ts';
 
 export const peerMutations: readonly Mutation[] = [
   {
@@ -29,19 +29,19 @@ export const peerMutations: readonly Mutation[] = [
   {
     name: 'what a later try says counts, though the outcome of one before is unknown',
     source: 'X3; a write is refused, and done',
-    file: 'src/peer/writer.ts',
+    file: 'src/server/peer/writer.ts',
     edits: [{ find: 'doubt ??= outcomeUnknown();', replace: '' }],
   },
   {
     name: 'an operation that comes again is done again',
     source: 'S5; a write is done twice',
-    file: 'src/state/state.ts',
+    file: 'src/server/state/state.ts',
     edits: [{ find: 'if (answer !== undefined) return', replace: 'if (answer === null) return' }],
   },
   {
     name: 'a forwarded write of which its leader cannot tell counts as refused',
     source: 'X1; a write is done twice',
-    file: 'src/peer/forwarding.ts',
+    file: 'src/server/peer/forwarding.ts',
     edits: [
       {
         find: "    case 'refused':\n    case 'unknown':\n      return answer;",
@@ -76,7 +76,7 @@ export const peerMutations: readonly Mutation[] = [
   {
     name: 'a read does not wait until its index is applied',
     source: 'R12',
-    file: 'src/peer/barriers.ts',
+    file: 'src/server/peer/barriers.ts',
     edits: [
       {
         find: 'if (index <= applied) settleAll',
@@ -87,7 +87,7 @@ export const peerMutations: readonly Mutation[] = [
   {
     name: 'a read joins a request that was made before it',
     source: 'B1; etcd #20418',
-    file: 'src/peer/barriers.ts',
+    file: 'src/server/peer/barriers.ts',
     edits: [
       {
         find: '      const group = this.#gathering;\n      const settle',
@@ -137,7 +137,7 @@ export const peerMutations: readonly Mutation[] = [
   {
     name: 'a process that slept still takes itself for the one that may decide',
     source: 'L2',
-    file: 'src/peer/leadership-tracker.ts',
+    file: 'src/server/peer/leadership-tracker.ts',
     edits: [
       {
         find: 'return this.#clock.monotonicMs() < this.#untilMs ? this.#controlTerm : undefined;',

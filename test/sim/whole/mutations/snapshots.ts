@@ -2,14 +2,14 @@
 
 import type { Mutation } from '../../mutations/mutation.ts';
 
-const logFiles = 'src/storage/log-files.ts';
-const applier = 'src/peer/applier.ts';
+const logFiles = 'src/server/storage/log-files.ts';
+const applier = 'src/server/peer/applier.ts';
 
 export const snapshotMutations: readonly Mutation[] = [
   {
     name: 'the log begins behind a snapshot before the state is switched to it',
     source: 'R10; the order of a switch',
-    file: 'src/peer/driver.ts',
+    file: 'src/server/peer/driver.ts',
     edits: [
       {
         find: 'if (operation.install === undefined) return this.#write(operation);',
@@ -58,13 +58,13 @@ export const snapshotMutations: readonly Mutation[] = [
   {
     name: 'a state is handed over before all of it was compared and synced',
     source: 'V2; R10',
-    file: 'src/peer/snapshot-receiver.ts',
+    file: 'src/server/peer/snapshots/receiver.ts',
     edits: [{ find: '      await sink.finish();\n', replace: '' }],
   },
   {
     name: 'a write that a snapshot went past counts as refused',
     source: 'P3; it may be part of the snapshot',
-    file: 'src/peer/proposals.ts',
+    file: 'src/server/peer/proposals.ts',
     edits: [
       {
         find: 'this.#pending.settle(requestId, isOvertaken ? overtaken : unknown);',
@@ -103,19 +103,19 @@ export const snapshotMutations: readonly Mutation[] = [
   {
     name: 'entries that were lost are not told of',
     source: 'X1; a disk that lost entries does not count',
-    file: 'src/storage/segment-log.ts',
+    file: 'src/server/storage/segment-log.ts',
     edits: [{ find: '    await superblock.setImpaired(true); // L4\n', replace: '' }],
   },
   {
     name: 'a damaged batch passes for one that was never finished',
     source: 'a torn batch is told from a damaged one; Protocol-Aware Recovery',
-    file: 'src/storage/recovery.ts',
+    file: 'src/server/storage/recovery.ts',
     edits: [{ find: "if (found.kind === 'torn') break;", replace: "if (found.kind !== 'batch') break;" }],
   },
   {
     name: 'an old copy of a disk is let in',
     source: 'A4; what was promised since is not on it',
-    file: 'src/peer/admission.ts',
+    file: 'src/server/peer/membership/admission.ts',
     edits: [
       {
         find: 'if (isRolledBack(identity, facts.seenRuns.last(identity.storeId))) return diskRollbackReason;',
@@ -125,14 +125,15 @@ export const snapshotMutations: readonly Mutation[] = [
   },
   {
     name: 'one copy of the superblock holds what was told',
-    source: 'S2 of src/storage/superblock.ts',
-    file: 'src/storage/superblock.ts',
+    source: 'S2 of src/server/storage/superblock.ts',
+    file: 'src/server/storage/superblock.ts',
     edits: [{ find: '      .then(() => this.#writeOlder(this.#content));', replace: ';' }],
   },
   {
     name: 'runs of one number pass for one another',
-    source: 'src/peer/disk-rollback.ts; an old copy that was started as often as the disk since',
-    file: 'src/peer/disk-rollback.ts',
+    source:
+      'src/server/peer/membership/disk-rollback.ts; an old copy that was started as often as the disk since',
+    file: 'src/server/peer/membership/disk-rollback.ts',
     edits: [
       {
         find: "return own !== '' && last.id !== '' && own !== last.id;",

@@ -2,7 +2,7 @@
 
 import type { Mutation } from '../../mutations/mutation.ts';
 
-const superblock = 'src/storage/superblock.ts';
+const superblock = 'src/server/storage/superblock.ts';
 
 export const storageMutations: readonly Mutation[] = [
   {
@@ -19,7 +19,7 @@ export const storageMutations: readonly Mutation[] = [
   {
     name: 'a new segment stands in a directory that is not synced',
     source: 'W1; the file is gone after a power cut',
-    file: 'src/storage/segment-writer.ts',
+    file: 'src/server/storage/segment-writer.ts',
     edits: [
       {
         find: '    this.#active = { segment, file, bytes: 0 };\n    await this.#disk.syncDirectory(this.#directory);\n',
@@ -30,7 +30,7 @@ export const storageMutations: readonly Mutation[] = [
   {
     name: 'a batch is written without being synced',
     source: 'R4',
-    file: 'src/storage/segment-writer.ts',
+    file: 'src/server/storage/segment-writer.ts',
     edits: [
       {
         find: 'const file = await this.#disk.openToWriteThrough(segment.path);',

@@ -1,0 +1,46 @@
+// The disks of a machine, as the kernel tells of them.
+
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+
+type Disk = MachineFacts['disks'][number];
+
+const disksMax = 64;
+
+/** `root`: where /proc and /sys are. */
+export async function findDisks(root = '/'): Promise<Disk[]> {
+  const mounts = await readText(join(root, 'proc/self/mounts'));
+  /** By device: the first mount is the one that others repeat. */
+  const paths = new Map<string, string>();
+  for (const line of mounts.split('\n')) {
+    const [device = '', path = ''] = line.split(' ').map(unescaped);
+    // A network file system that hangs is never asked.
+    const isDisk = device.startsWith('/dev/') && !/^\/dev\/(loop|ram|zram|fuse)/.test(device);
+    if (isDisk && !paths.has(device)) paths.set(device, path);
+  }
+  const found = await Promise.all(
+    [...paths].slice(0, disksMax).map(async ([device, path]): Promise<readonly Disk[]> => {
+      const stat = await fs.promises.statfs(path).catch(() => undefined);
+      if (stat === undefined || path.length > 1_024) return [];
+      return [{ path, bytes: stat.blocks * stat.bsize, kind: await kindOf(device, root) }];
+    }),
+  );
+  return found.flat().toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+async function kindOf(device: string, root: string): Promise<Disk['kind']> {
+  const name = basename(await fs.promises.realpath(device).catch(() => device));
+  const folder = await fs.promises.realpath(join(root, 'sys/class/block', name)).catch(() => '');
+  // A partition has no queue of its own.
+  const own = await readText(join(folder, 'queue/rotational'));
+  const rotational = (own || (await readText(join(folder, '../queue/rotational')))).trim();
+  if (rotational === '') return 'other';
+  return rotational === '0' ? 'ssd' : 'hdd';
+}
+
+/** The kernel writes spaces and the like as `\040`. */
+const unescaped = (text: string): string =>
+  text.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
+
+const readText = async (path: string): Promise<string> => fs.promises.readFile(path, 'utf8').catch(() => '');

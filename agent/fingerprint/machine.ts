@@ -1,0 +1,65 @@
+// What the agent finds on its machine for workloads: versions of runtimes, graphics processors, disks.
+
+import { delimiter, dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import { findDisks } from './disks.ts';
+import { Gpus, gpuVariables } from './gpus.ts';
+import { Interpreters } from '../runtimes/interpreters.ts';
+import type { SystemUser } from '../users/users.ts';
+
+const listMax = 64;
+/** How long a look waits for the driver of a graphics processor, in milliseconds: a later answer counts with the next look. */
+const driverMs = 2_000;
+
+export class Machine {
+  /** The user of workloads; undefined: the agent's. */
+  readonly user: SystemUser | undefined;
+  readonly interpreters: Interpreters;
+  readonly #gpus = new Gpus();
+  #disks: MachineFacts['disks'] = [];
+
+  /** `linksDirectory`: of the agent, for links to programs. */
+  constructor(linksDirectory: string, user?: SystemUser) {
+    this.user = user;
+    this.interpreters = new Interpreters({ linksDirectory, user });
+  }
+
+  get facts(): MachineFacts {
+    return {
+      arch: process.arch,
+      gpus: this.#gpus.all.slice(0, listMax).map(({ gpu }) => gpu),
+      disks: this.#disks,
+      runtimes: this.interpreters.versions.slice(0, listMax),
+    };
+  }
+
+  /** Finds also what was installed since the last time. */
+  async look(): Promise<void> {
+    const gpus = Promise.race([this.#gpus.look(), sleep(driverMs, undefined, { ref: false })]);
+    [this.#disks] = await Promise.all([findDisks(), this.interpreters.search(), gpus]);
+  }
+
+  /** What the graphics processors do; undefined: there are none. */
+  async measureGpus(): Promise<readonly GpuUsage[] | undefined> {
+    if (this.#gpus.all.length === 0) return undefined;
+    await this.#gpus.look();
+    return this.#gpus.all.slice(0, listMax).map(({ usage }) => usage);
+  }
+
+  /** The `PATH` of a workload: first the version of the runtime that it asks for, then the agent's `path`. It always has `node` and `npm`. */
+  pathFor(workload: Workload, path = '/usr/local/bin:/usr/bin:/bin'): string {
+    const directories = path.split(delimiter);
+    const node = dirname(process.execPath);
+    if (!directories.includes(node)) directories[workload.runtime === 'node' ? 'unshift' : 'push'](node);
+    const chosen = this.interpreters.folderFor(workload);
+    return [...(chosen === undefined ? [] : [chosen]), ...directories].join(delimiter);
+  }
+
+  /** Variables that show a replica the graphics processors that it has for itself. */
+  gpuVariables({ gpus }: Assigned): Readonly<Record<string, string>> {
+    return gpus === undefined ? {} : gpuVariables(gpus, this.#gpus.all);
+  }
+}

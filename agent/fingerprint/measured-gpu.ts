@@ -1,0 +1,19 @@
+// A graphics processor and its load, from any source.
+
+import type { Gpu, GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
+
+export interface MeasuredGpu {
+  readonly gpu: Gpu;
+  readonly usage: GpuUsage;
+}
+
+/** `load` in hundredths. */
+export const usageOf = (
+  id: string,
+  { load, memory, celsius }: Readonly<Record<'load' | 'memory' | 'celsius', number | undefined>>,
+): GpuUsage => ({
+  id,
+  ...(load !== undefined && { load: Math.min(1, load / 100) }),
+  ...(memory !== undefined && { memory }),
+  ...(celsius !== undefined && { celsius }),
+});

@@ -1,0 +1,65 @@
+// What this machine is and does: capacity, address, load.
+
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import { isLoopback } from '../../src/lib/address.ts';
+import type { Resources } from '../../src/model/objects.ts';
+
+/**
+ * Where others reach this machine: the address from which it speaks to its leader. A leader on this machine may be reached over
+ * loopback, where nobody else reaches anything: with peers elsewhere it is the first address of a network then.
+ */
+export function addressOf(
+  {
+    localAddress = '127.0.0.1',
+    hasOnlyLocalPeers,
+  }: { readonly localAddress?: string | undefined; readonly hasOnlyLocalPeers: boolean },
+  interfaces = os.networkInterfaces(),
+): string {
+  if (hasOnlyLocalPeers) return '127.0.0.1';
+  const address = localAddress.replace(/^::ffff:(?=\d+\.)/, '').replace(/%.*$/, '');
+  if (!isLoopback(address)) return address;
+  const others = Object.values(interfaces)
+    .flatMap((entries = []) => entries)
+    .filter((entry) => !entry.internal && !/^(fe80|169\.254\.)/i.test(entry.address));
+  return (others.find(({ family }) => family === 'IPv4') ?? others[0])?.address ?? address;
+}
+
+export function capacityOf(): Resources {
+  return { cpu: os.cpus().length, memory: os.totalmem() };
+}
+
+/** Cores in use since the last call (of the first: since the machine started) and bytes in use. */
+export function createLoadMeter(): () => Resources {
+  let last = { busy: 0, total: 0 };
+  let cpu = 0;
+  return () => {
+    const now = cpuTimes();
+    const total = now.total - last.total;
+    if (total > 0) cpu = ((now.busy - last.busy) / total) * os.cpus().length;
+    last = now;
+    return { cpu: Math.max(0, Math.round(cpu * 1_000) / 1_000), memory: memoryInUse() };
+  };
+}
+
+/** Milliseconds over all cores. */
+function cpuTimes(): { readonly busy: number; readonly total: number } {
+  let idle = 0;
+  let total = 0;
+  for (const { times } of os.cpus()) {
+    idle += times.idle;
+    total += times.user + times.nice + times.sys + times.irq + times.idle;
+  }
+  return { busy: total - idle, total };
+}
+
+/** Caches that the kernel would give back count as free, where it tells. */
+function memoryInUse(): number {
+  try {
+    const available = /^MemAvailable:\s+(\d+) kB$/m.exec(fs.readFileSync('/proc/meminfo', 'utf8'))?.[1];
+    if (available !== undefined) return os.totalmem() - Number(available) * 1_024;
+  } catch {
+    // No /proc here.
+  }
+  return os.totalmem() - os.freemem();
+}

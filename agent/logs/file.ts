@@ -1,0 +1,219 @@
+// The log of one replica: a file that its processes append to by themselves, and that an agent reads and keeps small.
+//
+// F1. A position counts from the file's first byte ever, so that it means the same before and after a cut.
+// F2. Past `bytesMax` long lines are shortened and the oldest ones given up (log-cut.ts): what stays is copied to the front, what came
+//     meanwhile as well, and the rest cut off. Writers append, so they go on at the new end; what is written between the last copy
+//     and the cut is lost (why not a rename: the processes hold the file open, and no signal is theirs to understand).
+// F3. A reader that was behind what was given up can tell how many lines it missed: `linesGone`, less those that it has seen.
+
+import * as fs from 'node:fs';
+import { isErrno } from '../files.ts';
+import { lengthOf, moveToFront, planCut, type CutPlan } from './cut.ts';
+import { countLines, linesOf, offsetOfLast } from './lines.ts';
+import { LogMarks } from './marks.ts';
+
+export interface TimedLine {
+  readonly text: string;
+  /** Milliseconds since 1970 at which the agent read it. */
+  readonly timeMs: number;
+  /** The position behind it. */
+  readonly end: number;
+}
+
+/** Where a stretch of the file begins that nothing was cut out of. */
+interface Stretch {
+  readonly offset: number;
+  readonly position: number;
+}
+
+export class LogFile {
+  #path: string;
+  readonly #bytesMax: number;
+  readonly #marks: LogMarks;
+  /** In their order; the first begins with the file. */
+  #stretches: readonly Stretch[] = [{ offset: 0, position: 0 }];
+  #linesGone = 0;
+
+  constructor(path: string, bytesMax: number) {
+    this.#path = path;
+    this.#bytesMax = bytesMax;
+    this.#marks = new LogMarks(`${path}.times`, sizeOf(path));
+  }
+
+  get path(): string {
+    return this.#path;
+  }
+
+  /** Up to this position the file was read, and lines have a time. */
+  get end(): number {
+    return this.#positionOf(this.#marks.end);
+  }
+
+  /** Position of the first byte that is still there. */
+  get start(): number {
+    return this.#positionOf(0);
+  }
+
+  /** Lines that were given up in front of `start`, since this agent looks after the file. */
+  get linesGone(): number {
+    return this.#linesGone;
+  }
+
+  /** `linesGone`, and the lines from there up to a position. */
+  linesBefore(position: number): number {
+    let lines = this.#linesGone;
+    withFile(this.path, 'r', (file) => {
+      lines += countLines(file, this.#offsetOf(position));
+    });
+    return lines;
+  }
+
+  /** Looks at the file; true when it has grown. */
+  poll(nowMs: number): boolean {
+    const size = sizeOf(this.path);
+    if (size === this.#marks.end) return false;
+    if (size < this.#marks.end) this.#beginAnew(); // Somebody else cut it.
+    if (size > 0) this.#marks.add({ end: size, timeMs: nowMs });
+    if (size > this.#bytesMax) this.#cut(nowMs);
+    return size > 0;
+  }
+
+  /** Lines from position `from` on that were read, at most `linesMax`; `withRest` also what has no newline yet. */
+  read(options: {
+    readonly from: number;
+    readonly linesMax: number;
+    readonly withRest: boolean;
+  }): TimedLine[] {
+    const from = this.#offsetOf(options.from);
+    const lines: TimedLine[] = [];
+    if (options.linesMax === 0 || from >= this.#marks.end) return lines;
+    withFile(this.path, 'r', (file) => {
+      for (const line of linesOf(file, { from, to: this.#marks.end, withRest: options.withRest })) {
+        const timeMs = this.#marks.timeOf(line.end) ?? 0;
+        lines.push({ text: line.text, timeMs, end: this.#positionOf(line.end) });
+        if (lines.length === options.linesMax) break;
+      }
+    });
+    return lines;
+  }
+
+  /** The position of the last `lines` complete lines that were read, or of the last ones before the position `end`. */
+  positionOfLast(lines: number, end: number = this.end): number {
+    let offset = this.#offsetOf(end);
+    withFile(this.path, 'r', (file) => {
+      offset = offsetOfLast(file, lines, offset);
+    });
+    return this.#positionOf(offset);
+  }
+
+  /** Up to this position the file was read by then. */
+  endAt(timeMs: number): number {
+    return this.#positionOf(this.#marks.endAt(timeMs));
+  }
+
+  /** The last lines that stand in the file now, read or not. */
+  last(lines: number): string[] {
+    const texts: string[] = [];
+    withFile(this.path, 'r', (file) => {
+      const to = fs.fstatSync(file).size;
+      const from = offsetOfLast(file, lines, to);
+      for (const { text } of linesOf(file, { from, to, withRest: true })) texts.push(text);
+    });
+    return texts.slice(-lines);
+  }
+
+  /** Adds a line of the agent's own. */
+  note(text: string): void {
+    let isWithinLine = false;
+    withFile(this.path, 'r', (file) => {
+      const last = Buffer.alloc(1);
+      const { size } = fs.fstatSync(file);
+      isWithinLine = size > 0 && fs.readSync(file, last, 0, 1, size - 1) === 1 && last.toString() !== '\n';
+    });
+    fs.appendFileSync(this.path, `${isWithinLine ? '\n' : ''}[orion] ${text}\n`, { mode: 0o600 });
+  }
+
+  /** Gives it another place, with all that was noted of it. */
+  moveTo(path: string): void {
+    if (fs.existsSync(this.path)) fs.renameSync(this.path, path);
+    this.#path = path;
+    this.#marks.moveTo(`${path}.times`);
+  }
+
+  // F2
+  #cut(nowMs: number): void {
+    withFile(this.path, 'r+', (file) => {
+      const plan = planCut(file, { size: fs.fstatSync(file).size, bytesMax: this.#bytesMax });
+      const end = moveToFront(file, plan, this.#bytesMax);
+      fs.ftruncateSync(file, end);
+      this.#linesGone += plan.linesGone;
+      this.#stretches = this.#stretchesAfter(plan);
+      this.#marks.move((offset) => offsetAfter(plan, offset));
+      if (end > this.#marks.end) this.#marks.add({ end, timeMs: nowMs });
+    });
+  }
+
+  #stretchesAfter({ kept, size }: CutPlan): readonly Stretch[] {
+    const stretches: Stretch[] = [];
+    let offset = 0;
+    for (const range of [...kept, { from: size, to: size, isCut: false }]) {
+      stretches.push({ offset, position: this.#positionOf(range.from) });
+      for (const inside of this.#stretches) {
+        if (inside.offset <= range.from || inside.offset >= range.to) continue;
+        stretches.push({ offset: offset + inside.offset - range.from, position: inside.position });
+      }
+      offset += lengthOf(range);
+    }
+    return stretches.filter((one, i) => one.offset !== stretches[i + 1]?.offset);
+  }
+
+  #beginAnew(): void {
+    this.#stretches = [{ offset: 0, position: this.end }];
+    this.#marks.move(() => 0);
+  }
+
+  #positionOf(offset: number): number {
+    const stretch = this.#stretches.findLast((one) => one.offset <= offset) ?? { offset: 0, position: 0 };
+    return stretch.position + offset - stretch.offset;
+  }
+
+  /** Of a position that was given up: where the file goes on behind it. */
+  #offsetOf(position: number): number {
+    const at = this.#stretches.findLastIndex((one) => one.position <= position);
+    const stretch = this.#stretches[at];
+    if (stretch === undefined) return 0;
+    const next = this.#stretches[at + 1]?.offset ?? Number.POSITIVE_INFINITY;
+    return Math.min(next, stretch.offset + position - stretch.position);
+  }
+}
+
+/** Where `offset` stands after the cut; what was given up, where the file goes on. */
+function offsetAfter({ kept, size }: CutPlan, offset: number): number {
+  let end = 0;
+  for (const range of kept) {
+    if (offset <= range.from) return end;
+    if (offset <= range.to) return end + offset - range.from;
+    end += lengthOf(range);
+  }
+  return end + Math.max(0, offset - size);
+}
+
+function sizeOf(path: string): number {
+  return fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+}
+
+/** Nothing happens when the file is not there: its replica has not started yet. */
+function withFile(path: string, flags: 'r' | 'r+', use: (file: number) => void): void {
+  let file: number;
+  try {
+    file = fs.openSync(path, flags);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT')) return;
+    throw error;
+  }
+  try {
+    use(file);
+  } finally {
+    fs.closeSync(file);
+  }
+}

@@ -1,0 +1,84 @@
+// Logs of replicas that are no more on this node: kept for a while, so that people can read why one was replaced.
+//
+// P1. They are kept for `logPreviousMs`, and all of them together take at most `logPreviousBytesMax`: the oldest go first.
+// P2. What a log belongs to stands in its name: END.SERVICE.INDEX.ASSIGNMENT.log, END in milliseconds since 1970.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { limits } from '../../src/lib/limits.ts';
+import { makeDirectory } from '../files.ts';
+import { LogFile } from './file.ts';
+
+export interface PreviousLog {
+  readonly index: number;
+  readonly file: LogFile;
+}
+
+interface Kept {
+  readonly path: string;
+  readonly endMs: number;
+  readonly service: string;
+  readonly index: number;
+}
+
+export interface PreviousLogsOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  /** Default `limits.logPreviousBytesMax`. */
+  readonly bytesMax?: number | undefined;
+  /** Bound of each file while it was written. */
+  readonly fileBytesMax: number;
+}
+
+export class PreviousLogs {
+  readonly #options: PreviousLogsOptions;
+  readonly #directory: string;
+
+  constructor(options: PreviousLogsOptions) {
+    this.#options = options;
+    this.#directory = join(options.directory, 'logs', 'previous');
+  }
+
+  /** Takes over the log of a replica that has ended. */
+  keep(
+    file: LogFile,
+    of: { readonly assignmentId: string; readonly service: string; readonly index: number },
+    nowMs: number,
+  ): void {
+    makeDirectory(this.#directory);
+    const name = `${nowMs}.${of.service}.${of.index}.${encodeURIComponent(of.assignmentId)}.log`;
+    file.moveTo(join(this.#directory, name));
+    this.prune(nowMs);
+  }
+
+  /** Of a service, or of one of its replicas; the oldest first. */
+  of(service: string, replica: number | undefined): readonly PreviousLog[] {
+    return this.#kept()
+      .filter((one) => one.service === service && (replica === undefined || one.index === replica))
+      .map(({ path, index }) => ({ index, file: new LogFile(path, this.#options.fileBytesMax) }));
+  }
+
+  /** P1 */
+  prune(nowMs: number): void {
+    let left = this.#options.bytesMax ?? limits.logPreviousBytesMax;
+    for (const { path, endMs } of this.#kept().toReversed()) {
+      left -= sizeOf(path) + sizeOf(`${path}.times`);
+      if (left >= 0 && nowMs - endMs < limits.logPreviousMs) continue;
+      left = Math.min(left, 0); // Nothing older than one that went stays.
+      for (const gone of [path, `${path}.times`]) fs.rmSync(gone, { force: true });
+    }
+  }
+
+  /** P2; the oldest first. */
+  #kept(): readonly Kept[] {
+    if (!fs.existsSync(this.#directory)) return [];
+    const kept = fs.readdirSync(this.#directory).flatMap((name): Kept[] => {
+      const [, end, service = '', index] = /^(\d+)\.([a-z0-9-]+)\.(\d+)\..+\.log$/.exec(name) ?? [];
+      if (end === undefined) return [];
+      return [{ path: join(this.#directory, name), endMs: Number(end), service, index: Number(index) }];
+    });
+    return kept.toSorted((a, b) => a.endMs - b.endMs || a.index - b.index);
+  }
+}
+
+const sizeOf = (path: string): number => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;

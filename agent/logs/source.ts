@@ -1,0 +1,97 @@
+// Lines of one log, or of several as one, in the form in which they are sent.
+
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { LogReader } from './reader.ts';
+
+export type SentLine = Extract<AgentUp, { type: 'logs.chunk' }>['lines'][number];
+
+export interface NextLines {
+  readonly lines: readonly SentLine[];
+  /** `more`: ask again. Without lines, `waiting`: until more is written; `ended`: there is no more. */
+  readonly state: 'more' | 'waiting' | 'ended';
+}
+
+export interface LogSource {
+  next(linesMax: number): NextLines;
+  /** What there was at first has been given. */
+  readonly isCurrent: boolean;
+}
+
+export interface OneLogOptions {
+  /** Of the replica. */
+  readonly index: number;
+  readonly reader: LogReader;
+  /** More may be written to it, and the reader waits for that. */
+  readonly goesOn: () => boolean;
+  /** Whether the other side takes fields that it does not know. */
+  readonly isTolerant: () => boolean;
+}
+
+export class OneLog implements LogSource {
+  readonly #options: OneLogOptions;
+
+  constructor(options: OneLogOptions) {
+    this.#options = options;
+  }
+
+  get isCurrent(): boolean {
+    return this.#options.reader.isCurrent;
+  }
+
+  next(linesMax: number): NextLines {
+    const { index, reader, isTolerant } = this.#options;
+    const goesOn = this.#options.goesOn(); // Before it is read, so that the last lines are in it.
+    const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !goesOn });
+    const lines = read.lines.map(({ text, timeMs }) => ({
+      index,
+      time: new Date(timeMs).toISOString(),
+      line: text,
+    }));
+    const { skipped } = read;
+    if (skipped > 0) {
+      // Before the next line, so that a reader that goes on by the time of its last one finds its place.
+      const time = new Date((read.lines[0]?.timeMs ?? Date.now()) - 1).toISOString();
+      const about = skipped < 10_000 ? '' : 'about '; // C4 of log-cut.ts
+      const line = `[orion] ${about}${skipped} line(s) of replica ${index} were skipped: they were written faster than they could be sent`;
+      return { lines: [{ index, time, line, ...(isTolerant() && { skipped }) }, ...lines], state: 'more' };
+    }
+    if (!read.isAtEnd) return { lines, state: 'more' };
+    return { lines, state: goesOn ? 'waiting' : 'ended' };
+  }
+}
+
+/** Lines of each log that are read at once. */
+const batchLines = 16;
+
+/** Several logs that do not grow, in the order of time. */
+export class MergedLogs implements LogSource {
+  #logs: { readonly log: LogSource; lines: SentLine[] }[];
+
+  constructor(logs: readonly LogSource[]) {
+    this.#logs = logs.map((log) => ({ log, lines: [] }));
+  }
+
+  get isCurrent(): boolean {
+    return this.#logs.length === 0;
+  }
+
+  next(linesMax: number): NextLines {
+    for (const one of this.#logs) {
+      if (one.lines.length > 0) continue;
+      const { lines, state } = one.log.next(batchLines);
+      one.lines = [...lines];
+      if (state === 'ended') this.#logs = this.#logs.filter((other) => other !== one);
+      else if (lines.length === 0) return { lines, state: 'more' };
+    }
+    const lines: SentLine[] = [];
+    while (lines.length < linesMax) {
+      const [first, ...others] = this.#logs;
+      if (first === undefined) break;
+      const timeOf = ({ lines: [line] }: typeof first): string => line?.time ?? '';
+      const next = others.reduce((least, one) => (timeOf(one) < timeOf(least) ? one : least), first);
+      lines.push(...next.lines.splice(0, 1));
+      if (next.lines.length === 0) break;
+    }
+    return { lines, state: this.#logs.length === 0 ? 'ended' : 'more' };
+  }
+}

@@ -1,0 +1,106 @@
+// The sources of a replica's mounts: created at its first start, required at every later one. A directory that has vanished, such as on a
+// disk that is not mounted, must not be replaced by an empty one.
+
+import { execFile } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
+import { isErrno } from '../files.ts';
+import { hasProc } from '../runtimes/process/process-table.ts';
+import { commandAs, type SystemUser } from '../users/users.ts';
+
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export interface MountOptions {
+  /** This assignment has started before. */
+  readonly hasStarted: boolean;
+  readonly create: (path: string) => Promise<void>;
+}
+
+/** A missing socket or device belongs to a daemon or driver that is not up yet. A directory in its place would block it. */
+const specialPath = /^\/(dev|proc|sys|run|var\/run)\/(?!media\/|shm\/)|\.sock(et)?$/;
+
+/** Creates the missing sources that are new. Returns why the replica cannot start. */
+export async function prepareMounts(
+  assigned: Assigned,
+  { hasStarted, create }: MountOptions,
+): Promise<string | undefined> {
+  const { workload, knownData } = assigned;
+  const missing = (workload.mounts ?? []).filter(({ source }) => !fs.existsSync(source));
+  for (const mount of missing) {
+    const { source } = mount;
+    const problem = `the mount source ${source} does not exist on this node`;
+    if (!isCreatable(mount)) return problem;
+    if (hasStarted || knownData?.mounts.some((known) => resolve(known) === resolve(source)) === true) {
+      return `${problem} any more: mount its disk or restore it, or create the directory to start without its data`;
+    }
+    if (workload.level === undefined) return problem;
+  }
+  for (const { source } of missing) {
+    try {
+      await create(resolve(source));
+    } catch (error) {
+      return `the mount source ${source} cannot be created: ${messageOf(error)}`;
+    }
+  }
+  return undefined;
+}
+
+/** A shared source is never created: it may be a network file system that this node has not mounted. */
+const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
+  readOnly !== true && shared !== true && !specialPath.test(resolve(source));
+
+/** For a program that runs as `user`. Root helps only in directories for data: elsewhere a new directory may give control of the machine. */
+export async function createDirectoryAs(user: SystemUser | undefined, path: string): Promise<void> {
+  if (user === undefined || /^\/(srv|mnt|media)\//.test(path)) return createDirectory(path, user);
+  const [program = '', ...args] = commandAs(user, ['mkdir', '-p', '--', path]);
+  await promisify(execFile)(program, args).catch(({ stderr }: { readonly stderr: string }) => {
+    throw new Error(`as the user ${user.name}, ${stderr.trim()}`);
+  });
+}
+
+/** Only root can give it to an `owner`. */
+export function createDirectory(path: string, owner: Owner | undefined): void {
+  if (process.getuid?.() === 0 && hasProc) createAsRoot(path, owner);
+  else fs.mkdirSync(path, { recursive: true });
+}
+
+/**
+ * Opens each component relative to the last, so that none can be swapped for a link meanwhile. Only links directly in / are followed:
+ * any other directory may be the mount of a container that runs as root, so a link's owner proves nothing.
+ */
+function createAsRoot(path: string, owner: Owner | undefined): void {
+  const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW } = fs.constants;
+  let directory = fs.openSync('/', O_RDONLY | O_DIRECTORY);
+  let walked = '/';
+  let isNew = false;
+  try {
+    for (const name of path.split('/').slice(1)) {
+      const entry = `/proc/self/fd/${directory}/${name}`;
+      const mayBeLink = walked === '/';
+      walked = join(walked, name);
+      const found = fs.lstatSync(entry, { throwIfNoEntry: false });
+      if (found?.isSymbolicLink() === true && !mayBeLink) {
+        throw new Error(`${walked} is a symbolic link: use the real path, or create the directory yourself`);
+      }
+      isNew = found === undefined;
+      if (isNew) fs.mkdirSync(entry, 0o755);
+      const parent = directory;
+      directory = fs.openSync(entry, O_RDONLY | O_DIRECTORY | (mayBeLink ? 0 : O_NOFOLLOW));
+      if (isNew) fs.fsyncSync(parent);
+      fs.closeSync(parent);
+    }
+    if (isNew && owner !== undefined) fs.fchownSync(directory, owner.uid, owner.gid);
+  } catch (error) {
+    if (isErrno(error, 'ENOTDIR')) throw new Error(`${walked} is not a directory`, { cause: error });
+    throw new Error(messageOf(error).replace(/'\/proc\/self\/fd\/.*/, walked), { cause: error });
+  } finally {
+    fs.closeSync(directory);
+  }
+}

@@ -1,0 +1,152 @@
+// Keeps the mounts of containers within the directories that developers may use (src/model/security/privileges.ts, P2). Any container with a
+// writable mount there can plant a symbolic link, so every such mount is verified, also in a service of an administrator.
+//
+// G1. What is verified is an open file, not a path.
+// G2. The engine gets a bind mount of that file in a directory of root, a pin. It would resolve the original path again, at the start
+//     and for each `orion cp`, and a running service could swap in a link meanwhile.
+// G3. Pins are removed with umount and rmdir, never recursively: they show the data of services.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join, resolve } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
+import { isWithin, mountsSetting } from '../../src/model/security/privileges.ts';
+
+/** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
+const pathOnly = 0o1000_0000;
+/** As in the kernel. */
+const linksMax = 40;
+const commandMs = 10_000;
+
+export class MountGuard {
+  readonly #directory: string;
+
+  constructor(agentId: string, directory = '/run/orion-mounts') {
+    this.#directory = join(directory, agentId);
+  }
+
+  /**
+   * The mounts to give to the engine. Throws if one leaves the permitted directories. `engineSocket`: only an engine that runs as root
+   * needs pins, and can reach them.
+   */
+  mountsOf({ assignmentId, workload, mountRules }: Assigned, engineSocket: string): readonly Mount[] {
+    const { mounts = [] } = workload;
+    if (mountRules === undefined) return mounts;
+    const needsPins = canPin() && fs.statSync(engineSocket).uid === 0;
+    const verified = (mount: Mount): Mount => {
+      if (!isWithin(mount.source, mountRules.directories)) return mount; // An administrator chose it.
+      const file = fs.openSync(mount.source, pathOnly); // G1
+      try {
+        const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
+        assertPermitted(mount.source, resolved, mountRules);
+        return { ...mount, source: needsPins ? this.#pin(assignmentId, file) : resolved };
+      } finally {
+        fs.closeSync(file);
+      }
+    };
+    return mounts.map(verified);
+  }
+
+  /** G3. Removes the pins of a replica that has no container any more. */
+  release(assignmentId: string): void {
+    const directory = join(this.#directory, assignmentId);
+    if (!fs.existsSync(directory)) return;
+    for (const name of fs.readdirSync(directory)) {
+      const pin = join(directory, name);
+      if (isPinned(pin, name)) {
+        run('mount', ['--make-rprivate', pin]); // Or the unmount would spread to mounts below the source.
+        run('umount', ['--lazy', pin]);
+      }
+      if (fs.lstatSync(pin).isDirectory()) fs.rmdirSync(pin);
+      else fs.unlinkSync(pin);
+    }
+    fs.rmdirSync(directory);
+  }
+
+  /** G2. A pin is named after its inode, so restarts and hooks share it. */
+  #pin(assignmentId: string, file: number): string {
+    const stats = fs.fstatSync(file, { bigint: true });
+    const directory = join(this.#directory, assignmentId);
+    const pin = join(directory, inodeOf(stats));
+    if (isPinned(pin, inodeOf(stats))) return pin;
+    fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
+    if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
+    run('mount', ['--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin], file);
+    return pin;
+  }
+}
+
+/** Why {@link MountGuard.mountsOf} would refuse the replica now. Lets a rollout fail before the old replica stops. */
+export function mountProblem({ workload, mountRules }: Assigned): string | undefined {
+  if (mountRules === undefined) return undefined;
+  try {
+    for (const { source } of workload.mounts ?? []) {
+      if (isWithin(source, mountRules.directories))
+        assertPermitted(source, fs.realpathSync(source), mountRules);
+    }
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+function assertPermitted(source: string, resolved: string, { directories, inherited }: MountRules): void {
+  // A directory within another one could itself be a planted link.
+  const outermost = directories.filter(
+    (one) => !directories.some((other) => isWithin(one, [other]) && !isWithin(other, [one])),
+  );
+  const roots = outermost.filter((one) => fs.existsSync(one)).map((one) => fs.realpathSync(one));
+  if (isWithin(resolved, roots)) return;
+  if (inherited?.sources.includes(source) && followOldLinks(source, Date.parse(inherited.at)) === resolved)
+    return;
+  throw new Error(
+    `the mount ${source} leads through a symbolic link to ${resolved}, outside ${outermost.join(', ')}: an administrator can mount that path itself, or add it to the setting ${mountsSetting} and restart the service`,
+  );
+}
+
+/** Resolves `path` through links from before `beforeMs` alone. A process cannot set the ctime, and moving a link updates it. */
+function followOldLinks(path: string, beforeMs: number): string | undefined {
+  const parts = path.split('/');
+  let resolved = '/';
+  for (let links = 0; links <= linksMax;) {
+    const part = parts.shift();
+    if (part === undefined) return resolved;
+    const next = resolve(resolved, part);
+    const stats = fs.lstatSync(next);
+    if (!stats.isSymbolicLink()) {
+      resolved = next;
+      continue;
+    }
+    const target = fs.readlinkSync(next);
+    const again = fs.lstatSync(next); // It may have been swapped while it was read.
+    if (Math.max(stats.ctimeMs, again.ctimeMs) >= beforeMs || again.ino !== stats.ino) return undefined;
+    if (target.startsWith('/')) resolved = '/';
+    parts.unshift(...target.split('/'));
+    links += 1;
+  }
+  return undefined;
+}
+
+/** In a mount namespace of the agent's own, the engine would see an empty directory instead of a pin. */
+function canPin(): boolean {
+  if (process.getuid?.() !== 0) return false;
+  try {
+    return fs.readlinkSync('/proc/self/ns/mnt') === fs.readlinkSync('/proc/1/ns/mnt');
+  } catch {
+    return true; // A sandbox hides process 1, and the engine is in it too.
+  }
+}
+
+const inodeOf = ({ dev, ino }: fs.BigIntStats): string => `${dev}-${ino}`;
+
+function isPinned(pin: string, inode: string): boolean {
+  const stats = fs.statSync(pin, { bigint: true, throwIfNoEntry: false });
+  return stats !== undefined && inodeOf(stats) === inode;
+}
+
+/** `file` becomes descriptor 3. Throws with the program's own words. */
+function run(program: string, args: readonly string[], file?: number): void {
+  execFileSync(program, args, { stdio: ['ignore', 'ignore', 'pipe', file ?? 'ignore'], timeout: commandMs });
+}

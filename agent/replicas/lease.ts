@@ -1,0 +1,77 @@
+// The lease of a node: until when the cluster leaves its replicas to it. Services with `onIsolation: stop` run only within it.
+//
+// I1. The leader gives a node up `nodeDownMs` after it heard it last. The agent counts from the moment at which it sent what the
+//     leader has answered, so its count is never the later one.
+// I2. The lease is over after `leaseMs` (limits.ts): the agent asks the replicas to stop. What is left after `leaseKillMs` is killed by a guard
+//     (guard.ts), also while no agent runs.
+// I3. The clock is the one since boot, which goes on while the machine is suspended.
+// I4. A lease that cannot be written for the guards is over.
+
+import * as fs from 'node:fs';
+import { tmpdir, uptime } from 'node:os';
+import { join } from 'node:path';
+import { replaceFile } from '../../src/platform/fs/durable-file.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { AgentLog } from '../log.ts';
+import type { AgentTiming } from '../timing.ts';
+
+/** Seconds since boot. */
+export const bootSeconds = (): number => uptime();
+
+/** In memory where that is possible: it is written with each heartbeat. */
+const sharedDirectory = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+
+export class Lease {
+  /** Holds when guards kill, in hundredths of a second since boot. */
+  readonly file: string;
+  readonly #timing: AgentTiming['lease'];
+  #heardSeconds: number;
+  readonly #log: AgentLog;
+  #isPublished = false;
+  #hasFailed = false;
+
+  constructor(agentId: string, timing: AgentTiming['lease'], log: AgentLog, directory = sharedDirectory) {
+    this.#timing = timing;
+    this.#log = log;
+    this.file = join(directory, `orion-lease-${agentId}`);
+    this.#heardSeconds = readKillTime(this.file) - timing.killMs / 1_000;
+  }
+
+  get isOver(): boolean {
+    const silentMs = (bootSeconds() - this.#heardSeconds) * 1_000;
+    return !(silentMs >= 0 && silentMs < this.#timing.overMs);
+  }
+
+  /** The leader has answered what was sent at `sentSeconds`. */
+  renew(sentSeconds: number): void {
+    if (!this.isOver && sentSeconds <= this.#heardSeconds) return;
+    this.#heardSeconds = sentSeconds;
+    if (this.#isPublished) this.publish();
+  }
+
+  /** Guards need the file from now on. */
+  publish(): void {
+    this.#isPublished = true;
+    const killTime = Math.round(this.#heardSeconds * 100 + this.#timing.killMs / 10);
+    try {
+      replaceFile(this.file, `${killTime}\n`);
+      this.#hasFailed = false;
+    } catch (error) {
+      this.#heardSeconds = -this.#timing.killMs / 1_000; // I4
+      if (!this.#hasFailed) {
+        const message = 'services with onIsolation: stop cannot run: make room for the file of the lease';
+        this.#log({ file: this.file, error: messageOf(error) }, message);
+      }
+      this.#hasFailed = true;
+    }
+  }
+}
+
+/** In seconds since boot; 0 if there is none. */
+function readKillTime(file: string): number {
+  try {
+    return Number.parseInt(fs.readFileSync(file, 'utf8'), 10) / 100 || 0;
+  } catch {
+    return 0;
+  }
+}

@@ -1,0 +1,103 @@
+// What a replica looks like from outside: its status report, made of its phase and nothing else.
+// Sequences rise over the starts of an agent: the number of the start is their upper part.
+
+import { limits } from '../../src/lib/limits.ts';
+import { unreachable } from '../../src/lib/assert.ts';
+import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
+import type { ReplicaReason } from '../../src/model/services/replica.ts';
+import type { HealthReport } from '../checks/replica-health.ts';
+import type { WaitReport } from './waits.ts';
+
+export type Status = Extract<AgentUp, { type: 'status' }>;
+
+/** Reports that one start can number: starts stay below 2^25 for decades, and sequences below 2^53. */
+const reportsPerStart = 2 ** 24;
+
+/** Numbers the reports of one start of the agent. */
+export function createSequence(start: number): () => number {
+  let last = start * reportsPerStart;
+  return () => (last += 1);
+}
+
+/** `health`: of its process, if that runs. */
+export function statusOf(
+  replica: Replica,
+  ports: Readonly<Record<string, number>>,
+  sequence: number,
+  health: HealthReport | undefined,
+): Status {
+  const { phase, assigned, restarts } = replica;
+  const common = {
+    type: 'status',
+    assignmentId: assigned.assignmentId,
+    sequence,
+    ready: false,
+    ports: { ...ports },
+    restarts,
+  } as const;
+  switch (phase.kind) {
+    case 'new':
+    case 'launching':
+      return { ...common, state: 'starting' };
+    case 'starting':
+    case 'running':
+    case 'stopping': {
+      const { kind: state, process, startedAt } = phase;
+      const live = { ...common, state, pid: process.pid, startedAt };
+      if (phase.kind === 'running') return withReadiness(live, health);
+      if (phase.kind === 'starting' || phase.end === undefined) return live;
+      return { ...live, reason: phase.end.reason, ...shortened(phase.end.message) };
+    }
+    case 'waiting':
+    case 'ended': {
+      const { message, ...end } = phase.end;
+      return { ...common, ...end, ...shortened(message) };
+    }
+    default:
+      return unreachable(phase);
+  }
+}
+
+/**
+ * `desired`: what the leader asks of the replica. One that only the end of the lease has stopped will start again, so the leader must not
+ * take its report for the answer to a stop.
+ */
+export function withIsolation(status: Status, { assigned }: Replica, desired: Assigned['desired']): Status {
+  const isHeldBack = status.reason === 'STOPPED' && desired === 'running' && assigned.onIsolation === 'stop';
+  if (!isHeldBack || assigned.workload.restart === 'never') return status;
+  return { ...status, reason: 'ISOLATED' satisfies ReplicaReason };
+}
+
+export function withWait(status: Status, wait: WaitReport | undefined): Status {
+  return wait === undefined ? status : { ...status, reason: 'WAITING' satisfies ReplicaReason, ...wait };
+}
+
+/** For a peer of the first release, which refuses fields that it does not know. */
+export function forFirstRelease({
+  data: _data,
+  image: _image,
+  preparation: _preparation,
+  ...status
+}: Status): Status {
+  return withoutReadiness(status);
+}
+
+const withoutReadiness = ({ ready: _ready, ...status }: Status): Status => status;
+
+function withReadiness(status: Status, health: HealthReport | undefined): Status {
+  if (health?.ready === undefined) return withoutReadiness(status);
+  if (health.ready) return { ...status, ready: true };
+  const reason: ReplicaReason = 'NOT_READY';
+  return { ...status, ...(health.isOverdue && { reason }), ...shortened(health.failure) };
+}
+
+const shortened = (message: string | undefined): Pick<Status, 'message'> =>
+  message === undefined ? {} : { message: shorten(message) };
+
+/** Keeps how it ended, and of what it wrote the end. */
+function shorten(message: string): string {
+  if (message.length <= limits.agentReportChars) return message;
+  const head = message.slice(0, message.indexOf('\n') + 1).slice(0, limits.agentReportChars / 2);
+  return `${head}…${message.slice(head.length + 1 - limits.agentReportChars)}`;
+}

@@ -1,0 +1,749 @@
+// Runs the replicas of this node: hands what happens to each one's state machine, and does what it answers.
+//
+// V1. A replica's record is durable before its process is started; what follows is saved as it happens.
+// V2. Whatever one replica does, the others and the agent go on.
+// V3. A fresh agent starts nothing before a leader has spoken or `launchHoldMs` has passed; it adopts at once.
+// V4. An assignment that is no longer in the set is stopped, reported, and then forgotten with its record; its log is kept for a while.
+//     Until it has ended, no replica of its service starts here (launch-gate.ts).
+// V5. When the agent ends, its processes are left as they are.
+// V6. A replica with `onIsolation: stop` runs only within the lease of the node (lease.ts).
+// V7. Health checks run from the start of a process until it ends or is asked to.
+// V8. A replica of a waking service runs as soon as it is ready, even before `aliveMs`: requests wait for it.
+// V9. A held replica gets its files and its image, and then waits until the leader releases it.
+
+import { isDeepStrictEqual } from 'node:util';
+import { backoffMs } from '../../src/lib/backoff.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Prng } from '../../src/lib/prng.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Replica, ReplicaRecord } from '../../src/protocol/agent/agent-directory.ts';
+import type { ReplicaData } from '../../src/model/services/data-schema.ts';
+import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import { hasOwnFiles } from '../../src/model/manifest/workload-rules.ts';
+import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
+import { HealthChecks } from '../checks/health-checks.ts';
+import type { HealthFiles } from '../checks/health-files.ts';
+import type { Place } from '../hooks/hooks.ts';
+import type { AgentLog } from '../log.ts';
+import { LaunchGate } from './launch-gate.ts';
+import { Launcher, type LauncherOptions } from './launcher.ts';
+import type { Lease } from './lease.ts';
+import { untilReached } from '../network/reaching.ts';
+import { dataOf } from '../mounts/replica-data.ts';
+import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
+import { isSameHandle, type Handle, type Runtime } from '../runtimes/runtime.ts';
+import { statusOf, type Status, withIsolation, withWait } from './status.ts';
+import type { AgentTiming } from '../timing.ts';
+import { Waits } from './waits.ts';
+
+const lastLinesMax = 10;
+/**
+ * How long the output of a process that ended may take to end as well, in milliseconds. If it does, no other process writes to it, and
+ * such need not be looked for, which takes longer than a start.
+ */
+const outputEndMs = 30;
+
+/** One replica with everything that belongs to it here. */
+interface Unit {
+  replica: Replica;
+  ports: Readonly<Record<string, number>>;
+  status: Status;
+  /** By the last set, and until a set says otherwise. */
+  desired: Assigned['desired'];
+  /** Nobody asks for it any more. */
+  forgotten: boolean;
+  /** An earlier agent started it: its end must be looked for. */
+  adopted: boolean;
+  /** Its process has ended, and what follows is under way. */
+  ending: boolean;
+  /** Nothing of the process that ended is left. */
+  isCleared: boolean;
+  /** Known once it has started. */
+  data: ReplicaData | undefined;
+  /** V9: ends its wait. */
+  endHold: (() => void) | undefined;
+  wake: NodeJS.Timeout | undefined;
+  /** Sends a signal later. */
+  leave: NodeJS.Timeout | undefined;
+  /** Stops an attempt that takes too long. */
+  timeout: NodeJS.Timeout | undefined;
+}
+
+/** An assignment of this node. */
+export interface AssignedRun {
+  readonly assignmentId: string;
+  readonly index: number;
+  readonly startedAt: string | undefined;
+}
+
+export interface RunningReplica {
+  readonly assigned: Assigned;
+  readonly process: Handle;
+  readonly runtime: Runtime;
+}
+
+/** With its ports. */
+export type LiveReplica = RunningReplica & Place;
+
+type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
+
+export interface SupervisorOptions extends LauncherOptions {
+  readonly lease: Pick<Lease, 'isOver' | 'publish'>;
+  readonly timing: AgentTiming;
+  readonly healthFiles: HealthFiles;
+  /** For the jitter of back-offs. */
+  readonly prng: Prng;
+  readonly nextSequence: () => number;
+  readonly onStatus: (status: Status) => void;
+  /** Where a service is reached now; undefined if that is not known. */
+  readonly urlOf: (service: string) => string | undefined;
+  /** V8. */
+  readonly isWaking: (service: string) => boolean;
+  readonly log: AgentLog;
+}
+
+export class Supervisor {
+  readonly #options: SupervisorOptions;
+  readonly #launcher: Launcher;
+  readonly #units = new Map<string, Unit>();
+  readonly #checks: HealthChecks;
+  readonly #waits: Waits;
+  /** V3, V4. */
+  readonly #gate = new LaunchGate({
+    units: this.#units,
+    launch: (unit) => void this.#launch(unit),
+    onWait: ({ replica }, leftover) => {
+      const { assignmentId } = replica.assigned;
+      const old = leftover.replica.assigned.assignmentId;
+      this.#options.logs.note(assignmentId, `this replica waits until ${old} has stopped`);
+      this.#waits.begin(assignmentId, `the old replica ${old} to stop`);
+    },
+  });
+  readonly #timers: NodeJS.Timeout[] = [];
+  #phase: 'running' | 'draining' | 'closed' = 'running';
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    this.#waits = new Waits({
+      afterMs: options.timing.reportWaitMs,
+      stallMs: options.timing.stallMs,
+      onChange: (assignmentId) => {
+        const unit = this.#units.get(assignmentId);
+        if (unit !== undefined) this.#report(unit);
+      },
+    });
+    this.#launcher = new Launcher(options, this.#waits);
+    this.#checks = new HealthChecks({
+      files: options.healthFiles,
+      clock: systemClock,
+      fraction: () => options.prng.fraction(),
+      isWaking: options.isWaking,
+      onReport: (assignmentId) => this.#onHealth(assignmentId),
+      onUnhealthy: (assignmentId, process, message) => this.#onUnhealthy(assignmentId, process, message),
+    });
+  }
+
+  /** Finds again what an earlier agent left. `desired`: the last accepted set, or undefined when there is none. */
+  async start(desired: readonly Assigned[] | undefined): Promise<void> {
+    const { timing, records } = this.#options;
+    const wanted = new Map(desired?.map((assigned) => [assigned.assignmentId, assigned]));
+    const left = records.load().map((record) => {
+      const { assigned } = record.replica;
+      const known = wanted.get(assigned.assignmentId);
+      wanted.delete(assigned.assignmentId);
+      return this.#restore(record, desired === undefined ? assigned : known);
+    });
+    this.#options.healthFiles.prune(new Set(this.#units.keys()));
+    for (const assigned of wanted.values()) {
+      if (isAttempt(assigned) && !records.hasStarted(assigned.assignmentId)) continue; // A2 of attempt.ts
+      left.push(this.#restore({ format: 1, replica: newReplica(assigned), ports: {} }, assigned));
+    }
+    await Promise.all(left);
+    const every = (delayMs: number, look: () => void): number =>
+      this.#timers.push(setInterval(look, delayMs));
+    every(timing.adoptedPollMs, () => this.#lookAtAdopted());
+    every(timing.stoppingPollMs, () => this.#lookAtStopping());
+    every(timing.adoptedPollMs, () => this.#lookAtLease());
+    this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
+  }
+
+  /** Makes this node run exactly `set`: what is desired of each assignment in it, and nothing else. */
+  apply(set: readonly Assigned[]): void {
+    if (this.#phase !== 'running') return;
+    const ids = new Set(set.map(({ assignmentId }) => assignmentId));
+    // First, so that the gate knows the leftovers and the stopping replicas before a new replica comes to it.
+    for (const [assignmentId, unit] of this.#units) if (!ids.has(assignmentId)) this.#forget(unit);
+    for (const assigned of set.toSorted(stoppedFirst)) {
+      const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned), {});
+      unit.forgotten = false;
+      this.#changeHealth(unit, assigned);
+      this.#changeIsolation(unit, assigned);
+      changeNextStart(unit, assigned);
+      release(unit, assigned);
+      unit.desired = assigned.desired;
+      this.#want(unit, this.#isServing(unit));
+    }
+    this.#gate.open();
+  }
+
+  /** Its runtime has learned more about a replica that has started. */
+  reportAgain(assignmentId: string): void {
+    const unit = this.#units.get(assignmentId);
+    if (unit === undefined) return;
+    unit.data = dataOf(unit.replica.assigned, this.#runtimeOf(unit));
+    this.#report(unit);
+  }
+
+  /** The last report about each replica. */
+  get statuses(): Status[] {
+    return [...this.#units.values()].map(({ status }) => status);
+  }
+
+  /** Those with ports, for the proxy. */
+  get serving(): readonly ServingReplica[] {
+    return [...this.#units.values()].flatMap(({ replica: { assigned }, status: { state, ready, ports } }) => {
+      const { assignmentId: id, service, index, revision, workload } = assigned;
+      if (workload.ports.length === 0) return [];
+      return [{ id, service, index, revision, isReady: state === 'running' && ready !== false, ports }];
+    });
+  }
+
+  /** All replicas that are here, whether or not they run. */
+  get assigned(): readonly Assigned[] {
+    return [...this.#units.values()].map(({ replica }) => replica.assigned);
+  }
+
+  /** What runs now. */
+  get running(): readonly RunningReplica[] {
+    return [...this.#units.values()].flatMap((unit) => {
+      const process = processOf(unit.replica.phase)?.process;
+      const { assigned } = unit.replica;
+      return process === undefined ? [] : [{ assigned, process, runtime: this.#runtimeOf(unit) }];
+    });
+  }
+
+  /** A replica that runs, and was not asked to stop. */
+  liveOf(assignmentId: string): LiveReplica | undefined {
+    const unit = this.#units.get(assignmentId);
+    if (unit === undefined) return undefined;
+    const live = processOf(unit.replica.phase);
+    if (live === undefined || live.kind === 'stopping') return undefined;
+    const { process } = live;
+    return { assigned: unit.replica.assigned, ports: unit.ports, process, runtime: this.#runtimeOf(unit) };
+  }
+
+  /** A replica of this node, for its hooks. */
+  placeOf(assignmentId: string): Place | undefined {
+    const unit = this.#units.get(assignmentId);
+    return unit && { assigned: unit.replica.assigned, ports: unit.ports };
+  }
+
+  indexOf(assignmentId: string): number | undefined {
+    return this.#units.get(assignmentId)?.replica.assigned.index;
+  }
+
+  /** The assignments of a service, or of one of its replicas; `startedAt`: of the process that runs now, if any. */
+  runsOf(service: string, replica: number | undefined): readonly AssignedRun[] {
+    return [...this.#units.values()]
+      .map((unit) => unit.replica)
+      .filter(({ assigned }) => assigned.service === service)
+      .filter(({ assigned }) => replica === undefined || assigned.index === replica)
+      .map(({ assigned: { assignmentId, index }, phase }) => ({
+        assignmentId,
+        index,
+        startedAt: processOf(phase)?.startedAt,
+      }));
+  }
+
+  /**
+   * Stops every replica for as long as no other agent is started here; resolves when all are gone. `isReplaced`: others take over, so
+   * that clients need the time to turn to them.
+   */
+  async stopAll({ isReplaced }: { readonly isReplaced: boolean }): Promise<void> {
+    this.#phase = 'draining';
+    this.#gate.open();
+    for (const unit of this.#units.values()) {
+      unit.desired = 'stopped';
+      this.#want(unit, isReplaced && this.#isServing(unit));
+    }
+    while ([...this.#units.values()].some(({ replica }) => replica.phase.kind !== 'ended')) {
+      await new Promise((resolve) => setTimeout(resolve, this.#options.timing.stoppingPollMs));
+    }
+  }
+
+  /** V5 */
+  close(): void {
+    this.#phase = 'closed';
+    for (const timer of this.#timers) clearTimeout(timer);
+    for (const unit of this.#units.values()) {
+      clearTimeout(unit.wake);
+      clearTimeout(unit.leave);
+      clearTimeout(unit.timeout);
+    }
+    this.#checks.close();
+    this.#waits.close();
+  }
+
+  async #restore(record: ReplicaRecord, assigned: Assigned | undefined): Promise<void> {
+    const { replica, ports } = record;
+    const { phase } = replica;
+    const { assignmentId, workload } = replica.assigned;
+    const wanted = assigned?.desired ?? 'stopped';
+    const unit = this.#add({ ...replica, assigned: assigned ?? replica.assigned, wanted }, ports);
+    unit.forgotten = assigned === undefined;
+    unit.adopted = true;
+    this.#options.ports.adopt(assignmentId, ports);
+    const recorded = processOf(phase);
+    const isOver = phase.kind === 'waiting' || phase.kind === 'ended';
+    const found = isOver ? undefined : await this.#runtimeOf(unit).find(replica.assigned, recorded?.process);
+    const process = found?.kind === 'alive' ? found.handle : undefined;
+    this.#options.log(
+      { assignment: assignmentId, pid: process?.pid, phase: phase.kind },
+      'replica found again',
+    );
+    // S6 of replica.ts, A1 of attempt.ts.
+    const mayHaveRun = isAttempt(replica.assigned)
+      ? found !== undefined && process === undefined
+      : found?.kind === 'unknown' && phase.kind === 'launching' && workload.restart === 'never';
+    const exit = found?.kind === 'ended' || mayHaveRun ? this.#exitOf(unit) : undefined;
+    // The state machine ends what a start left behind only if the record names that start.
+    if (found?.kind === 'ended' && recorded === undefined) this.#signal(unit, found.handle, 'SIGKILL');
+    if (this.#options.records.hasStarted(assignmentId))
+      unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
+    const startedAt = recorded?.startedAt ?? new Date().toISOString();
+    this.#input(unit, { kind: 'restored', process, startedAt, exit });
+    if (process !== undefined) this.#guard(unit, process);
+    this.#want(unit);
+  }
+
+  #add(replica: Replica, ports: Readonly<Record<string, number>>): Unit {
+    const { assignmentId } = replica.assigned;
+    const status = statusOf(replica, ports, this.#options.nextSequence(), undefined);
+    const unit: Unit = {
+      replica,
+      ports,
+      status,
+      desired: replica.wanted,
+      forgotten: false,
+      adopted: false,
+      ending: false,
+      isCleared: false,
+      data: undefined,
+      endHold: undefined,
+      wake: undefined,
+      leave: undefined,
+      timeout: undefined,
+    };
+    this.#units.set(assignmentId, unit);
+    this.#options.logs.open(assignmentId);
+    return unit;
+  }
+
+  #forget(unit: Unit): void {
+    unit.forgotten = true;
+    unit.desired = 'stopped';
+    this.#want(unit);
+  }
+
+  /** The one way in which a replica changes. */
+  #input(unit: Unit, input: ReplicaInput): void {
+    if (this.#phase === 'closed') return;
+    const before = unit.replica;
+    const { replica: stepped, effects } = step(before, input, this.#options.timing);
+    unit.replica = stepped;
+    if (isAttempt(before.assigned)) this.#followAttempt(unit, before, input);
+    const { replica } = unit;
+    if (replica.phase.kind !== before.phase.kind) {
+      clearTimeout(unit.wake);
+      clearTimeout(unit.leave);
+      if (before.phase.kind === 'launching') this.#endGuardOfFailedStart(unit);
+    }
+    this.#checkWhileLive(unit);
+    // V1: the record of a launch is written with its ports, and follows that of an end at once if nothing is waited for. An agent that
+    // finds the record before that learns of the end from the runtime.
+    const isLaunched = replica.phase.kind === 'launching' || effects.some(isAtOnce);
+    if (!isLaunched) this.#saveOrTell(unit, before);
+    for (const effect of effects) this.#perform(unit, effect);
+    if (replica.phase.kind === 'ended') {
+      this.#options.ports.release(replica.assigned.assignmentId);
+      this.#runtimeOf(unit).release(replica.assigned);
+    }
+    if (replica.phase.kind !== before.phase.kind || input.kind === 'restored') this.#report(unit);
+    if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
+    this.#gate.review();
+  }
+
+  /** Runs the time-out of an attempt while its process lives, and completes its end. */
+  #followAttempt(unit: Unit, before: Replica, input: ReplicaInput): void {
+    const { phase, assigned } = unit.replica;
+    const live = processOf(phase);
+    const leftMs = live && timeLeftMs(assigned.workload, live.startedAt, Date.now());
+    if (leftMs !== undefined) {
+      unit.timeout ??= setTimeout(() => {
+        if (!this.#hasJustEnded(unit)) this.#input(unit, { kind: 'timedOut' });
+      }, leftMs);
+    }
+    if (phase.kind !== 'ended' || before.phase.kind === 'ended') return;
+    clearTimeout(unit.timeout);
+    if (input.kind !== 'restored' && phase.end.startedAt === undefined) return;
+    const end = withResult(phase.end, {
+      finishedMs: this.#options.records.lastRecordedMs(assigned.assignmentId) ?? Date.now(),
+      lastLines: this.#lastLines(unit),
+      isCutOff: assigned.onIsolation === 'stop' && this.#options.lease.isOver,
+    });
+    unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
+  }
+
+  /** Its process is gone, and the state machine has not heard of it yet: the agent was paused, for example. */
+  #hasJustEnded(unit: Unit): boolean {
+    const live = processOf(unit.replica.phase);
+    return live !== undefined && !this.#runtimeOf(unit).isAlive(live.process);
+  }
+
+  #perform(unit: Unit, effect: ReplicaEffect): void {
+    switch (effect.kind) {
+      case 'launch':
+        return this.#gate.add(unit);
+      case 'signal': {
+        const { process, signal, afterMs } = effect;
+        if (unit.isCleared) return;
+        if (afterMs === undefined) this.#signal(unit, process, signal);
+        else unit.leave = setTimeout(() => this.#signal(unit, process, signal), afterMs);
+        return;
+      }
+      case 'wakeAfter':
+        return this.#wakeAfter(unit, effect.delayMs);
+      case 'retry':
+        return this.#wakeAfter(unit, this.#delayBefore(effect.attempt));
+    }
+  }
+
+  async #launch(unit: Unit): Promise<void> {
+    const { assignmentId } = unit.replica.assigned;
+    const isWanted = (): boolean => this.#phase !== 'closed' && unit.replica.wanted === 'running';
+    this.#waits.end(assignmentId); // The gate has let it pass.
+    if (hasOwnFiles(unit.replica.assigned.workload)) {
+      const obstacle = await this.#launcher.prepare(unit.replica, isWanted);
+      if (obstacle !== undefined) return this.#input(unit, { ...obstacle, kind: 'launchFailed' });
+    }
+    while (unit.replica.assigned.held === true && isWanted()) await this.#hold(unit);
+    if (unit.replica.assigned.urls !== undefined) {
+      const reached = untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
+      await this.#waits.during(assignmentId, 'the proxy of its node', reached);
+    }
+    const { replica, ports } = unit;
+    const launched = await this.#launcher.launch({
+      replica,
+      held: ports,
+      isWanted,
+      onStart: () => this.#guard(unit, undefined),
+      onExit: (process) => {
+        // The runtime lost its watcher, but the process lives: the supervisor polls it from now on.
+        if (this.#runtimeOf(unit).isAlive(process)) unit.adopted = true;
+        else void this.#onEnded(unit, process);
+      },
+    });
+    if (launched.kind === 'failed') {
+      const { reason, message } = launched;
+      return this.#input(unit, { kind: 'launchFailed', reason, message });
+    }
+    unit.adopted = false;
+    unit.ports = launched.ports;
+    unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
+    const { process, startedAt } = launched;
+    this.#options.log({ assignment: assignmentId, pid: process.pid }, 'replica started');
+    this.#guard(unit, process);
+    this.#input(unit, { kind: 'launched', process, startedAt });
+  }
+
+  /** V9. Resolves when the replica is released, or is not wanted any more. */
+  async #hold(unit: Unit): Promise<void> {
+    const { assignmentId } = unit.replica.assigned;
+    await new Promise<void>((resolve) => {
+      unit.endHold = resolve;
+      this.#waits.beginHold(assignmentId);
+    });
+    unit.endHold = undefined;
+    this.#waits.end(assignmentId);
+  }
+
+  /** V6. Without `process`: of the one that is about to be started. */
+  #guard(unit: Unit, process: Handle | undefined): void {
+    const { assigned } = unit.replica;
+    if (assigned.onIsolation !== 'stop') return;
+    this.#options.lease.publish();
+    this.#runtimeOf(unit).guard(assigned, process);
+  }
+
+  #endGuardOfFailedStart(unit: Unit): void {
+    const { assigned, phase } = unit.replica;
+    if (assigned.onIsolation !== 'stop' || processOf(phase) !== undefined) return;
+    this.#runtimeOf(unit).endGuard(assigned, undefined);
+  }
+
+  #wakeAfter(unit: Unit, delayMs: number): void {
+    clearTimeout(unit.wake);
+    unit.wake = setTimeout(() => {
+      const { phase, assigned } = unit.replica;
+      // While its live check fails, a replica is not stable, however long it runs.
+      const isEarly = phase.kind === 'running' && !this.#checks.isStable(assigned.assignmentId);
+      if (isEarly) this.#wakeAfter(unit, delayMs);
+      else this.#input(unit, { kind: 'wake' });
+    }, delayMs);
+  }
+
+  // V7
+  #checkWhileLive({ replica, ports, adopted }: Unit): void {
+    const { assigned, phase } = replica;
+    const { assignmentId } = assigned;
+    if (phase.kind !== 'starting' && phase.kind !== 'running') return this.#checks.end(assignmentId);
+    if (isAttempt(assigned) || this.#checks.reportOf(assignmentId) !== undefined) return;
+    const { process, startedAt } = phase;
+    const runtime = this.#options.runtimes[assigned.workload.runtime];
+    this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted });
+  }
+
+  /** Of an assignment that stays, only the health checks change: another workload is another assignment. */
+  #changeHealth(unit: Unit, { health }: Assigned): void {
+    const before = unit.replica;
+    if (isDeepStrictEqual(before.assigned.health, health)) return;
+    const { health: _health, ...rest } = before.assigned;
+    unit.replica = { ...before, assigned: { ...rest, ...(health !== undefined && { health }) } };
+    this.#saveOrTell(unit, before);
+    this.#checks.change(unit.replica.assigned);
+  }
+
+  /** V6. */
+  #changeIsolation(unit: Unit, { onIsolation }: Assigned): void {
+    const before = unit.replica;
+    if (before.assigned.onIsolation === onIsolation) return;
+    const { onIsolation: _onIsolation, ...rest } = before.assigned;
+    unit.replica = { ...before, assigned: { ...rest, ...(onIsolation !== undefined && { onIsolation }) } };
+    this.#saveOrTell(unit, before);
+    const live = processOf(unit.replica.phase);
+    if (onIsolation === undefined) this.#runtimeOf(unit).endGuard(unit.replica.assigned, live?.process);
+    else if (live !== undefined) this.#guard(unit, live.process);
+  }
+
+  #onHealth(assignmentId: string): void {
+    const unit = this.#units.get(assignmentId);
+    if (unit?.replica.phase.kind === 'starting' && this.#options.isWaking(unit.replica.assigned.service)) {
+      if (this.#checks.reportOf(assignmentId)?.ready === true) this.#input(unit, { kind: 'wake' }); // V8
+      return;
+    }
+    if (unit?.replica.phase.kind !== 'running') return; // It is told with the next change of phase.
+    const before = unit.status;
+    this.#report(unit);
+    const { reason, message, ready } = unit.status;
+    if (reason !== undefined && before.reason === undefined) {
+      this.#options.logs.note(assignmentId, `this replica is not ready: ${message}`);
+    } else if (ready === true && before.reason !== undefined) {
+      this.#options.logs.note(assignmentId, 'this replica is ready again');
+    }
+  }
+
+  #onUnhealthy(assignmentId: string, process: Handle, message: string): void {
+    const unit = this.#units.get(assignmentId);
+    if (unit === undefined) return;
+    this.#options.log({ assignment: assignmentId, message }, 'replica is unhealthy');
+    this.#options.logs.note(assignmentId, `this replica is started again: ${message}`);
+    this.#input(unit, { kind: 'unhealthy', process, message, isServing: this.#isServing(unit) });
+  }
+
+  /** The replica uses `memory` bytes: whether it may go on (S9 of replica.ts). */
+  checkMemory({ assigned, process, runtime }: RunningReplica, memory: number): void {
+    const unit = this.#units.get(assigned.assignmentId);
+    if (unit === undefined || unit.replica.phase.kind === 'stopping') return;
+    const message = runtime.outOfMemory(assigned, memory);
+    if (message === undefined) return;
+    this.#options.log({ assignment: assigned.assignmentId, message }, 'replica is out of memory');
+    this.#options.logs.note(assigned.assignmentId, `this replica is killed: ${message}`);
+    this.#input(unit, { kind: 'outOfMemory', process, message });
+  }
+
+  /** S7 of replica.ts: others may use it at this moment. */
+  #isServing({ replica }: Unit): boolean {
+    const { assignmentId, workload } = replica.assigned;
+    const isReady = this.#checks.reportOf(assignmentId)?.ready !== false;
+    return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
+  }
+
+  #lookAtAdopted(): void {
+    for (const unit of this.#units.values()) {
+      const live = unit.adopted ? processOf(unit.replica.phase) : undefined;
+      if (live === undefined || live.kind === 'stopping') continue;
+      if (this.#runtimeOf(unit).isAlive(live.process)) continue;
+      void this.#onEnded(unit, live.process);
+    }
+  }
+
+  /** The first process has ended: what it left behind goes too, and then its last output is in the log. */
+  async #onEnded(unit: Unit, process: Handle): Promise<void> {
+    const live = processOf(unit.replica.phase);
+    if (unit.ending || live === undefined || !isSameHandle(live.process, process)) return;
+    let leftOthers = false;
+    if (live.kind !== 'stopping') {
+      unit.ending = true;
+      await this.#runtimeOf(unit).flushLogs(unit.replica.assigned, outputEndMs);
+      leftOthers = this.#signal(unit, process, 'SIGKILL');
+      await this.#runtimeOf(unit).flushLogs(unit.replica.assigned, this.#options.timing.drainMs);
+      unit.ending = false;
+    }
+    const exit = this.#exitOf(unit);
+    if (exit.outOfMemory !== undefined) {
+      this.#options.logs.note(unit.replica.assigned.assignmentId, `this replica ended: ${exit.outOfMemory}`);
+    }
+    unit.isCleared = live.kind !== 'stopping';
+    this.#input(unit, { kind: 'exited', process, exit: { ...exit, leftOthers } });
+    unit.isCleared = false;
+  }
+
+  /** How the last process of a replica ended. */
+  #exitOf(unit: Unit): Exit {
+    const end = this.#runtimeOf(unit).endOf(unit.replica.assigned);
+    const lastLines = this.#lastLines(unit);
+    if (end?.kind === 'exited') {
+      const { code, signal, outOfMemory } = end;
+      return { code, signal, lastLines, outOfMemory };
+    }
+    return { code: undefined, signal: undefined, lastLines, obstacle: end?.message };
+  }
+
+  #runtimeOf({ replica }: Unit): Runtime {
+    return this.#options.runtimes[replica.assigned.workload.runtime];
+  }
+
+  /** True if something of the process was there to receive it. */
+  #signal(unit: Unit, process: Handle, signal: NodeJS.Signals): boolean {
+    return this.#runtimeOf(unit).signal(unit.replica.assigned, process, signal);
+  }
+
+  /** V6. `isServing`: S7 of replica.ts. */
+  #want(unit: Unit, isServing = false): void {
+    const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && this.#options.lease.isOver;
+    const wanted = isHeldBack ? 'stopped' : unit.desired;
+    if (wanted === 'stopped' && isAttempt(unit.replica.assigned)) {
+      // Its end would be final: a new one waits for the lease, and one that has ended keeps its own result.
+      const isWaiting = unit.replica.phase.kind === 'new' && unit.desired === 'running';
+      if (isWaiting || this.#hasJustEnded(unit)) return;
+    }
+    if (unit.desired === 'stopped' && unit.status.reason === 'ISOLATED') this.#report(unit); // The leader waits for STOPPED.
+    if (wanted === 'stopped') unit.endHold?.();
+    this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
+  }
+
+  #lookAtLease(): void {
+    for (const unit of this.#units.values()) {
+      if (unit.replica.assigned.onIsolation === 'stop') this.#want(unit);
+    }
+  }
+
+  /** S3 of replica.ts. */
+  #delayBefore(attempt: number): number {
+    const { prng, timing } = this.#options;
+    return attempt === 0 ? 0 : backoffMs(attempt - 1, prng.fraction(), timing.restartBackoff);
+  }
+
+  #lookAtStopping(): void {
+    for (const unit of this.#units.values()) {
+      const { phase, assigned } = unit.replica;
+      if (phase.kind !== 'stopping') continue;
+      if (!this.#runtimeOf(unit).isGone(assigned, phase.process)) continue;
+      this.#input(unit, { kind: 'exited', process: phase.process, exit: this.#exitOf(unit) });
+      this.#input(unit, { kind: 'groupGone' });
+    }
+  }
+
+  #lastLines(unit: Unit): string {
+    try {
+      return this.#options.logs.open(unit.replica.assigned.assignmentId).last(lastLinesMax).join('\n');
+    } catch (error) {
+      return `(its log cannot be read: ${messageOf(error)})`;
+    }
+  }
+
+  #report(unit: Unit): void {
+    const { replica, ports } = unit;
+    const { assignmentId } = replica.assigned;
+    const status = statusOf(
+      replica,
+      ports,
+      this.#options.nextSequence(),
+      this.#checks.reportOf(assignmentId),
+    );
+    unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.reportOf(assignmentId));
+    if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
+    const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
+    if (image !== undefined) unit.status = { ...unit.status, image };
+    this.#options.onStatus(unit.status);
+  }
+
+  /** A record that was not saved costs only what the next agent knows: the process is found by its mark (V2). */
+  #saveOrTell(unit: Unit, before: Replica): void {
+    if (unit.replica === before) return;
+    try {
+      this.#options.records.save({ format: 1, replica: unit.replica, ports: unit.ports });
+    } catch (error) {
+      const assignment = unit.replica.assigned.assignmentId;
+      this.#options.log({ assignment, error: messageOf(error) }, 'replica record cannot be saved');
+    }
+  }
+
+  // V4
+  #drop(unit: Unit): void {
+    const { assigned } = unit.replica;
+    const { assignmentId } = assigned;
+    if (this.#units.get(assignmentId) !== unit) return;
+    this.#units.delete(assignmentId);
+    try {
+      this.#options.records.remove(assignmentId);
+      this.#options.healthFiles.remove(assignmentId);
+      this.#runtimeOf(unit).remove(assigned);
+      this.#options.logs.retire(assigned);
+    } catch (error) {
+      this.#options.log(
+        { assignment: assignmentId, error: messageOf(error) },
+        'replica files cannot be removed',
+      );
+    }
+  }
+}
+
+const stoppedFirst = (a: Assigned, b: Assigned): number =>
+  Number(b.desired === 'stopped') - Number(a.desired === 'stopped');
+
+const isAtOnce = (effect: ReplicaEffect): boolean => effect.kind === 'retry' && effect.attempt === 0;
+
+/** For the next start: the services on which it depends may have other ports by now. Answers their URLs. */
+function refreshUrls(unit: Unit, urlOf: (service: string) => string | undefined): readonly string[] {
+  const { assigned } = unit.replica;
+  const entries = Object.entries(assigned.urls ?? {}).map(
+    ([name, url]) => [name, urlOf(name) ?? url] as const,
+  );
+  unit.replica = { ...unit.replica, assigned: { ...assigned, urls: Object.fromEntries(entries) } };
+  return entries.map(([, url]) => url);
+}
+
+/** V9. Its GPUs are assigned with the release. */
+function release(unit: Unit, { held, gpus }: Assigned): void {
+  const { held: wasHeld, ...assigned } = unit.replica.assigned;
+  if (wasHeld === undefined || held !== undefined) return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(gpus !== undefined && { gpus }) } };
+  unit.endHold?.();
+}
+
+/**
+ * Secrets may be sealed to another key of this agent, and the service may depend on others by now. A revert may have pinned its
+ * image. The next agent has all this from the set.
+ */
+function changeNextStart(unit: Unit, { secrets, urls, pin }: Assigned): void {
+  if (secrets === undefined && urls === undefined && pin === undefined) return;
+  const { assigned } = unit.replica;
+  const changed = {
+    ...(secrets !== undefined && { secrets }),
+    ...(urls !== undefined && { urls }),
+    ...(pin && { pin }),
+  };
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...changed } };
+}

@@ -1,0 +1,80 @@
+// Settings as files: written before each start of a replica.
+//
+// F1. A file appears whole: it is written beside its place, readable by the user of services alone (0600), and renamed.
+// F2. A relative path stays below the workload's own, wherever symbolic links lead; no directory is made.
+// F3. What a file holds stands in no message.
+//
+// Why files are not removed with their last replica: a path may lie on a file system that nodes share, or several agents may
+// have one machine. The same file, with the same text, is then in use by replicas that this agent knows nothing of, and a service
+// that loses its configuration while it runs is worse than a file that stays.
+//
+// Not synced: after a power cut nothing runs that could read it, and the next start writes it again.
+
+import * as fs from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import { isErrno } from '../files.ts';
+
+export interface SettingFiles {
+  readonly assignmentId: string;
+  readonly workload: Pick<Workload, 'path' | 'files'>;
+}
+
+/** Writes the files of a workload. Returns the reason of a failure, as a sentence. */
+export function writeFiles({ assignmentId, workload }: SettingFiles): string | undefined {
+  for (const { setting, path, data } of workload.files ?? []) {
+    const place = placeOfFile(workload.path, path);
+    const cannot = (why: string): string =>
+      `the setting ${setting} cannot be written to ${place.path}: ${why}`;
+    if (place.kind === 'none') return cannot(place.why);
+    const { directory } = place;
+    try {
+      replace({ directory, name: basename(place.path), beside: `.${assignmentId}.orion`, data });
+    } catch (error) {
+      return cannot(messageOf(error));
+    }
+  }
+  return undefined;
+}
+
+/** Where a file of a workload comes to stand; `directory` is that of `path` without symbolic links. */
+export function placeOfFile(
+  workload: string,
+  file: string,
+):
+  | { readonly kind: 'found'; readonly path: string; readonly directory: string }
+  | { readonly kind: 'none'; readonly path: string; readonly why: string } {
+  const path = resolve(workload, file);
+  const none = (why: string) => ({ kind: 'none', path, why }) as const;
+  try {
+    const directory = fs.realpathSync(dirname(path));
+    const isInside = isAbsolute(file) || isBelow(directory, fs.realpathSync(workload));
+    return isInside ? { kind: 'found', path, directory } : none(`a symbolic link leads out of ${workload}`); // F2
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT')) return none(messageOf(error));
+    return none(`the directory ${dirname(path)} does not exist on this node`);
+  }
+}
+
+function isBelow(path: string, root: string): boolean {
+  return path === root || path.startsWith(root.endsWith(sep) ? root : root + sep);
+}
+
+// F1
+function replace(file: {
+  readonly directory: string;
+  readonly name: string;
+  readonly beside: string;
+  readonly data: string;
+}): void {
+  const beside = join(file.directory, file.beside);
+  fs.rmSync(beside, { force: true }); // An agent died here.
+  try {
+    fs.writeFileSync(beside, file.data, { flag: 'wx', mode: 0o600 });
+    fs.renameSync(beside, join(file.directory, file.name));
+  } catch (error) {
+    fs.rmSync(beside, { force: true });
+    throw error;
+  }
+}

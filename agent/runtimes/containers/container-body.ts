@@ -1,0 +1,191 @@
+// From an assignment to what the engine is asked to make.
+//
+// B1. Without a port that has a `target`, a container uses the network of its machine, as processes do: it reaches other services at their
+//     addresses on loopback, and listens on PORT itself. With one, it has a network of its own, and its ports are published on loopback.
+// B2. Its processes bear the mark of the replica (process-table.ts), so that the agent, its guards and its measurements know them without
+//     the engine. Podman forgets its own defaults for limits that stand beside it: those of the agent take their place, as for processes.
+// B3. What the engine keeps of its output is bounded, also while no agent reads it.
+
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
+import { limits } from '../../../src/lib/limits.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+
+export interface ContainerBody {
+  readonly Image: string;
+  readonly Env: readonly string[];
+  readonly Labels: Readonly<Record<string, string>>;
+  readonly [field: string]: unknown;
+}
+
+/** Labels by which an agent knows its containers. */
+export const labelNames = {
+  agent: 'orion.agent',
+  assignment: 'orion.assignment',
+  service: 'orion.service',
+  replica: 'orion.replica',
+  /** Of one for a command of a hook, which ends with its agent: the id of that process. */
+  command: 'orion.command',
+  /** `removable` if its anonymous volumes go with it, otherwise `adopted`. Containers of released agents lack it. */
+  volumes: 'orion.volumes',
+} as const;
+
+export interface Ulimit {
+  readonly Name: string;
+  readonly Soft: number;
+  readonly Hard: number;
+}
+
+/** A file or folder of the node. */
+export interface Mounted {
+  readonly source: string;
+  readonly target: string;
+  readonly readOnly?: boolean | undefined;
+}
+
+/** Names of volumes by their path in the container. */
+export type VolumeNames = Readonly<Record<string, string>>;
+
+export interface BodyOptions {
+  readonly assigned: Assigned;
+  /** A name or an id. */
+  readonly image: string;
+  readonly volumes: VolumeNames;
+  /** The engine must not run the image's HEALTHCHECK. */
+  readonly disablesCheck: boolean;
+  /** See `labelNames`. */
+  readonly hasAdoptedVolumes: boolean;
+  readonly ports: Readonly<Record<string, number>>;
+  readonly variables: Readonly<Record<string, string>>;
+  readonly agentId: string;
+  /** B2. */
+  readonly ulimits: readonly Ulimit[];
+  /** Those of the workload, verified (mount-guard.ts). */
+  readonly mounts: readonly Mounted[];
+  /** Settings and secrets. */
+  readonly files: readonly Mounted[];
+  /** For its label. */
+  readonly command?: string | undefined;
+}
+
+/** B1. */
+export const hasOwnNetwork = ({ ports }: Pick<Workload, 'ports'>): boolean =>
+  ports.some(({ target }) => target !== undefined);
+
+/** Ports as the program in the container finds them. */
+export const innerPorts = (
+  { ports: declared }: Pick<Workload, 'ports'>,
+  ports: Readonly<Record<string, number>>,
+): Readonly<Record<string, number>> => ({
+  ...ports,
+  ...Object.fromEntries(
+    declared.flatMap(({ name, target }) => (target === undefined ? [] : [[name, target] as const])),
+  ),
+});
+
+export function bodyOf(options: BodyOptions): ContainerBody {
+  const {
+    assigned,
+    image,
+    volumes,
+    disablesCheck,
+    hasAdoptedVolumes,
+    variables,
+    agentId,
+    ulimits,
+    files,
+    command: run,
+  } = options;
+  const { service, index, assignmentId, workload } = assigned;
+  const { path, command, args, container, resources } = workload;
+  const { cpu, memory } = resources.limits ?? {};
+  return {
+    Image: image,
+    ...(disablesCheck && { Healthcheck: { Test: ['NONE'] } }),
+    // Without a command, that of the image runs.
+    ...(command !== undefined && { Entrypoint: command }),
+    ...((command !== undefined || args.length > 0) && { Cmd: args }),
+    ...(path !== '/' && { WorkingDir: path }),
+    ...(container?.user !== undefined && { User: container.user }),
+    ...(workload.run?.input !== undefined && { OpenStdin: true, AttachStdin: true, StdinOnce: true }),
+    Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
+    Labels: {
+      [labelNames.agent]: agentId,
+      [labelNames.assignment]: assignmentId,
+      [labelNames.service]: service,
+      [labelNames.replica]: `${service}-${index}`,
+      [labelNames.volumes]: hasAdoptedVolumes ? 'adopted' : 'removable',
+      ...(run !== undefined && { [labelNames.command]: run }),
+    },
+    ...networkOf(options),
+    HostConfig: {
+      ...hostNetworkOf(options),
+      Mounts: [
+        ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
+        ...[...options.mounts, ...files].map(({ source, target, readOnly = false }) => ({
+          Type: 'bind',
+          Source: source,
+          Target: target,
+          ReadOnly: readOnly,
+        })),
+      ],
+      // A device file in a mount would give process services the disks of the node.
+      ...(assigned.mountRules !== undefined && { CapDrop: ['MKNOD'] }),
+      Ulimits: ulimits,
+      ...gpusOf(assigned),
+      ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),
+      // Without swap: a replica at its limit would slow down the whole machine instead of ending.
+      ...(memory !== undefined && { Memory: memory, MemorySwap: memory }),
+      LogConfig: {
+        Type: 'json-file',
+        Config: { 'max-size': `${limits.containerLogBytesMax}b`, 'max-file': '2' },
+      },
+    },
+  };
+}
+
+/** `8080/tcp` and the like. A port does not say which one it speaks, so each has both. */
+const protocols = ['tcp', 'udp'];
+
+function publishedOf({ assigned, ports }: BodyOptions): readonly (readonly [inner: string, port: number])[] {
+  const { workload } = assigned;
+  const inner = innerPorts(workload, ports);
+  return workload.ports.flatMap(({ name }) =>
+    protocols.map((protocol) => [`${inner[name]}/${protocol}`, ports[name] ?? 0] as const),
+  );
+}
+
+function networkOf(options: BodyOptions): object {
+  const { service, index, workload } = options.assigned;
+  if (!hasOwnNetwork(workload)) return {};
+  const exposed = publishedOf(options).map(([inner]) => [inner, {}]);
+  return { Hostname: `${service}-${index}`.slice(0, 63), ExposedPorts: Object.fromEntries(exposed) };
+}
+
+function hostNetworkOf(options: BodyOptions): object {
+  if (!hasOwnNetwork(options.assigned.workload)) return { NetworkMode: 'host' };
+  const bindings: Record<string, object[]> = {};
+  for (const [inner, port] of publishedOf(options)) {
+    (bindings[inner] ??= []).push({ HostIp: '127.0.0.1', HostPort: String(port) });
+  }
+  return { PortBindings: bindings };
+}
+
+/** Those of NVIDIA by their ids. Others share their devices, and variables choose among them (agent/fingerprint/gpus.ts). */
+function gpusOf({ gpus = [] }: Assigned): object {
+  const nvidia = gpus.filter((id) => id.startsWith('GPU-'));
+  const devices =
+    gpus.length > nvidia.length ? ['/dev/dri', '/dev/kfd'].filter((path) => existsSync(path)) : [];
+  return {
+    ...(nvidia.length > 0 && {
+      DeviceRequests: [{ Driver: 'nvidia', DeviceIDs: nvidia, Capabilities: [['gpu']] }],
+    }),
+    ...(devices.length > 0 && {
+      Devices: devices.map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' })),
+    }),
+  };
+}
+
+/** Where a file of a service stands in its container. `folder`: in which the program starts. */
+export const placeInContainer = (folder: string, file: string): string => posix.resolve('/', folder, file);

@@ -1,0 +1,56 @@
+// Files of a service for its container: settings and secrets stand in folders of the agent, and are mounted where the service wants them.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { hash128 } from '../../../src/lib/hash.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { takeDirectory } from '../../users/ownership.ts';
+import type { SystemUser } from '../../users/users.ts';
+import { placeInContainer, type Mounted } from './container-body.ts';
+
+export interface ContainerFiles {
+  readonly mounted: readonly Mounted[];
+  /** Of `mounted`, those that are written when the secrets are opened. */
+  readonly secrets: readonly { readonly secret: string; readonly file: string }[];
+}
+
+/**
+ * Writes the settings. `folder`: of the agent, for this replica alone; `secretFolder`: the same in memory; `workingFolder`: in which
+ * the program starts.
+ */
+export function writeContainerFiles(
+  { workload }: Assigned,
+  places: { readonly folder: string; readonly secretFolder: string; readonly workingFolder: string },
+): ContainerFiles {
+  const { folder, secretFolder, workingFolder } = places;
+  const { files = [], usedSecrets } = workload;
+  fs.rmSync(folder, { recursive: true, force: true });
+  if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
+  const mounted: Mounted[] = [];
+  const mount = (from: string, path: string): string => {
+    const target = placeInContainer(workingFolder, path);
+    const source = join(from, hash128(target));
+    mounted.push({ source, target, readOnly: true });
+    return source;
+  };
+  for (const { path, data } of files) {
+    const file = mount(folder, path);
+    fs.writeFileSync(file, data);
+    fs.chmodSync(file, 0o444); // The program may run as any user; on the node, the folder keeps others out.
+  }
+  const secretFiles = usedSecrets?.files ?? [];
+  const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretFolder, path) }));
+  return { mounted, secrets };
+}
+
+/** A rootless engine of the user of `--run-as` must reach the files to mount them. Their directories stay root's. */
+export function shareWithEngine(
+  { mounted }: ContainerFiles,
+  socket: string,
+  user: SystemUser | undefined,
+): void {
+  if (user === undefined || fs.statSync(socket, { throwIfNoEntry: false })?.uid !== user.uid) return;
+  for (const directory of new Set(mounted.map(({ source }) => dirname(source)))) {
+    takeDirectory(directory, { mode: 0o710, gid: user.gid });
+  }
+}

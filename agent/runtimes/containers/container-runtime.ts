@@ -1,0 +1,347 @@
+// The runtime of containers. An engine runs them, and outlives the agent as they do. Their processes are processes of this machine, so that
+// their life, their use of it and most signals need no engine.
+//
+// C1. Each start makes a container of its own, whose name belongs to the replica: the engine has at most one of that name, and the last one
+//     is removed first.
+// C2. The run file names a container before it starts. One that it does not name has never run.
+// C3. A container has ended when its process has, and the engine has told its exit code and all of its output (live-container.ts).
+// C4. The handle is the container's first process. Of one that ended before the agent could look, it is a process that cannot exist.
+// C5. Containers with the label of this agent whose replica is no more are removed when the agent starts. No other one is ever touched.
+
+import * as fs from 'node:fs';
+import { constants } from 'node:os';
+import type { Readable } from 'node:stream';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
+import { mebibytes } from '../../../src/model/quantity.ts';
+import { isErrno } from '../../files.ts';
+import { endGuard, startGuard } from '../process/lease-guard.ts';
+import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
+import { type Answer, failed } from '../../hooks/command.ts';
+import { createDirectory } from '../../mounts/directories.ts';
+import { usageOf } from '../process/process-usage.ts';
+import {
+  type Attached,
+  type AttachOptions,
+  type BesideEnd,
+  type BesideOptions,
+  type Found,
+  type Handle,
+  type HookCommand,
+  type ImageCheck,
+  isSameHandle,
+  type Measured,
+  type Repeated,
+  type RunEnd,
+  type Runtime,
+  type RuntimeOptions,
+  type Started,
+  type StartOptions,
+} from '../runtime.ts';
+import { runCommandContainer } from './command-container.ts';
+import { type ContainerRun, readRun, writeRun } from './container-run.ts';
+import { Containers } from './containers.ts';
+import { Engine } from './engine.ts';
+import { EngineChoice } from './engine-choice.ts';
+import { attachInContainer, runInContainer } from './exec.ts';
+import { ImageVolumes } from './image-volumes.ts';
+import { Images } from './images.ts';
+import { InnerFiles } from './inner-files.ts';
+import { LiveContainer } from './live-container.ts';
+import { LogCopy } from './log-copy.ts';
+import { killerOf } from './engine-kill.ts';
+
+export class ContainerRuntime implements Runtime {
+  readonly #options: RuntimeOptions;
+  readonly #choice: EngineChoice;
+  readonly #engine: Engine;
+  readonly #images: Images;
+  readonly #containers: Containers;
+  /** By assignment: the last start that this agent knows of. */
+  readonly #live = new Map<string, LiveContainer>();
+  #problem: string | undefined;
+
+  /** `sockets`: paths at which an engine may listen, in order of preference. */
+  constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
+    const { directory, agentId, secrets } = options;
+    const engine = new Engine(() => this.#choice.socket);
+    const images = new Images(engine, secrets);
+    const volumes = new ImageVolumes(engine, options);
+    this.#options = options;
+    this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });
+    this.#engine = engine;
+    this.#images = images;
+    this.#containers = new Containers({ engine, images, volumes }, options);
+  }
+
+  async isInstalled(): Promise<boolean> {
+    if (!hasProc) return false;
+    try {
+      const state = await this.#choice.probe();
+      this.#problem = state.kind === 'unusable' ? state.problem : undefined;
+      if (state.kind === 'usable') await this.#containers.takeOver();
+      return state.kind === 'usable';
+    } catch (error) {
+      this.#problem = messageOf(error);
+      return false;
+    }
+  }
+
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Brings the image to this node. Answers why that failed. */
+  async obtain(
+    assigned: Assigned,
+    isWanted: () => boolean,
+    onProgress = (): void => {},
+  ): Promise<string | undefined> {
+    const note = (text: string): void =>
+      fs.appendFileSync(this.#logFileOf(assigned), `[orion] ${text}\n`, { mode: 0o600 });
+    try {
+      return await this.#images.obtain({ assigned, isWanted, note, onProgress }, this.imageOf(assigned));
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+
+  prepare({ assignmentId }: Assigned): void {
+    this.#live.delete(assignmentId);
+    writeRun(this.#options.runFileOf(assignmentId), { format: 1, boot: bootId });
+  }
+
+  async start({ assigned, ports, onExit }: StartOptions): Promise<Started> {
+    const { assignmentId } = assigned;
+    try {
+      this.#choice.keep(this.#engine.socket);
+      const begin = (run: ContainerRun): void => writeRun(this.#options.runFileOf(assignmentId), run);
+      const run = await this.#containers.run(assigned, ports, begin);
+      const live = this.#watch(assigned, run);
+      // In a later turn: the caller learns of the start before it learns of the end.
+      void live.over.then(() => setImmediate(() => onExit(live.handle)));
+      return { kind: 'started', handle: live.handle };
+    } catch (error) {
+      return { kind: 'failed', message: messageOf(error) };
+    }
+  }
+
+  async createMountSource(assigned: Assigned, path: string): Promise<void> {
+    const { uid, gid } = fs.statSync(this.#engine.socket);
+    // A rootless engine maps its own user to root, and the other ids of an image to ids that the agent does not know.
+    createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
+  }
+
+  imageOf({ assignmentId }: Assigned): ReplicaImage | undefined {
+    const use = this.#containers.useOf(assignmentId);
+    return use?.healthcheck === undefined ? use?.image : { ...use.image, hasCheck: true };
+  }
+
+  imageVolumesOf({ assignmentId }: Assigned): readonly string[] {
+    return Object.keys(this.#containers.useOf(assignmentId)?.volumes ?? {});
+  }
+
+  healthcheckOf({ assignmentId }: Assigned): ImageCheck | undefined {
+    return this.#containers.useOf(assignmentId)?.healthcheck;
+  }
+
+  async find(assigned: Assigned, handle: Handle | undefined): Promise<Found> {
+    const { assignmentId } = assigned;
+    const run = readRun(this.#options.runFileOf(assignmentId));
+    const marked = findStarted(this.#options.agentId).get(assignmentId);
+    const known = [handle, run?.process, marked].find((one) => one !== undefined && isAlive(one));
+    if (run?.container === undefined) {
+      if (known !== undefined) return { kind: 'alive', handle: known }; // Its run file was lost.
+      return { kind: run?.boot === bootId ? 'neverStarted' : 'unknown' }; // C2
+    }
+    // No container outlives its machine's kernel, and the engine may still be starting.
+    if (run.boot !== bootId) return handle === undefined ? { kind: 'unknown' } : { kind: 'ended', handle };
+    const started =
+      known ?? handle ?? run.process ?? (await this.#containers.handleOf(assigned, run.container));
+    if (started === undefined) return { kind: 'neverStarted' };
+    const live = this.#watch(assigned, { ...run, process: started });
+    if (isAlive(started)) return { kind: 'alive', handle: started };
+    await live.over;
+    return { kind: 'ended', handle: started };
+  }
+
+  /** C3. */
+  isAlive(handle: Handle): boolean {
+    if (isAlive(handle)) return true;
+    const live = [...this.#live.values()].find((one) => isSameHandle(one.handle, handle));
+    return live?.isOver === false;
+  }
+
+  signal(assigned: Assigned, handle: Handle, asked: NodeJS.Signals): boolean {
+    if (!isAlive(handle)) return false;
+    const ofImage =
+      asked === 'SIGTERM' ? this.#containers.useOf(assigned.assignmentId)?.stopSignal : undefined;
+    const signal = ofImage ?? asked;
+    try {
+      process.kill(handle.pid, signal);
+    } catch (error) {
+      // The agent may use the engine, but is not root.
+      const container = this.#containerOf(assigned);
+      if (isErrno(error, 'EPERM') && container !== undefined) {
+        void this.#containers.signal(container, signal, () => isAlive(handle));
+      }
+    }
+    return true;
+  }
+
+  measure({ assignmentId }: Assigned, handle: Handle): Measured | undefined {
+    const used = usageOf(markOf(this.#options.agentId, assignmentId), handle);
+    return used && { ...used, eventLoopLagMs: undefined };
+  }
+
+  /** The kernel keeps containers within their limits. */
+  outOfMemory(): undefined {}
+
+  guard(assigned: Assigned, handle: Handle | undefined): void {
+    const { assignmentId } = assigned;
+    const { agentId, leaseFile } = this.#options;
+    const container = this.#containerOf(assigned);
+    const { socket } = this.#choice; // The container runs on without its engine.
+    const killer = container === undefined || socket === undefined ? [] : killerOf(socket, container);
+    startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId, killer });
+  }
+
+  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
+    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
+  }
+
+  isGone(assigned: Assigned, handle: Handle): boolean {
+    if (isAlive(handle)) return false;
+    const live = this.#live.get(assigned.assignmentId);
+    return live === undefined || live.isOver;
+  }
+
+  endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
+    const end = this.#live.get(assignmentId)?.end ?? readRun(this.#options.runFileOf(assignmentId))?.end;
+    if (end === undefined) return undefined;
+    const { code, wasOutOfMemory } = end;
+    const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
+    const limit = workload.resources.limits?.memory;
+    if (!wasOutOfMemory) return { kind: 'exited', code, signal };
+    const outOfMemory =
+      limit === undefined
+        ? 'the machine had no memory left, and the kernel killed it'
+        : `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`;
+    return { kind: 'exited', code, signal, outOfMemory };
+  }
+
+  runBeside({ assigned, argv }: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
+    const container = this.#containerOf(assigned) ?? '';
+    return runInContainer({ engine: this.#engine, container, argv }, onEnd);
+  }
+
+  repeatBeside(options: BesideOptions): Repeated {
+    let end: (() => void) | undefined;
+    return {
+      run: (onEnd) => {
+        end = this.runBeside(options, (ended) => onEnd({ ...ended, output: '' }));
+      },
+      end: () => end?.(),
+    };
+  }
+
+  async runHook(hook: HookCommand, signal: AbortSignal): Promise<Answer> {
+    try {
+      this.#choice.keep(this.#engine.socket);
+      const { container, remove } = await this.#containers.makeCommand(hook, hook.variables);
+      try {
+        return await runCommandContainer(this.#engine, container, hook.logFile, signal);
+      } finally {
+        await remove().catch(() => {}); // C5
+      }
+    } catch (error) {
+      return failed(`could not run: ${messageOf(error)}`);
+    }
+  }
+
+  attach({ assigned, argv, terminal }: AttachOptions): Promise<Attached> {
+    return attachInContainer(
+      { engine: this.#engine, container: this.#containerOf(assigned) ?? '', argv },
+      terminal,
+    );
+  }
+
+  isFolder(assigned: Assigned, path: string): Promise<boolean> {
+    return this.#filesOf(assigned).isFolder(path);
+  }
+
+  readPath(assigned: Assigned, path: string): Promise<Readable> {
+    return this.#filesOf(assigned).read(path);
+  }
+
+  writePath(assigned: Assigned, path: string, tar: Readable): Promise<void> {
+    return this.#filesOf(assigned).write(path, tar);
+  }
+
+  #filesOf(assigned: Assigned): InnerFiles {
+    return new InnerFiles(this.#engine, this.#containerOf(assigned) ?? '');
+  }
+
+  sentBy(): undefined {}
+
+  async flushLogs({ assignmentId }: Assigned, timeoutMs: number): Promise<void> {
+    const live = this.#live.get(assignmentId);
+    if (live === undefined || live.isOver) return;
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, timeoutMs)));
+    await Promise.race([live.over, late]);
+    clearTimeout(timer);
+  }
+
+  release(assigned: Assigned): void {
+    const container = this.#containerOf(assigned);
+    if (container !== undefined) void this.#containers.remove(container).catch(() => {}); // C5
+    this.#options.secrets.release(assigned);
+  }
+
+  remove(assigned: Assigned): void {
+    const { assignmentId } = assigned;
+    this.release(assigned);
+    this.#live.get(assignmentId)?.drop();
+    this.#live.delete(assignmentId);
+    this.#options.secrets.remove(assigned);
+    this.#containers.removeFiles(assignmentId);
+    fs.rmSync(this.#options.runFileOf(assignmentId), { force: true });
+  }
+
+  #watch(assigned: Assigned, run: ContainerRun): LiveContainer {
+    const { assignmentId, workload } = assigned;
+    const known = this.#live.get(assignmentId);
+    const { container = '', process: handle } = run;
+    if (known?.container === container) return known;
+    if (handle === undefined) throw new Error('a container that is watched has a process');
+    const live = new LiveContainer({
+      engine: this.#engine,
+      container,
+      handle,
+      run,
+      runFile: this.#options.runFileOf(assignmentId),
+      logs: new LogCopy({
+        engine: this.#engine,
+        container,
+        logPath: run.logPath,
+        logFile: this.#logFileOf(assigned),
+        positionFile: this.#containers.positionFileOf(assignmentId),
+      }),
+      isMemoryLimited: workload.resources.limits?.memory !== undefined,
+    });
+    this.#live.set(assignmentId, live);
+    return live;
+  }
+
+  #containerOf({ assignmentId }: Assigned): string | undefined {
+    return (
+      this.#live.get(assignmentId)?.container ?? readRun(this.#options.runFileOf(assignmentId))?.container
+    );
+  }
+
+  #logFileOf({ assignmentId }: Assigned): string {
+    return this.#options.logFileOf(assignmentId);
+  }
+}

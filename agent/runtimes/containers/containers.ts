@@ -1,0 +1,460 @@
+// Containers of this agent at the engine: how they are made, started and removed (C1, C2, C4 and C5 of container-runtime.ts).
+
+import * as fs from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hash128, randomHex } from '../../../src/lib/hash.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import { inputOf } from '../../replicas/attempt.ts';
+import type { Owner } from '../../mounts/directories.ts';
+import { MountGuard } from '../../mounts/guard.ts';
+import { variablesOf } from '../process/process.ts';
+import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
+import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
+import {
+  bodyOf,
+  hasOwnNetwork,
+  innerPorts,
+  labelNames,
+  type Ulimit,
+  type VolumeNames,
+} from './container-body.ts';
+import { shareWithEngine, writeContainerFiles } from './container-files.ts';
+import { type Listed, listContainers } from './container-list.ts';
+import { type ContainerRun, type ImageUse, readImageUse, writeImageUse } from './container-run.ts';
+import { type Engine, EngineError, EngineGone, isStatus } from './engine.ts';
+import { imageCheckOf, stopSignalOf } from './image-defaults.ts';
+import { idOf } from './image-pins.ts';
+import { resolveUser } from './image-user.ts';
+import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
+import type { ImageFacts, Images } from './images.ts';
+import type { ContainerState } from './live-container.ts';
+import { LogPositionFile } from './log-position.ts';
+import { memoryKills } from './memory-kills.ts';
+import { callWithSecrets } from './secret-call.ts';
+
+/** C4: above all that Linux gives. */
+const endedPid = 2 ** 22;
+const retryMs = 1_000;
+/** How late an engine may learn of the end of a container, and how often it is asked meanwhile, in milliseconds. */
+const lateMs = 5_000;
+const lookMs = 50;
+
+interface Made {
+  readonly Id: string;
+}
+
+interface Parts {
+  readonly engine: Engine;
+  readonly images: Images;
+  readonly volumes: ImageVolumes;
+}
+
+/** What the image contributes to a container. */
+interface Base {
+  readonly facts: ImageFacts;
+  readonly volumes: VolumeNames;
+}
+
+export class Containers {
+  readonly #engine: Engine;
+  readonly #images: Images;
+  readonly #volumes: ImageVolumes;
+  readonly #options: RuntimeOptions;
+  readonly #mountGuard: MountGuard;
+  /** Of this agent's process: commands end with it. */
+  readonly #id = randomHex(8);
+  #adoption: Promise<void> | undefined;
+  #isPruned = false;
+
+  constructor({ engine, images, volumes }: Parts, options: RuntimeOptions) {
+    this.#engine = engine;
+    this.#images = images;
+    this.#volumes = volumes;
+    this.#options = options;
+    this.#mountGuard = new MountGuard(options.agentId);
+  }
+
+  /** Takes over what earlier agents left at the engine. Throws EngineError or EngineGone. */
+  async takeOver(): Promise<void> {
+    await this.#adopt();
+    if (!this.#isPruned) void this.#prune().catch(() => {}); // It is asked again.
+  }
+
+  /** Makes a container and starts it. `begin` notes what the next agent has to know, before it starts. Throws why it cannot run. */
+  async run(
+    assigned: Assigned,
+    ports: Readonly<Record<string, number>>,
+    begin: (run: ContainerRun) => void,
+  ): Promise<ContainerRun> {
+    const { assignmentId, workload } = assigned;
+    await this.remove(this.#nameOf(assigned, assignmentId)); // C1
+    const base = await this.#baseOf(assigned);
+    const { facts, volumes } = base;
+    await this.#refuseSecondWriter(assigned, volumes);
+    const container = await this.#make(assigned, ports, base);
+    const stopSignal = stopSignalOf(workload, facts);
+    const healthcheck = imageCheckOf(workload, facts);
+    writeImageUse(this.#useFileOf(assignmentId), {
+      image: idOf(facts, workload.image ?? ''),
+      volumes,
+      ...(stopSignal !== undefined && { stopSignal }),
+      ...(healthcheck !== undefined && { healthcheck }),
+    });
+    const run = { format: 1, boot: bootId, container, memoryKills: memoryKills() } as const;
+    begin(run);
+    new LogPositionFile(this.positionFileOf(assignmentId)).begin();
+    fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
+    try {
+      await this.#start(container, inputOf(workload));
+      const logPath = await this.#logPathOf(container);
+      const process = await this.#identify(assigned, container);
+      const started = { ...run, process, ...(logPath !== undefined && { logPath }) };
+      begin(started);
+      return started;
+    } catch (error) {
+      await this.remove(container).catch(() => {}); // Otherwise the next start does it (C1).
+      throw explain(error, assigned);
+    }
+  }
+
+  /** Undefined before its first container. */
+  useOf(assignmentId: string): ImageUse | undefined {
+    return readImageUse(this.#useFileOf(assignmentId));
+  }
+
+  /** The user of its program; undefined for root. Only a container shows the files of an image, so one is created for a moment. */
+  async ownerOf(assigned: Assigned): Promise<Owner | undefined> {
+    const { Id, Config } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
+    const user = assigned.workload.container?.user ?? Config?.User ?? '';
+    if (user === '') return undefined;
+    const Labels = {
+      [labelNames.agent]: this.#options.agentId,
+      [labelNames.command]: this.#id,
+      [labelNames.volumes]: 'removable',
+    };
+    const body = { Image: Id, Entrypoint: ['true'], Labels };
+    const made = await this.#engine.ask<Made>({ method: 'POST', path: '/containers/create', body });
+    try {
+      return await resolveUser(this.#engine, made.Id, user);
+    } finally {
+      await this.remove(made.Id);
+    }
+  }
+
+  async #baseOf(assigned: Assigned): Promise<Base> {
+    await this.#adopt();
+    const use = this.useOf(assigned.assignmentId);
+    const facts = await this.#images.resolve(assigned, use?.image);
+    return { facts, volumes: await this.#volumes.provide(assigned, facts, use?.volumes) };
+  }
+
+  /** The leader stops a bound replica before its successor starts, but binds none below level 3. */
+  async #refuseSecondWriter({ assignmentId }: Assigned, volumes: VolumeNames): Promise<void> {
+    const names = Object.values(volumes);
+    if (names.length === 0) return;
+    for (const { State, Labels } of await listContainers(this.#engine, this.#options.agentId)) {
+      const { [labelNames.assignment]: other = '', [labelNames.command]: command } = Labels;
+      if (State !== 'running' || command !== undefined || other === assignmentId) continue;
+      const shared = Object.values(this.useOf(other)?.volumes ?? {}).find((name) => names.includes(name));
+      if (shared !== undefined) throw new Error(`the replica ${other} still uses the volume ${shared}`);
+    }
+  }
+
+  async #start(container: string, input: Buffer | undefined): Promise<void> {
+    const stream =
+      input && (await this.#engine.upgrade({ path: `/containers/${container}/attach?stream=1&stdin=1` }));
+    stream?.on('error', () => {}).resume(); // The program need not read its input.
+    stream?.write(input); // Before the start: an agent that dies after it has passed on as much as the socket holds.
+    try {
+      await this.#engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+    } finally {
+      stream?.end();
+    }
+  }
+
+  /** The process of a container that was made; undefined if it has never run, and it cannot any more. */
+  async handleOf(assigned: Assigned, container: string): Promise<Handle | undefined> {
+    try {
+      const state = await this.#stateOf(container);
+      if (state.State.Status !== 'created') return await this.#identify(assigned, container);
+      // Not by force: if its start is still under way, the engine refuses.
+      await this.#engine.ask({
+        method: 'DELETE',
+        path: `/containers/${container}?v=${removesVolumes(state)}`,
+      });
+      return undefined;
+    } catch (error) {
+      return isStatus(error, 404) ? undefined : endedHandle(container);
+    }
+  }
+
+  /** Asks the engine again while it does not answer and `isAlive` says so. */
+  async signal(container: string, signal: NodeJS.Signals | number, isAlive: () => boolean): Promise<void> {
+    while (isAlive()) {
+      try {
+        await this.#engine.ask({ method: 'POST', path: `/containers/${container}/kill?signal=${signal}` });
+        return;
+      } catch (error) {
+        if (!(error instanceof EngineGone)) return; // It has ended.
+        await sleep(retryMs, undefined, { ref: false });
+      }
+    }
+  }
+
+  /** By id or name; one that is not there is fine. */
+  async remove(container: string): Promise<void> {
+    await this.#adopt();
+    try {
+      const v = removesVolumes(await this.#stateOf(container));
+      await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}?force=1&v=${v}` });
+    } catch (error) {
+      if (!isStatus(error, 404)) throw error;
+    }
+  }
+
+  positionFileOf(assignmentId: string): string {
+    return `${this.#options.runFileOf(assignmentId)}.logs`;
+  }
+
+  removeFiles(assignmentId: string): void {
+    this.#mountGuard.release(assignmentId);
+    fs.rmSync(this.#folderOf(assignmentId), { recursive: true, force: true });
+    fs.rmSync(this.positionFileOf(assignmentId), { force: true });
+    fs.rmSync(this.#useFileOf(assignmentId), { force: true });
+  }
+
+  #useFileOf(assignmentId: string): string {
+    return `${this.#options.runFileOf(assignmentId)}.image`;
+  }
+
+  #folderOf(assignmentId: string): string {
+    return `${this.#options.runFileOf(assignmentId)}.files`;
+  }
+
+  #nameOf({ service, index }: Assigned, place: string): string {
+    return `orion-${service.replace('/', '-')}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
+  }
+
+  async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<string> {
+    const { agentId, nodeId, machine } = this.#options;
+    const { workload } = assigned;
+    const { urls: _urls, ...apart } = assigned;
+    // Addresses on loopback lead nowhere from a network of its own.
+    const told = hasOwnNetwork(workload) ? apart : assigned;
+    const inner = innerPorts(workload, ports);
+    const variables = variablesOf({ assigned: told, ports: inner, agentId, nodeId, machine }, {});
+    return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
+  }
+
+  /**
+   * Makes a container for a command of a hook, on the network of the machine. `extra`: variables beside those of the service. Answers its
+   * id, and how to remove all of it.
+   */
+  async makeCommand(
+    { assigned, ports, argv }: BesideOptions,
+    extra: Readonly<Record<string, string>>,
+  ): Promise<{ readonly container: string; readonly remove: () => Promise<void> }> {
+    const { agentId, nodeId, secrets, machine } = this.#options;
+    const base = await this.#baseOf(assigned);
+    const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
+    const asked = { ...assigned, workload: { ...assigned.workload, ports: known } };
+    const own = variablesOf({ assigned: asked, ports, agentId, nodeId, machine }, {});
+    const { [assignmentVariable]: _assignment, ...variables } = own;
+    const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
+    const place = `${assigned.assignmentId}-${randomHex(4)}`;
+    const removeFiles = (): void => {
+      this.removeFiles(place);
+      fs.rmSync(secrets.filesOf(place), { recursive: true, force: true });
+    };
+    try {
+      const container = await this.#create({
+        assigned: { ...assigned, workload },
+        ports: {},
+        base,
+        variables: { ...variables, ...extra },
+        place,
+        command: this.#id,
+      });
+      const remove = (): Promise<void> => this.remove(container).finally(removeFiles);
+      return { container, remove };
+    } catch (error) {
+      removeFiles();
+      throw error;
+    }
+  }
+
+  /** `place`: names the container, and the folders of its files. Answers its id. */
+  async #create(options: {
+    readonly assigned: Assigned;
+    readonly ports: Readonly<Record<string, number>>;
+    readonly base: Base;
+    readonly variables: Readonly<Record<string, string>>;
+    readonly place: string;
+    /** See `labelNames`. */
+    readonly command?: string;
+  }): Promise<string> {
+    const { assigned, ports, base, variables, place, command } = options;
+    const { facts, volumes } = base;
+    const { agentId, secrets } = this.#options;
+    const { workload } = assigned;
+    const files = writeContainerFiles(assigned, {
+      folder: this.#folderOf(place),
+      secretFolder: secrets.filesOf(place),
+      workingFolder: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
+    });
+    const ulimits = await this.#ulimitsOf(place);
+    // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
+    const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
+    const disablesCheck = hasCheck && workload.level !== undefined && !(await this.#engine.isPodman());
+    const body = bodyOf({
+      assigned,
+      image: facts.Id,
+      volumes,
+      hasAdoptedVolumes: hasAdopted(volumes),
+      disablesCheck,
+      ports,
+      variables,
+      agentId,
+      ulimits,
+      mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
+      files: files.mounted,
+      command,
+    });
+    const path = `/containers/create?name=${this.#nameOf(assigned, place)}`;
+    const opening = secrets.writeRequest(assigned);
+    shareWithEngine(files, this.#engine.socket, this.#options.machine.user);
+    if (opening === undefined) {
+      return (await this.#engine.ask<Made>({ method: 'POST', path, body })).Id;
+    }
+    const { socket } = this.#engine;
+    const call = { kind: 'create', socket, opening, path, body, files: files.secrets } as const;
+    return (JSON.parse(await text(await callWithSecrets(call))) as Made).Id;
+  }
+
+  /** B2 of container-body.ts. */
+  async #ulimitsOf(assignmentId: string): Promise<readonly Ulimit[]> {
+    const mark = markOf(this.#options.agentId, assignmentId);
+    const marking = { Name: 'locks', Soft: mark, Hard: mark };
+    return (await this.#engine.isPodman()) ? [marking, ...ownUlimits()] : [marking];
+  }
+
+  /** See log-entries.ts. */
+  async #logPathOf(container: string): Promise<string | undefined> {
+    const { LogPath = '' } = (await this.#engine.isPodman()) ? await this.#stateOf(container) : {};
+    try {
+      fs.accessSync(LogPath, fs.constants.R_OK);
+      return LogPath;
+    } catch {
+      return undefined;
+    }
+  }
+
+  #stateOf(container: string): Promise<ContainerState> {
+    return this.#engine.ask<ContainerState>({ path: `/containers/${container}/json` });
+  }
+
+  async #identify({ assignmentId }: Assigned, container: string): Promise<Handle> {
+    const mark = String(markOf(this.#options.agentId, assignmentId));
+    const endMs = performance.now() + lateMs;
+    for (;;) {
+      const { Pid, Running } = (await this.#stateOf(container)).State;
+      if (!Running || Pid === 0) return endedHandle(container);
+      const handle = identify(Pid);
+      if (handle !== undefined && readMark(Pid) === mark) return handle;
+      if (performance.now() > endMs) {
+        throw new Error(
+          'the container engine runs its containers elsewhere: orion needs one on the machine of the agent',
+        );
+      }
+      await sleep(lookMs); // It may have ended, and the engine does not know yet.
+    }
+  }
+
+  /** Nothing is created or removed before this has succeeded once. */
+  #adopt(): Promise<void> {
+    this.#adoption ??= this.#recordReleased().catch((error: unknown) => {
+      this.#adoption = undefined;
+      throw error;
+    });
+    return this.#adoption;
+  }
+
+  /** Records the images and volumes of containers that a released agent created. */
+  async #recordReleased(): Promise<void> {
+    const { agentId, runFileOf, onReport } = this.#options;
+    const isAssigned = (one: Listed): boolean => fs.existsSync(runFileOf(assignmentOf(one)));
+    // If a rollout was in flight, the older container has the data.
+    const released = (await listContainers(this.#engine, agentId))
+      .filter(({ Labels }) => (Labels[labelNames.volumes] ?? Labels[labelNames.command]) === undefined)
+      .toSorted((a, b) => Number(isAssigned(b)) - Number(isAssigned(a)) || a.Created - b.Created);
+    for (const one of released) {
+      const assignmentId = assignmentOf(one);
+      const replica = one.Labels[labelNames.replica] ?? '';
+      if (jobNameOf(replica) !== undefined || this.useOf(assignmentId) !== undefined) continue;
+      const state = await this.#stateOf(one.Id);
+      const facts = (await this.#images.find(state.Image)) ?? { Id: state.Image };
+      const volumes = this.#volumes.adopt(replica, state);
+      if (!isAssigned(one)) continue;
+      writeImageUse(this.#useFileOf(assignmentId), {
+        image: idOf(facts, state.Config?.Image ?? ''),
+        volumes,
+      });
+      onReport(assignmentId);
+    }
+  }
+
+  /** C5. */
+  async #prune(): Promise<void> {
+    const { agentId, runFileOf } = this.#options;
+    for (const { Id, Labels } of await listContainers(this.#engine, agentId)) {
+      const { [labelNames.command]: command, [labelNames.assignment]: assignmentId = '' } = Labels;
+      const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
+      if (!isNeeded) await this.remove(Id);
+    }
+    this.#isPruned = true;
+  }
+}
+
+const assignmentOf = ({ Labels }: Listed): string => Labels[labelNames.assignment] ?? '';
+
+/** C4. */
+const endedHandle = (container: string): Handle => ({ pid: endedPid, startTime: container, bootId });
+
+/** Podman lowers its own limit of processes to this. */
+const podmanProcessesMax = 32_768;
+
+function ownUlimits(): readonly Ulimit[] {
+  const own = fs.readFileSync('/proc/self/limits', 'latin1');
+  const limitOf = (Name: string, title: string, most: number): Ulimit => {
+    const hard = new RegExp(`^${title} +\\S+ +(\\d+)`, 'm').exec(own)?.[1];
+    const limit = Math.min(most, Number(hard ?? most));
+    return { Name, Soft: limit, Hard: limit };
+  };
+  return [
+    limitOf('nofile', 'Max open files', 2 ** 20),
+    limitOf('nproc', 'Max processes', podmanProcessesMax),
+  ];
+}
+
+/** Podman would delete an adopted volume, although it is mounted by its name: to Podman it is still anonymous. */
+const removesVolumes = ({ Config }: ContainerState): boolean =>
+  Config?.Labels?.[labelNames.volumes] === 'removable';
+
+/** Names the program if the OCI runtime could not execute it, and always quotes the engine. */
+function explain(error: unknown, { workload }: Assigned): unknown {
+  if (!(error instanceof EngineError)) return error;
+  const { message } = error;
+  // As runc and crun say it.
+  const [, ofRunc, ofCrun] =
+    /exec: "([^"]+)": (?:executable file not found|stat .*: no such file)|executable file `([^`]+)` not found/.exec(
+      message,
+    ) ?? [];
+  const program = ofRunc ?? ofCrun;
+  return new Error(
+    program === undefined
+      ? `the container engine cannot start it: ${message}`
+      : `the program ${program} was not found in the image ${workload.image} (${message})`,
+  );
+}

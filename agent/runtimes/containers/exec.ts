@@ -1,0 +1,184 @@
+// Programs that run in a container beside its own: health checks, and commands of people.
+
+import { type Duplex, PassThrough } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { outputBytesMax } from '../process/program.ts';
+import type { TerminalSize } from '../../../src/protocol/agent/tunnel.ts';
+import { writeTo } from '../../../src/platform/tunnels/frame-socket.ts';
+import type { Attached, AttachOptions, BesideEnd } from '../runtime.ts';
+import { type Engine, EngineGone } from './engine.ts';
+import { Frames } from './frames.ts';
+
+/** Between two questions to the engine, in milliseconds. */
+const pollMs = 20;
+/** The same, for a program that runs on without its streams. */
+const pollMsMax = 1_000;
+const resizesMax = 50;
+
+interface ExecState {
+  readonly Running: boolean;
+  readonly ExitCode: number | null;
+  /** On this machine. */
+  readonly Pid: number;
+}
+
+export interface ExecOptions {
+  readonly engine: Engine;
+  readonly container: string;
+  readonly argv: readonly string[];
+}
+
+/** Runs a program; `onEnd` is called once, unless the returned function ended it before. */
+export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => void): () => void {
+  let isOver = false;
+  let id: string | undefined;
+  let stream: Duplex | undefined;
+  const kill = (): void => {
+    if (id !== undefined) void signalExec(options.engine, id, 'SIGKILL');
+    stream?.destroy(); // A program of another user may run on: only this ends its connection.
+  };
+  const settle = (end: BesideEnd): void => {
+    if (!isOver) onEnd(end);
+    isOver = true;
+  };
+  const run = async (): Promise<BesideEnd> => {
+    const { engine, container, argv } = options;
+    const made = await engine.ask<{ readonly Id: string }>({
+      method: 'POST',
+      path: `/containers/${container}/exec`,
+      body: { Cmd: argv, AttachStdout: true, AttachStderr: true },
+    });
+    id = made.Id;
+    if (isOver) return failed('was ended');
+    const body = { Detach: false, Tty: false };
+    stream = await engine.upgrade({ path: `/exec/${id}/start`, body });
+    if (isOver) kill();
+    const output = await outputOf(stream);
+    const code = await exitCodeOf(engine, id);
+    return { words: `exited with code ${code}`, hasSucceeded: code === 0, output };
+  };
+  void run().then(settle, (error: unknown) =>
+    settle({
+      ...failed(`could not be started: ${messageOf(error)}`),
+      ...(error instanceof EngineGone && { isInconclusive: true }),
+    }),
+  );
+  return () => {
+    isOver = true;
+    kill();
+  };
+}
+
+const failed = (words: string): BesideEnd => ({ words, hasSucceeded: false, output: '' });
+
+/** The end of what it writes. */
+async function outputOf(stream: Duplex): Promise<string> {
+  const frames = new Frames();
+  let written: Buffer = Buffer.alloc(0);
+  for await (const piece of stream) {
+    const data = frames.push(piece as Buffer).map((frame) => frame.data);
+    written = Buffer.concat([written, ...data]).subarray(-outputBytesMax);
+  }
+  return written.toString().trimEnd();
+}
+
+const stateOf = (engine: Engine, id: string): Promise<ExecState> =>
+  engine.ask<ExecState>({ path: `/exec/${id}/json` });
+
+/** Its streams have ended, and the engine may learn of its end a moment later. */
+async function exitCodeOf(engine: Engine, id: string): Promise<number> {
+  for (let waitMs = pollMs; ; waitMs = Math.min(2 * waitMs, pollMsMax)) {
+    const { Running, ExitCode } = await stateOf(engine, id);
+    if (!Running) return ExitCode ?? 0;
+    await sleep(waitMs);
+  }
+}
+
+/** To the program and what it runs in its own process group. */
+async function signalExec(engine: Engine, id: string, name: NodeJS.Signals): Promise<void> {
+  try {
+    const { Running, Pid } = await stateOf(engine, id);
+    if (Running && Pid > 0) process.kill(-Pid, name);
+  } catch {
+    // It has ended, or it runs as another user, and ends with its container.
+  }
+}
+
+/** Connects a program in a container to streams. Throws EngineError or EngineGone. */
+export async function attachInContainer(
+  { engine, container, argv }: ExecOptions,
+  terminal: AttachOptions['terminal'],
+): Promise<Attached> {
+  const isTerminal = terminal !== undefined;
+  const { Id: id } = await engine.ask<{ readonly Id: string }>({
+    method: 'POST',
+    path: `/containers/${container}/exec`,
+    body: {
+      Cmd: argv,
+      AttachStdin: true,
+      AttachStdout: true,
+      AttachStderr: true,
+      Tty: isTerminal,
+      ...(isTerminal && { Env: [`TERM=${terminal.term}`], ConsoleSize: [terminal.rows, terminal.columns] }),
+    },
+  });
+  const connection = await engine.upgrade({
+    path: `/exec/${id}/start`,
+    body: { Detach: false, Tty: isTerminal },
+  });
+  connection.on('error', () => {}); // Its end is told.
+  const resize = async ({ columns, rows }: TerminalSize): Promise<void> => {
+    const path = `/exec/${id}/resize?w=${columns}&h=${rows}`;
+    // Its terminal may be there a moment later than its streams.
+    for (let tries = 0; tries < resizesMax && !connection.destroyed; tries += 1) {
+      try {
+        return await engine.ask({ method: 'POST', path });
+      } catch {
+        await sleep(pollMs);
+      }
+    }
+  };
+  if (isTerminal) void resize(terminal);
+  const output = new PassThrough();
+  const errorOutput = new PassThrough();
+  const passed = passOn(connection, isTerminal ? output : { output, errorOutput });
+  return {
+    input: connection,
+    output,
+    ...(!isTerminal && { errorOutput }),
+    resize: (size) => void (isTerminal && resize(size)),
+    signal: (name) => void signalExec(engine, id, name),
+    close: () => {
+      void signalExec(engine, id, 'SIGKILL');
+      connection.destroy();
+    },
+    ended: passed
+      .then(() => exitCodeOf(engine, id))
+      .then(
+        (code) => ({ code }),
+        (error: unknown) => ({ failure: messageOf(error) }),
+      ),
+  };
+}
+
+/** As fast as it is read. Ends `to` with the connection. */
+async function passOn(
+  connection: Duplex,
+  to: PassThrough | { readonly output: PassThrough; readonly errorOutput: PassThrough },
+): Promise<void> {
+  const frames = new Frames();
+  try {
+    for await (const piece of connection as AsyncIterable<Buffer>) {
+      if (to instanceof PassThrough) await writeTo(to, piece);
+      else {
+        for (const { isError, data } of frames.push(piece)) {
+          await writeTo(isError ? to.errorOutput : to.output, data);
+        }
+      }
+    }
+  } catch {
+    // The engine has gone, or nobody is connected any more. The exit code is asked for next.
+  }
+  for (const stream of to instanceof PassThrough ? [to] : [to.output, to.errorOutput]) stream.end();
+}

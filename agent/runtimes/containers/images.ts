@@ -1,0 +1,294 @@
+// Images on this node: each is fetched once for all replicas that wait for it, with its progress in their logs.
+
+import type { Readable } from 'node:stream';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import { mebibytes } from '../../../src/model/quantity.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
+import type { SecretOpening } from '../../secrets/opening.ts';
+import { type Engine, EngineGone, isStatus } from './engine.ts';
+import { parseImageName } from './image-name.ts';
+import { idOf, isNative, pinOf } from './image-pins.ts';
+import { callWithSecrets } from './secret-call.ts';
+
+/** What the engine says of an image. */
+export interface ImageFacts {
+  readonly Id: string;
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Architecture?: string;
+  readonly Config?: {
+    readonly WorkingDir?: string;
+    readonly User?: string;
+    readonly Volumes?: Readonly<Record<string, unknown>> | null;
+    readonly StopSignal?: string;
+    readonly Shell?: readonly string[] | null;
+    readonly Healthcheck?: Healthcheck | null;
+  } | null;
+}
+
+/** Durations are in nanoseconds. */
+interface Healthcheck {
+  readonly Test?: readonly string[] | null;
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly Retries?: number;
+}
+
+/** A replica that waits for its image. */
+export interface Waiting {
+  readonly assigned: Assigned;
+  readonly isWanted: () => boolean;
+  /** Tells the readers of its log. */
+  readonly note: (text: string) => void;
+  /** The engine has reported something about the pull. */
+  readonly onProgress: () => void;
+}
+
+interface Pull {
+  readonly waiting: Set<Waiting>;
+  /** Resolves with why it failed. */
+  readonly done: Promise<string | undefined>;
+  readonly cancel: AbortController;
+}
+
+/** One line of the engine's answer. */
+interface Progress {
+  readonly id?: string;
+  readonly error?: string;
+  readonly progressDetail?: { readonly current?: number; readonly total?: number };
+}
+
+/** Between two looks whether somebody still waits, in milliseconds. */
+const wantedMs = 200;
+
+/** How `explain` begins if a registry has responded that it does not serve an image. */
+const notServed = /^(there is no image|the registry does not give out)/;
+
+export class Images {
+  readonly #engine: Engine;
+  readonly #secrets: SecretOpening;
+  readonly #pulls = new Map<string, Pull>();
+
+  constructor(engine: Engine, secrets: SecretOpening) {
+    this.#engine = engine;
+    this.#secrets = secrets;
+  }
+
+  /** Undefined if the node does not have it. Throws EngineError or EngineGone. */
+  async find(image: string): Promise<ImageFacts | undefined> {
+    try {
+      return await this.#engine.ask<ImageFacts>({ path: `/images/${encodeURIComponent(image)}/json` });
+    } catch (error) {
+      if (isStatus(error, 404)) return undefined;
+      throw error;
+    }
+  }
+
+  /** The image that `obtain` brought to this node. `last`: see `pinOf`. Throws if it is not there. */
+  async resolve(assigned: Assigned, last: ImageId | undefined): Promise<ImageFacts> {
+    const { image = '' } = assigned.workload;
+    const pin = pinOf(assigned, last);
+    const pinned = pin && (await this.#findPinned(pin));
+    if (pinned === undefined && pin?.hasRunHere === true) throw new Error(pinnedIsGone(assigned, pin));
+    const facts = pinned ?? (await this.find(image));
+    if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
+    if (!(await this.#engine.isPodman())) return facts;
+    // Podman 4 has the health check only in its own API.
+    const { Healthcheck = null } = await this.#engine.ask<{ readonly Healthcheck?: Healthcheck }>({
+      path: `/v4.0.0/libpod/images/${facts.Id}/json`,
+    });
+    return { ...facts, Config: { Healthcheck, ...facts.Config } };
+  }
+
+  /** Brings the image of a replica to this node. `last`: see `pinOf`. Returns why that failed. */
+  async obtain(replica: Waiting, last: ImageId | undefined): Promise<string | undefined> {
+    const pin = pinOf(replica.assigned, last);
+    return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin);
+  }
+
+  async #findPinned({ id, digests }: ImageId): Promise<ImageFacts | undefined> {
+    const exact = await this.find(id);
+    if (exact !== undefined) return exact;
+    const found = await Promise.all(digests.map((digest) => this.find(digest)));
+    return found.find((facts) => facts !== undefined && isNative(facts));
+  }
+
+  async #obtainPinned(replica: Waiting, pin: ReplicaPin): Promise<string | undefined> {
+    const { assigned } = replica;
+    if ((await this.#findPinned(pin)) !== undefined) return undefined;
+    const failures: string[] = [];
+    for (const digest of assigned.workload.container?.pull === 'never' ? [] : pin.digests) {
+      const failure = await this.#join(replica, digest);
+      if (!replica.isWanted()) return failure;
+      if ((await this.#findPinned(pin)) !== undefined) return undefined;
+      failures.push(failure ?? `the image ${digest} is for another architecture`);
+    }
+    if (pin.hasRunHere === true || (failures.length > 0 && !(await this.#isLocalBuild(replica, failures)))) {
+      return pinnedIsGone(assigned, pin, failures[0]);
+    }
+    const { image } = assigned.workload;
+    replica.note(`no registry has the pinned image ${imageText(pin)}: it runs ${image} of this node`);
+    return this.#obtainTag(replica);
+  }
+
+  /**
+   * Podman lists digests for local builds, too. It is one if the registry serves neither the pinned image (`failures`) nor the one that has
+   * the tag here. A registry that is down proves nothing.
+   */
+  async #isLocalBuild(replica: Waiting, failures: readonly string[]): Promise<boolean> {
+    const { image = '' } = replica.assigned.workload;
+    const own = await this.find(image);
+    if (own === undefined || !failures.every((failure) => notServed.test(failure))) return false;
+    const [digest] = idOf(own, image).digests;
+    return digest === undefined || notServed.test((await this.#join(replica, digest)) ?? '');
+  }
+
+  async #obtainTag(replica: Waiting): Promise<string | undefined> {
+    const { workload, pullsImage } = replica.assigned;
+    const { image = '', container } = workload;
+    const isHere = (await this.find(image)) !== undefined;
+    if (container?.pull === 'never') {
+      return isHere ? undefined : `this node does not have the image ${image}, and container.pull is never`;
+    }
+    if (isHere && container?.pull !== 'always' && pullsImage !== true) return undefined;
+    const failure = await this.#join(replica, image);
+    if (failure === undefined || !isHere || !replica.isWanted()) return failure;
+    replica.note(`${failure}; it starts with the one that this node has`);
+    return undefined;
+  }
+
+  async #join(replica: Waiting, image: string): Promise<string | undefined> {
+    const { container, usedSecrets } = replica.assigned.workload;
+    const { credentials = '' } = container ?? {};
+    const key = JSON.stringify([image, credentials, usedSecrets?.versions[credentials]]);
+    const pull = this.#pulls.get(key) ?? this.#begin(key, replica.assigned, image);
+    replica.note(`${pull.waiting.size === 0 ? 'fetches' : 'waits for'} the image ${image}`);
+    pull.waiting.add(replica);
+    let look: NodeJS.Timeout | undefined;
+    const unwanted = new Promise<string>((resolve) => {
+      look = setInterval(() => {
+        if (!replica.isWanted()) resolve(`the image ${image} is not needed any more`);
+      }, wantedMs);
+    });
+    try {
+      return await Promise.race([pull.done, unwanted]);
+    } finally {
+      clearInterval(look);
+      pull.waiting.delete(replica);
+      if (pull.waiting.size === 0) pull.cancel.abort();
+    }
+  }
+
+  #begin(key: string, assigned: Assigned, image: string): Pull {
+    const waiting = new Set<Waiting>();
+    const cancel = new AbortController();
+    const note = (text: string): void => {
+      for (const one of waiting) one.note(text);
+    };
+    const onProgress = (): void => {
+      for (const one of waiting) one.onProgress();
+    };
+    const done = this.#pull({ assigned, image, note, onProgress, signal: cancel.signal });
+    const pull = { waiting, done, cancel };
+    this.#pulls.set(key, pull);
+    const forget = (): void => void (this.#pulls.get(key) === pull && this.#pulls.delete(key));
+    cancel.signal.addEventListener('abort', forget);
+    void done.then(forget);
+    return pull;
+  }
+
+  async #pull(pull: {
+    readonly assigned: Assigned;
+    readonly image: string;
+    readonly note: (text: string) => void;
+    readonly onProgress: () => void;
+    readonly signal: AbortSignal;
+  }): Promise<string | undefined> {
+    const { assigned, image, note, onProgress, signal } = pull;
+    const since = performance.now();
+    try {
+      const answer = await this.#ask(assigned, image, signal);
+      const failure = await followPull(answer, onProgress, (text) =>
+        note(`fetches the image ${image}: ${text}`),
+      );
+      if (failure !== undefined) return explain(failure, assigned, image);
+      note(`has the image ${image} after ${Math.ceil((performance.now() - since) / 1_000)} s`);
+      return undefined;
+    } catch (error) {
+      return error instanceof EngineGone ? error.message : explain(messageOf(error), assigned, image);
+    }
+  }
+
+  #ask(assigned: Assigned, image: string, signal: AbortSignal): Promise<Readable> {
+    const { name, version } = parseImageName(image);
+    const path = `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(version)}`;
+    const credentials = assigned.workload.container?.credentials;
+    const opening = credentials === undefined ? undefined : this.#secrets.writeRequest(assigned);
+    if (credentials === undefined || opening === undefined) {
+      return this.#engine.open({ method: 'POST', path, signal, timeoutMs: limits.imageAnswerMs });
+    }
+    return callWithSecrets({ kind: 'pull', socket: this.#engine.socket, opening, path, credentials }, signal);
+  }
+}
+
+/** Reads the engine's answer to its end. Resolves with the error in it. */
+async function followPull(
+  answer: Readable,
+  onProgress: () => void,
+  note: (text: string) => void,
+): Promise<string | undefined> {
+  const layers = new Map<string, { readonly current: number; readonly total: number }>();
+  let toldMs = performance.now();
+  let rest = '';
+  let failure: string | undefined;
+  const take = (line: string): void => {
+    if (line.trim() === '') return;
+    const { id = '', error, progressDetail } = JSON.parse(line) as Progress;
+    failure ??= error;
+    const { current = 0, total = 0 } = progressDetail ?? {};
+    if (total > 0) layers.set(id, { current, total });
+    if (layers.size === 0 || performance.now() - toldMs < limits.imageNoteMs) return;
+    toldMs = performance.now();
+    const sum = (of: 'current' | 'total'): number =>
+      [...layers.values()].reduce((bytes, layer) => bytes + layer[of], 0);
+    note(`${mebibytes(sum('current'))} of ${mebibytes(sum('total'))}`);
+  };
+  for await (const piece of answer) {
+    onProgress();
+    const lines = (rest + String(piece)).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) take(line);
+  }
+  take(rest);
+  return failure;
+}
+
+function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
+  const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;
+  const hint = `restore it, or run the tag's current version with \`orion restart ${service} --pull\``;
+  return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
+}
+
+/** From the words of engines and registries to the remedy. */
+function explain(message: string, { workload }: Assigned, image: string): string {
+  const credentials = workload.container?.credentials;
+  const is = (pattern: RegExp): boolean => pattern.test(message);
+  if (is(/no space left|disk quota/i)) {
+    return `there is no room on this node for the image ${image}: remove what is not needed, as with \`docker image prune\` (${message})`;
+  }
+  if (is(/unauthorized|authentication required|access to the resource is denied|denied:|forbidden/i)) {
+    return credentials === undefined
+      ? `the registry does not give out the image ${image}: check its name, or name a secret with USER:PASSWORD in container.credentials (${message})`
+      : `the registry refuses the secret ${credentials} for the image ${image}: ${message}`;
+  }
+  if (
+    is(
+      /manifest unknown|manifest .*not found|: not found$|name unknown|no such image|repository .*(does not exist|not found)/i,
+    )
+  ) {
+    return `there is no image ${image}: check its name and its tag (${message})`;
+  }
+  return `the image ${image} cannot be fetched: ${message}`;
+}

@@ -1,0 +1,68 @@
+// Files in a container, as tar files: `orion cp`.
+
+import type { Readable } from 'node:stream';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import { placeInContainer } from './container-body.ts';
+import { type Engine, isStatus } from './engine.ts';
+
+/** Go's mark of a folder among the bits of a mode. */
+const folderBit = 2 ** 31;
+
+export class InnerFiles {
+  readonly #engine: Engine;
+  readonly #container: string;
+
+  constructor(engine: Engine, container: string) {
+    this.#engine = engine;
+    this.#container = container;
+  }
+
+  async isFolder(path: string): Promise<boolean> {
+    try {
+      const answer = await this.#engine.open({ method: 'HEAD', path: await this.#archiveOf(path) });
+      answer.resume();
+      const facts = Buffer.from(String(answer.headers['x-docker-container-path-stat']), 'base64').toString();
+      const { mode } = JSON.parse(facts) as { readonly mode: number };
+      return Math.floor(mode / folderBit) % 2 === 1;
+    } catch (error) {
+      if (isStatus(error, 404)) return false;
+      throw error;
+    }
+  }
+
+  /** Throws NOT_FOUND. */
+  async read(path: string): Promise<Readable> {
+    try {
+      return await this.#engine.open({ path: await this.#archiveOf(path) });
+    } catch (error) {
+      throw isStatus(error, 404) ? notFound(path) : error;
+    }
+  }
+
+  /** Throws NOT_FOUND. */
+  async write(path: string, tar: Readable): Promise<void> {
+    try {
+      await this.#engine.ask({
+        method: 'PUT',
+        path: await this.#archiveOf(path),
+        data: tar,
+        headers: { 'content-type': 'application/x-tar' },
+        timeoutMs: limits.imageAnswerMs,
+      });
+    } catch (error) {
+      throw isStatus(error, 404) ? notFound(path) : error;
+    }
+  }
+
+  async #archiveOf(path: string): Promise<string> {
+    const { Config } = await this.#engine.ask<{ readonly Config: { readonly WorkingDir?: string } }>({
+      path: `/containers/${this.#container}/json`,
+    });
+    const place = placeInContainer(Config.WorkingDir ?? '/', path);
+    return `/containers/${this.#container}/archive?path=${encodeURIComponent(place)}`;
+  }
+}
+
+const notFound = (path: string): OrionError =>
+  new OrionError('NOT_FOUND', `${path} does not exist in the container.`);

@@ -1,0 +1,139 @@
+// A container from its start to its end, which this agent watches: its output goes to the log of the replica, and its end to the run file.
+//
+// Why the engine is not asked to wait for the end: podman 4.3 spends a thirtieth of a core on each container whose end somebody waits for.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { limits } from '../../../src/lib/limits.ts';
+import { isErrno } from '../../files.ts';
+import { isAlive } from '../process/process-table.ts';
+import type { Handle } from '../runtime.ts';
+import { type ContainerEnd, type ContainerRun, writeRun } from './container-run.ts';
+import { type Engine, isStatus } from './engine.ts';
+import type { LogCopy } from './log-copy.ts';
+import { memoryKills } from './memory-kills.ts';
+
+/** Between two looks whether the process lives, in milliseconds. */
+const lookMs = 50;
+/** A process that is killed for memory may still be there for this long, in milliseconds. */
+const dyingMs = 2_000;
+
+/** What the engine says of a container. */
+export interface ContainerState {
+  readonly LogPath?: string;
+  /** Its id. */
+  readonly Image: string;
+  readonly Config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> | null };
+  readonly Mounts?: readonly {
+    readonly Type: string;
+    readonly Name?: string;
+    readonly Destination: string;
+  }[];
+  readonly State: {
+    readonly Status: string;
+    readonly Running: boolean;
+    readonly Pid: number;
+    readonly ExitCode: number;
+    readonly OOMKilled: boolean;
+  };
+}
+
+export interface LiveOptions {
+  readonly engine: Engine;
+  readonly container: string;
+  readonly handle: Handle;
+  readonly run: ContainerRun;
+  readonly runFile: string;
+  readonly logs: LogCopy;
+  /** It has a limit. */
+  readonly isMemoryLimited: boolean;
+}
+
+export class LiveContainer {
+  readonly #options: LiveOptions;
+  /** Resolves when its end and all of its output are known, or nobody can tell. */
+  readonly over: Promise<void>;
+  #isOver = false;
+  #end: ContainerEnd | undefined;
+  #isDropped = false;
+  /** On this machine, some seconds ago. */
+  #memoryKills: number;
+
+  constructor(options: LiveOptions) {
+    this.#options = options;
+    this.#memoryKills = options.run.memoryKills ?? 0;
+    options.logs.follow();
+    this.over = this.#watch();
+  }
+
+  get container(): string {
+    return this.#options.container;
+  }
+
+  get handle(): Handle {
+    return this.#options.handle;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** How it ended, if that is known. */
+  get end(): ContainerEnd | undefined {
+    return this.#end;
+  }
+
+  /** Its replica is no more: no file is written for it from now on. */
+  drop(): void {
+    this.#isDropped = true;
+    this.#options.logs.stop();
+  }
+
+  async #watch(): Promise<void> {
+    const { handle, isMemoryLimited, run, runFile, logs } = this.#options;
+    let latest = { atMs: performance.now(), kills: this.#memoryKills };
+    while (isAlive(handle)) {
+      if (isMemoryLimited && performance.now() - latest.atMs > dyingMs) {
+        this.#memoryKills = latest.kills;
+        latest = { atMs: performance.now(), kills: memoryKills() };
+      }
+      await sleep(lookMs, undefined, { ref: false });
+    }
+    const end = await this.#retry(() => this.#askEnd());
+    await this.#retry(async () => {
+      await logs.complete();
+      return true;
+    });
+    this.#end = end;
+    try {
+      if (end !== undefined && !this.#isDropped) writeRun(runFile, { ...run, process: handle, end });
+    } catch {
+      // The disk is full: this agent knows the end all the same.
+    }
+    this.#isOver = true;
+  }
+
+  /** Undefined while the engine does not know. */
+  async #askEnd(): Promise<ContainerEnd | undefined> {
+    const { engine, container, isMemoryLimited } = this.#options;
+    const { State } = await engine.ask<ContainerState>({ path: `/containers/${container}/json` });
+    const { Status, Running, ExitCode, OOMKilled } = State;
+    if (Running || Status === 'running' || Status === 'stopping') return undefined;
+    const wasKilled = isMemoryLimited && ExitCode === 137 && memoryKills() > this.#memoryKills;
+    return { code: ExitCode, wasOutOfMemory: OOMKilled || wasKilled };
+  }
+
+  /** Until there is an answer, the container is gone, or the engine has been silent for too long. */
+  async #retry<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+    const endMs = performance.now() + limits.containerEndMs;
+    while (performance.now() < endMs && !this.#isDropped) {
+      try {
+        const answer = await ask();
+        if (answer !== undefined) return answer;
+      } catch (error) {
+        if (isStatus(error, 404) || isErrno(error, 'ENOENT')) return undefined; // Somebody removed it.
+      }
+      await sleep(lookMs, undefined, { ref: false });
+    }
+    return undefined;
+  }
+}

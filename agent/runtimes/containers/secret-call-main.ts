@@ -1,0 +1,67 @@
+// A process that sends one request with secrets in it to the container engine, passes the answer on, and ends (secret-call.ts). The
+// request comes as JSON on standard input; the answer begins with a line that holds its status.
+
+import { chmodSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { dirname } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { makePrivate } from '../../private-directory.ts';
+import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
+import type { SecretCall } from './secret-call.ts';
+
+try {
+  send((await json(process.stdin)) as SecretCall);
+} catch (error) {
+  fail(error);
+}
+
+function fail(error: unknown): void {
+  process.stderr.write(messageOf(error));
+  process.exitCode = 1;
+}
+
+function send(call: SecretCall): void {
+  const opening = readRequest(call.opening);
+  const secretOf = openAll(opening);
+  const { headers, body } = withSecrets(call, secretOf, () =>
+    openVariables(opening, secretOf).map(([name, value]) => {
+      const text = value.toString();
+      if (Buffer.from(text).equals(value)) return `${name}=${text}`;
+      throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
+    }),
+  );
+  const sent = request({ socketPath: call.socket, method: 'POST', path: call.path, headers }, (response) => {
+    process.stdout.write(`${response.statusCode}\n`);
+    response.pipe(process.stdout);
+  });
+  sent.once('error', fail);
+  sent.end(body);
+}
+
+function withSecrets(
+  call: SecretCall,
+  secretOf: (name: string) => Buffer,
+  variables: () => readonly string[],
+): { readonly headers: Record<string, string | number>; readonly body?: string } {
+  if (call.kind === 'pull')
+    return { headers: { 'x-registry-auth': registryAuth(call.credentials, secretOf) } };
+  for (const { secret, file } of call.files) {
+    makePrivate(dirname(dirname(file)), dirname(file));
+    writeFileSync(file, secretOf(secret)); // Again at each start.
+    chmodSync(file, 0o644); // The program may run as any user; on the node, its folder keeps others out.
+  }
+  const body = JSON.stringify({ ...call.body, Env: [...call.body.Env, ...variables()] });
+  return {
+    headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
+    body,
+  };
+}
+
+/** Docker's form: JSON in base64 for URLs, with its padding. */
+function registryAuth(secret: string, secretOf: (name: string) => Buffer): string {
+  const [, username, password] = /^([^:]+):(.+)$/s.exec(lineOf(secretOf(secret)).toString()) ?? [];
+  if (username === undefined) throw new Error(`the secret ${secret} has not the form USER:PASSWORD`);
+  const encoded = Buffer.from(JSON.stringify({ username, password })).toString('base64');
+  return encoded.replaceAll('+', '-').replaceAll('/', '_');
+}

@@ -1,0 +1,343 @@
+// Control groups: with them the kernel keeps everything that belongs to a replica within its limits (cgroups(7)).
+//
+// C1. Each start of a replica with limits has a group of its own for each hierarchy, and so counters that begin at zero. Its process
+//     joins before the program is loaded (keeper.ts), so that everything that it starts is within, too.
+// C2. Version 1 has a group below that of the agent. In version 2 a group with processes cannot have limited groups below it: they stand
+//     beside that of the agent. A limit that somebody gave to the agent's own group is meant for its replicas, too: then they stay in it.
+// C3. Where the agent may not make groups, a start has none. The memory of its replicas is observed instead (process-runtime.ts).
+// C4. A group goes when its processes have gone. Those that an agent left behind are removed by the next one on this machine.
+//
+// Under systemd, version 2 cgroups belong in a delegated unit of their own, which ORION_CGROUP names. Why not in the agent's unit: systemd starts
+// a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for replicas that still run.
+
+import * as fs from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { makeDirectories } from '../../../src/platform/fs/directories.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
+import { isWritable } from '../../files.ts';
+
+type Controller = 'cpu' | 'memory';
+const controllers: readonly Controller[] = ['memory', 'cpu'];
+
+/** What the kernel says of this process: `/proc/self/cgroup` and `/proc/self/mountinfo`. */
+export interface KernelView {
+  readonly groups: string;
+  readonly mounts: string;
+  /** ORION_CGROUP: a version 2 cgroup without processes that is delegated to agents, as a path within the hierarchy. */
+  readonly delegated?: string | undefined;
+}
+
+interface Hierarchy {
+  readonly version: 1 | 2;
+  /** Where the groups of agents stand. */
+  readonly base: string;
+  /** Controllers are enabled from here down to `base`. */
+  readonly root: string;
+  readonly mountPoint: string;
+  readonly controllers: readonly Controller[];
+}
+
+/** A group of one start. */
+export interface ControlGroup {
+  readonly path: string;
+  /** What it limits. */
+  readonly limited: readonly Controller[];
+}
+
+export interface MemoryKills {
+  /** False: the machine had no memory left. */
+  readonly wasAtLimit: boolean;
+}
+
+/** Of the folder of an agent. Units of systemd have groups whose names begin with `orion-`, too. */
+const prefix = 'orion-replicas-';
+
+export class ControlGroups {
+  readonly #hierarchies: readonly Hierarchy[];
+  readonly #folder: string;
+
+  constructor(agentId: string, view: KernelView = kernelView()) {
+    this.#folder = `${prefix}${agentId}`;
+    this.#hierarchies = hierarchiesOf(view);
+  }
+
+  get isUsable(): boolean {
+    return this.#hierarchies.some(({ base }) => isWritable(base));
+  }
+
+  /** Where the memory cgroup that a run file names is now, which `moveReplicaGroups` may have changed. Never a path outside the hierarchies. */
+  locate(recorded: string | undefined): string | undefined {
+    if (recorded === undefined) return undefined;
+    return this.#hierarchies
+      .flatMap(({ base, mountPoint }) => [
+        ...(resolve(recorded).startsWith(`${mountPoint}/`) ? [resolve(recorded)] : []),
+        join(base, this.#folder, basename(recorded)),
+      ])
+      .find((path) =>
+        ['memory.max', 'memory.limit_in_bytes'].some((file) => fs.existsSync(join(path, file))),
+      );
+  }
+
+  /** C1. Never throws: what cannot be limited is missing in the answer (C3). */
+  make(assignmentId: string, most: ResourceLimits): readonly ControlGroup[] {
+    this.remove(assignmentId);
+    const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
+    return this.#hierarchies.flatMap((hierarchy) => {
+      const wanted = hierarchy.controllers.filter((controller) => most[controller] !== undefined);
+      if (wanted.length === 0 || !fs.existsSync(hierarchy.base)) return [];
+      const folder = join(hierarchy.base, this.#folder);
+      const path = join(folder, name);
+      try {
+        if (hierarchy.version === 2) enableBelow(hierarchy.root, hierarchy.base, wanted);
+        makeDirectories(folder);
+        if (hierarchy.version === 2) enable(folder, wanted);
+        fs.mkdirSync(path);
+      } catch {
+        return [];
+      }
+      const limited = wanted.filter((controller) =>
+        set(path, settingsOf(hierarchy.version, controller, most)),
+      );
+      if (limited.length > 0) return [{ path, limited }];
+      removeGroup(path);
+      return [];
+    });
+  }
+
+  /** C4: as far as its processes have gone. */
+  remove(assignmentId: string): void {
+    for (const { base } of this.#hierarchies) {
+      const folder = join(base, this.#folder);
+      for (const name of namesIn(folder)) {
+        if (name.startsWith(`${nameOf(assignmentId)}.`)) removeGroup(join(folder, name));
+      }
+      removeGroup(folder);
+    }
+  }
+
+  /** C4. Called before anything is started. Another agent that lives may be about to use a group that is new. */
+  prune(nowMs = Date.now()): void {
+    for (const { base } of this.#hierarchies) {
+      for (const folder of namesIn(base).filter((name) => name.startsWith(prefix))) {
+        const isOwn = folder === this.#folder;
+        for (const name of namesIn(join(base, folder))) {
+          const madeMs = Number.parseInt(name.slice(name.lastIndexOf('.') + 1), 36);
+          if (isOwn || nowMs - madeMs > limits.abandonedGroupMs) removeGroup(join(base, folder, name));
+        }
+        removeGroup(join(base, folder));
+      }
+    }
+  }
+}
+
+/**
+ * Moves running replicas with their limits from one version 2 cgroup to another, and disables the controllers of the first, so that systemd
+ * can start a process there. Both are paths within the hierarchy. Memory that a replica already uses stays charged to `from`.
+ */
+export function moveReplicaGroups(
+  paths: { readonly from: string; readonly to: string },
+  { mounts }: Pick<KernelView, 'mounts'> = kernelView(),
+): void {
+  const mount = mounts
+    .split('\n')
+    .flatMap(parseMount)
+    .find(({ type }) => type === 'cgroup2');
+  if (mount === undefined) return;
+  const [from, to] = [pathIn(mount, paths.from), pathIn(mount, paths.to)];
+  for (const folder of namesIn(from).filter((name) => name.startsWith(prefix))) {
+    const [source, target] = [join(from, folder), join(to, folder)];
+    makeDirectories(target);
+    for (const path of [to, target]) enable(path, enabledIn(source));
+    for (const name of namesIn(source)) moveGroup(join(source, name), join(target, name));
+    disableAll(source);
+    removeGroup(source);
+  }
+  disableAll(from);
+}
+
+/** Passes over a cgroup whose processes fork while they are moved. */
+const movePassesMax = 50;
+
+function moveGroup(source: string, target: string): void {
+  makeDirectories(target);
+  for (const [file] of controllers.flatMap((controller) => settingsOf(2, controller, {}))) {
+    const value = read(join(source, file));
+    if (value !== undefined) write(join(target, file), value);
+  }
+  for (let pass = 0; pass < movePassesMax; pass += 1) {
+    const pids = wordsIn(join(source, 'cgroup.procs'));
+    if (pids.length === 0) break;
+    for (const pid of pids) write(join(target, 'cgroup.procs'), pid);
+  }
+  removeGroup(source);
+}
+
+/** Whether the kernel killed processes of a group for memory. */
+export function memoryKillsIn(path: string): MemoryKills | undefined {
+  const events = read(join(path, 'memory.events')); // Version 2.
+  if (counterIn(events ?? read(join(path, 'memory.oom_control')) ?? '', 'oom_kill') === 0) return undefined;
+  if (events !== undefined) return { wasAtLimit: counterIn(events, 'oom') > 0 };
+  // Version 1 tells the highest use instead. The last charge, which failed, is not in it.
+  const [most, limit] = ['memory.max_usage_in_bytes', 'memory.limit_in_bytes'].map((file) =>
+    Number(read(join(path, file))),
+  );
+  return { wasAtLimit: (most ?? 0) >= (limit ?? 0) * 0.9 };
+}
+
+const counterIn = (text: string, name: string): number =>
+  Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0);
+
+const nameOf = (assignmentId: string): string => encodeURIComponent(assignmentId);
+
+/** In microseconds, in which the kernel counts the time of a group. */
+const periodUs = 100_000;
+
+type Setting = readonly [file: string, value: string | number, isOptional?: 'optional'];
+
+function settingsOf(version: 1 | 2, controller: Controller, most: ResourceLimits): readonly Setting[] {
+  const { cpu = 0, memory = 0 } = most;
+  const quotaUs = Math.round(cpu * periodUs);
+  if (controller === 'cpu') {
+    return version === 2
+      ? [['cpu.max', `${quotaUs} ${periodUs}`]]
+      : [
+          ['cpu.cfs_period_us', periodUs],
+          ['cpu.cfs_quota_us', quotaUs],
+        ];
+  }
+  // Without swap: a replica at its limit would slow down the whole machine instead of ending.
+  return version === 2
+    ? [
+        ['memory.max', memory],
+        ['memory.swap.max', 0, 'optional'],
+        ['memory.oom.group', 1, 'optional'],
+      ]
+    : [
+        ['memory.limit_in_bytes', memory],
+        ['memory.memsw.limit_in_bytes', memory, 'optional'],
+      ];
+}
+
+function set(path: string, settings: readonly Setting[]): boolean {
+  return settings.every(([file, value, isOptional]) => {
+    return write(join(path, file), String(value)) || isOptional !== undefined;
+  });
+}
+
+/** Lets groups below `folder` have limits (version 2). */
+function enable(folder: string, wanted: readonly string[]): void {
+  const enabled = enabledIn(folder);
+  for (const one of wanted)
+    if (!enabled.includes(one)) write(join(folder, 'cgroup.subtree_control'), `+${one}`);
+}
+
+function disableAll(folder: string): void {
+  for (const one of enabledIn(folder)) write(join(folder, 'cgroup.subtree_control'), `-${one}`);
+}
+
+const enabledIn = (folder: string): readonly string[] => wordsIn(join(folder, 'cgroup.subtree_control'));
+
+function enableBelow(root: string, base: string, wanted: readonly Controller[]): void {
+  if (base !== root) enableBelow(root, dirname(base), wanted);
+  enable(base, wanted);
+}
+
+function hierarchiesOf({ groups, mounts, delegated }: KernelView): readonly Hierarchy[] {
+  const own = groups.split('\n').flatMap((line) => {
+    const [, names, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
+    return names === undefined || path === undefined ? [] : [{ names: names.split(','), path }];
+  });
+  const found: Hierarchy[] = [];
+  for (const mount of mounts.split('\n').flatMap(parseMount)) {
+    const isSecond = mount.type === 'cgroup2';
+    const group = own.find(({ names }) =>
+      isSecond
+        ? names.join() === ''
+        : controllers.some((one) => names.includes(one) && mount.options.includes(one)),
+    );
+    if (group === undefined) continue;
+    const path = pathIn(mount, group.path);
+    if (!isSecond) {
+      const its = controllers.filter((one) => mount.options.includes(one));
+      found.push({ version: 1, base: path, root: mount.point, mountPoint: mount.point, controllers: its });
+      continue;
+    }
+    const offered = (read(join(mount.point, 'cgroup.controllers')) ?? '').trim().split(' ');
+    const its = controllers.filter((one) => offered.includes(one) && !isBounded(path, one));
+    const root = delegated === undefined ? mount.point : pathIn(mount, resolve('/', delegated));
+    const base = delegated !== undefined || path === root ? root : dirname(path);
+    found.push({ version: 2, base, root, mountPoint: mount.point, controllers: its });
+  }
+  return found.filter((one) => one.controllers.length > 0);
+}
+
+/** C2. */
+function isBounded(path: string, controller: Controller): boolean {
+  const bound = read(join(path, `${controller}.max`));
+  return bound !== undefined && !bound.startsWith('max');
+}
+
+interface Mount {
+  readonly type: string;
+  readonly point: string;
+  /** Which group of the hierarchy is seen at `point`. */
+  readonly root: string;
+  readonly options: readonly string[];
+}
+
+/** proc(5), `/proc/PID/mountinfo`. */
+function parseMount(line: string): readonly Mount[] {
+  const [first = '', second = ''] = line.split(' - ');
+  const [, , , root = '', point = ''] = first.split(' ');
+  const [type = '', , options = ''] = second.split(' ');
+  return type === 'cgroup' || type === 'cgroup2' ? [{ type, point, root, options: options.split(',') }] : [];
+}
+
+function pathIn({ point, root }: Mount, group: string): string {
+  const isBelow = root !== '/' && (group === root || group.startsWith(`${root}/`));
+  return join(point, isBelow ? group.slice(root.length) : group);
+}
+
+const kernelView = (): KernelView => ({
+  groups: read('/proc/self/cgroup') ?? '',
+  mounts: read('/proc/self/mountinfo') ?? '',
+  delegated: process.env['ORION_CGROUP'] || undefined,
+});
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    const entries = fs.readdirSync(folder, { withFileTypes: true });
+    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  } catch {
+    return [];
+  }
+}
+
+/** The kernel keeps a group that has processes or other groups. */
+function removeGroup(path: string): void {
+  try {
+    fs.rmdirSync(path);
+  } catch {
+    // Then it is removed later.
+  }
+}
+
+function read(path: string): string | undefined {
+  try {
+    return fs.readFileSync(path, 'latin1');
+  } catch {
+    return undefined;
+  }
+}
+
+const wordsIn = (path: string): readonly string[] => (read(path) ?? '').split(/\s+/).filter(Boolean);
+
+function write(path: string, text: string): boolean {
+  try {
+    fs.writeFileSync(path, text);
+    return true;
+  } catch {
+    return false;
+  }
+}

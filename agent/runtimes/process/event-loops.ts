@@ -1,0 +1,112 @@
+// The event-loop lag of Node services: lag-recorder.cts measures it within each program, and writes it where each agent can read it.
+//
+// L1. The figures are in files in memory, never on a disk. Where the system has none, nothing is measured.
+// L2. Node loads the recorder again for each thread of a program, also after an upgrade has replaced the files of orion, and after the
+//     program gave up its rights. So it is a copy that stays, and that every user can read.
+// L3. Whatever fails here, the program starts all the same, without being measured.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { readBeginning } from '../../files.ts';
+import { createFileFor } from '../../users/ownership.ts';
+import type { SystemUser } from '../../users/users.ts';
+
+const recorder = helperPath('lagRecorder');
+
+/** The variable with which a service does without it. */
+const optOut = 'ORION_EVENT_LOOP';
+
+export interface NodeOptions {
+  readonly options: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+export class EventLoops {
+  readonly #prefix: string;
+  readonly #copy: string;
+  readonly #memory: string;
+  readonly #user: SystemUser | undefined;
+  #isCopied = false;
+
+  /** `directory`: the agent's. `memory`: the directory of the files (L1). `user`: that of workloads. */
+  constructor(
+    agentId: string,
+    directory: string,
+    {
+      memory = '/dev/shm',
+      user,
+    }: { readonly memory?: string | undefined; readonly user?: SystemUser | undefined } = {},
+  ) {
+    this.#memory = memory;
+    this.#user = user;
+    this.#prefix = `orion-lag-${agentId}-`;
+    // L2: a user's files in /dev/shm may go when that user logs out; only root's programs can change their user.
+    this.#copy =
+      process.getuid?.() === 0 ? join(memory, 'orion-lag-recorder.cjs') : join(directory, 'lag-recorder.cjs');
+  }
+
+  /** How Node is started so that its event loop is measured; undefined if it shall not or cannot be. */
+  begin(assigned: Assigned): NodeOptions | undefined {
+    if (!isMeasured(assigned)) return undefined;
+    const file = this.#fileOf(assigned.assignmentId);
+    try {
+      if (!fs.existsSync(this.#memory)) return undefined;
+      if (!this.#isCopied) this.#install();
+      createFileFor(this.#user, file, '');
+    } catch {
+      return undefined; // L3
+    }
+    return { options: ['--require', this.#copy], variables: { ORION_LAG_FILE: file } };
+  }
+
+  /** In milliseconds; undefined while it is not known. */
+  lagOf(assignmentId: string): number | undefined {
+    const lag = Number.parseInt(readBeginning(this.#fileOf(assignmentId)), 10);
+    return Number.isNaN(lag) ? undefined : lag;
+  }
+
+  /** Removes what is left of assignments that are no more, and of agents that did not return. */
+  prune(isAssigned: (assignmentId: string) => boolean): void {
+    const memory = this.#memory;
+    try {
+      for (const name of fs.readdirSync(memory)) {
+        const isOwn = name.startsWith(this.#prefix);
+        const isOver = isOwn
+          ? !isAssigned(decodeURIComponent(name.slice(this.#prefix.length)))
+          : /^orion-lag-[0-9a-f]{32}-/.test(name) && isAbandoned(join(memory, name));
+        if (isOver) fs.rmSync(join(memory, name), { force: true });
+      }
+    } catch {
+      // L1
+    }
+  }
+
+  end(assignmentId: string): void {
+    fs.rmSync(this.#fileOf(assignmentId), { force: true });
+  }
+
+  #fileOf(assignmentId: string): string {
+    return join(this.#memory, `${this.#prefix}${encodeURIComponent(assignmentId)}`);
+  }
+
+  #install(): void {
+    const temporary = `${this.#copy}.${process.pid}`;
+    fs.rmSync(temporary, { force: true });
+    fs.writeFileSync(temporary, fs.readFileSync(recorder), { mode: 0o644, flag: 'wx' });
+    fs.chmodSync(temporary, 0o644); // Whatever the umask.
+    fs.renameSync(temporary, this.#copy);
+    this.#isCopied = true;
+  }
+}
+
+/** The recorder writes at least every ten minutes. */
+const isAbandoned = (file: string): boolean => Date.now() - fs.statSync(file).mtimeMs > 3_600_000;
+
+/** Node's permission model may forbid a program to read the recorder. */
+const isMeasured = ({ workload: { runtime, entry, env } }: Assigned): boolean =>
+  runtime === 'node' &&
+  entry !== undefined &&
+  env[optOut] !== 'off' &&
+  !(env['NODE_OPTIONS'] ?? '').includes('permission');

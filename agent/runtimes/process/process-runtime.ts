@@ -1,0 +1,295 @@
+// The runtime of programs that run as processes of this machine. A keeper starts each one and records its end
+// (keeper.ts); a mark tells which processes belong to a replica (process-table.ts).
+// Its handle is the identity of the program's first process; its run file is the keeper's.
+
+import * as fs from 'node:fs';
+import type { Readable } from 'node:stream';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+import { mebibytes } from '../../../src/model/quantity.ts';
+import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
+import { memoryKillsIn } from './cgroups.ts';
+import { type Entries, programs } from '../entries.ts';
+import { endGuard, startGuard } from './lease-guard.ts';
+import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
+import { createDirectoryAs } from '../../mounts/directories.ts';
+import { createFileFor } from '../../users/ownership.ts';
+import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
+import {
+  bootId,
+  type Family,
+  findStarted,
+  isAlive,
+  isFamilyAlive,
+  isReaped,
+  markOf,
+  signalFamily,
+} from './process-table.ts';
+import { exactMemoryOf, usageOf } from './process-usage.ts';
+import { runProgram } from './program.ts';
+import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
+import type {
+  AttachOptions,
+  Attached,
+  BesideEnd,
+  BesideOptions,
+  Found,
+  Handle,
+  Measured,
+  Repeated,
+  RunEnd,
+  Runtime,
+  RuntimeOptions,
+  Started,
+  StartOptions,
+} from '../runtime.ts';
+import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
+import { attachProgram } from '../../tunnels/program.ts';
+import { attachTerminal } from '../../tunnels/terminal.ts';
+import { invocationAs } from '../../users/unprivileged.ts';
+import { performAs, resultAs } from '../../users/user-files.ts';
+import type { SystemUser } from '../../users/users.ts';
+
+/** Between two looks at a relay that writes the last output of a process, in milliseconds. */
+const flushPollMs = 2;
+
+export class ProcessRuntime implements Runtime {
+  readonly #options: RuntimeOptions;
+  readonly #entries: Entries;
+  readonly #user: SystemUser | undefined;
+  /** Ids of the assignments whose process this agent saw alive (T4 of process-table.ts). */
+  readonly #seen = new Set<string>();
+  /** Of each assignment, what was killed last, until it is over. */
+  readonly #killed = new Map<string, readonly Handle[]>();
+
+  constructor(options: RuntimeOptions, entries: Entries = programs) {
+    this.#options = options;
+    this.#entries = entries;
+    this.#user = options.machine.user;
+  }
+
+  isInstalled(): Promise<boolean> {
+    return Promise.resolve(this.#entries.isInstalled());
+  }
+
+  async writeFiles({ assignmentId, workload: { path, files = [] } }: Assigned): Promise<string | undefined> {
+    if (files.length === 0) return undefined;
+    const operation = { kind: 'writeSettings', files: { assignmentId, workload: { path, files } } } as const;
+    return (await resultAs(this.#user, operation)) || undefined;
+  }
+
+  createMountSource(_assigned: Assigned, path: string): Promise<void> {
+    return createDirectoryAs(this.#user, path);
+  }
+
+  prepare(assigned: Assigned): void {
+    const runFile = this.#options.runFileOf(assigned.assignmentId);
+    if (this.#user === undefined) fs.rmSync(userFileOf(runFile), { force: true });
+    else createFileFor(this.#user, userFileOf(runFile), '');
+    beginRun(runFile);
+    if (isRecorded(assigned)) beginRecording(runFile);
+  }
+
+  async start(options: StartOptions): Promise<Started> {
+    const { assignmentId, workload } = options.assigned;
+    const { agentId, nodeId, machine, logFileOf, runFileOf } = this.#options;
+    const obstacle = this.#entries.obstacle(workload);
+    if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
+    const runFile = runFileOf(assignmentId);
+    const sentFile = this.#user === undefined ? runFile : userFileOf(runFile);
+    const recorded = isRecorded(options.assigned) ? recording(sentFile) : undefined;
+    const measured = this.#options.eventLoops.begin(options.assigned);
+    const limits = this.#limitsOf(workload);
+    const started = await launch({
+      ...options,
+      argv: this.#argvOf(workload, [...(measured?.options ?? []), ...(recorded?.options ?? [])]),
+      variables: { ...measured?.variables, ...recorded?.variables },
+      agentId,
+      nodeId,
+      machine,
+      logFile: logFileOf(assignmentId),
+      runFile,
+      groups: limits === undefined ? [] : this.#options.controlGroups.make(assignmentId, limits),
+      opening: this.#options.secrets.command(options.assigned),
+    });
+    if (started.kind === 'started') this.#seen.add(assignmentId);
+    return started;
+  }
+
+  async find({ assignmentId }: Assigned, handle: Handle | undefined): Promise<Found> {
+    const run = this.#runOf(assignmentId);
+    const started = handle ?? run?.process;
+    const marked = handle === undefined ? findStarted(this.#options.agentId).get(assignmentId) : undefined;
+    const alive = [started, marked].find((one) => one !== undefined && isAlive(one));
+    if (alive !== undefined) {
+      this.#seen.add(assignmentId);
+      return { kind: 'alive', handle: alive };
+    }
+    if (started !== undefined) return { kind: 'ended', handle: started };
+    // After a loss of power the keeper's record is missing or old.
+    return { kind: run?.boot === bootId ? 'neverStarted' : 'unknown' };
+  }
+
+  isAlive(handle: Handle): boolean {
+    return isAlive(handle);
+  }
+
+  signal({ assignmentId }: Assigned, handle: Handle, signal: NodeJS.Signals): boolean {
+    const signalled = signalFamily(this.#familyOf(assignmentId, handle), signal);
+    if (signal === 'SIGKILL') this.#killed.set(assignmentId, signalled);
+    return signalled.length > 0;
+  }
+
+  measure({ assignmentId }: Assigned, handle: Handle): Measured | undefined {
+    const { agentId, eventLoops } = this.#options;
+    const used = usageOf(markOf(agentId, assignmentId), handle);
+    return used && { ...used, eventLoopLagMs: eventLoops.lagOf(assignmentId) };
+  }
+
+  /** A start without a control group is judged by what its processes use: first by a sum that counts shared memory several times. */
+  outOfMemory({ assignmentId, workload }: Assigned, memory: number): string | undefined {
+    const limit = this.#limitsOf(workload)?.memory;
+    if (limit === undefined) return undefined;
+    const group = this.#options.controlGroups.locate(this.#runOf(assignmentId)?.memoryGroup);
+    if (group !== undefined) return killedIn(group, limit);
+    if (memory <= limit) return undefined;
+    const exact = exactMemoryOf(markOf(this.#options.agentId, assignmentId)) ?? memory;
+    if (exact <= limit) return undefined;
+    return `it used ${mebibytes(exact)} of memory, and its limit is ${mebibytes(limit)}`;
+  }
+
+  guard({ assignmentId }: Assigned, handle: Handle | undefined): void {
+    const { agentId, leaseFile } = this.#options;
+    startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId });
+  }
+
+  endGuard({ assignmentId }: Assigned, handle: Handle | undefined): void {
+    endGuard({ process: handle, leaseFile: this.#options.leaseFile, assignmentId });
+  }
+
+  isGone({ assignmentId }: Assigned, handle: Handle): boolean {
+    const family = this.#familyOf(assignmentId, handle);
+    return !isFamilyAlive(family) && (family.keeper === undefined || !isAlive(family.keeper));
+  }
+
+  endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
+    const run = this.#runOf(assignmentId);
+    const end = endOfRun(run, workload, this.#argvOf(workload));
+    const outOfMemory = killedIn(
+      this.#options.controlGroups.locate(run?.memoryGroup),
+      this.#limitsOf(workload)?.memory,
+    );
+    return end?.kind !== 'exited' || outOfMemory === undefined ? end : { ...end, outOfMemory };
+  }
+
+  runBeside(options: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
+    const { opening, argv, ...rest } = this.#besideOf(options);
+    return runProgram({ ...rest, argv: [...opening, ...argv] }, onEnd);
+  }
+
+  repeatBeside(options: BesideOptions): Repeated {
+    return new RepeatedProgram({ ...this.#besideOf(options), cwd: options.assigned.workload.path });
+  }
+
+  async attach(options: AttachOptions): Promise<Attached> {
+    const { opening, argv, ...rest } = this.#besideOf(options);
+    const program = { ...rest, argv: [...opening, ...argv] };
+    return options.terminal === undefined
+      ? attachProgram(program)
+      : attachTerminal(program, options.terminal);
+  }
+
+  async isFolder({ workload }: Assigned, path: string): Promise<boolean> {
+    return (await resultAs(this.#user, { kind: 'isFolder', folder: workload.path, path })) === 'true';
+  }
+
+  readPath({ workload }: Assigned, path: string): Promise<Readable> {
+    return performAs(this.#user, { kind: 'copyOut', folder: workload.path, path });
+  }
+
+  async writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
+    await resultAs(this.#user, { kind: 'copyIn', folder: workload.path, path }, tar);
+  }
+
+  #besideOf(options: BesideOptions): RepeatedProgramOptions {
+    const { agentId, nodeId, machine, secrets } = this.#options;
+    const { workload } = options.assigned;
+    const { prefix, cwd, environment } = invocationAs(this.#user, {
+      cwd: workload.path,
+      environment: environmentOf({ ...options, agentId, nodeId, machine }),
+      secretNames: secretNamesOf(workload),
+    });
+    const opening = [...secrets.prefix(options.assigned, 'again'), ...prefix];
+    return { argv: options.argv, opening, cwd, environment };
+  }
+
+  sentBy({ assignmentId }: Assigned): readonly string[] | undefined {
+    return readSent(this.#options.runFileOf(assignmentId));
+  }
+
+  async flushLogs({ assignmentId }: Assigned, timeoutMs: number): Promise<void> {
+    const relay = this.#runOf(assignmentId)?.relay;
+    const killed = this.#killed.get(assignmentId) ?? [];
+    const deadline = performance.now() + timeoutMs;
+    const isEnding = (): boolean => (relay !== undefined && isAlive(relay)) || !killed.every(isReaped);
+    while (isEnding() && performance.now() < deadline) {
+      await new Promise((settle) => setTimeout(settle, flushPollMs));
+    }
+    this.#killed.delete(assignmentId);
+  }
+
+  release(assigned: Assigned): void {
+    const { assignmentId } = assigned;
+    this.#options.eventLoops.end(assignmentId);
+    this.#options.controlGroups.remove(assignmentId);
+    this.#options.secrets.release(assigned);
+  }
+
+  remove(assigned: Assigned): void {
+    const { assignmentId } = assigned;
+    this.#options.secrets.remove(assigned);
+    this.#seen.delete(assignmentId);
+    this.#killed.delete(assignmentId);
+    const runFile = this.#options.runFileOf(assignmentId);
+    for (const file of [inputFileOf(runFile), userFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
+  }
+
+  #limitsOf({ resources: { limits } }: Workload): ResourceLimits | undefined {
+    const { ownMemory = 0 } = this.#entries;
+    return limits?.memory === undefined ? limits : { ...limits, memory: limits.memory + ownMemory };
+  }
+
+  /** Program and arguments. */
+  #argvOf(workload: Workload, interpreterOptions: readonly string[] = []): readonly string[] {
+    const { command, args } = workload;
+    return [...(command ?? this.#entries.command(workload, interpreterOptions)), ...args];
+  }
+
+  #runOf(assignmentId: string): Run | undefined {
+    return readRun(this.#options.runFileOf(assignmentId));
+  }
+
+  #familyOf(assignmentId: string, leader: Handle): Family {
+    const run = this.#runOf(assignmentId);
+    // A service can write the run file of an unprivileged keeper: it must not name a session for root to kill.
+    const isMarked = run?.isMarked === true || this.#user !== undefined;
+    return {
+      agentId: this.#options.agentId,
+      assignmentId,
+      leader,
+      session: isMarked || !this.#seen.has(assignmentId) ? undefined : (run?.keeper?.pid ?? leader.pid),
+      keeper: run?.keeper,
+      relay: run?.relay,
+      pipe: pipePathOf(this.#options.logFileOf(assignmentId)),
+    };
+  }
+}
+
+/** In words, whether the kernel killed processes of a start for memory. */
+function killedIn(group: string | undefined, limit: number | undefined): string | undefined {
+  const kills = group === undefined ? undefined : memoryKillsIn(group);
+  if (kills === undefined || limit === undefined) return undefined;
+  return kills.wasAtLimit
+    ? `it needed more memory than its limit of ${mebibytes(limit)}, and was killed`
+    : `the machine had no memory left, and the kernel killed it below its limit of ${mebibytes(limit)}`;
+}

@@ -1,0 +1,304 @@
+// The machine's processes, as far as an agent must know them: which one is which, and which ones belong to a replica.
+//
+// T1. A pid alone names nothing: start time and boot id tell a process from the next one with its pid. Both are checked
+//     immediately before each signal.
+// T2. A zombie is dead, even where nothing reaps it (a container whose pid 1 does not).
+// T3. What a replica started belongs to it, wherever it went. Session, process group, environment, open files and title
+//     can all change: a daemon leaves its session, nginx overwrites its environment with a title. The mark is a soft
+//     limit on file locks (RLIMIT_LOCKS), which Linux has not enforced since 2.4 and each child inherits. It needs no
+//     privileges, unlike a control group, and is readable for every process.
+// T4. A process without a mark belongs to a replica if its environment says so, or if it is in a session that this agent
+//     saw its replica lead: replicas that an earlier version started, and systems whose shell cannot set the limit.
+// T5. A process that writes to the replica's output belongs to it, too, even if it lost its mark (`su` may reset limits).
+// T6. Without /proc only the process group is known.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { digest128 } from '../../../src/lib/hash.ts';
+import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
+
+/** In the environment of each process that an agent starts, and of what that one starts in turn. */
+export const agentVariable = 'ORION_AGENT_ID';
+export const assignmentVariable = 'ORION_ASSIGNMENT_ID';
+/** Of a program that a person runs beside a replica (tunnels/program.ts): its pid. */
+export const attachedVariable = 'ORION_ATTACHED';
+
+/** Where `readOr` reads to: a look at all processes reads hundreds of small files, and `readFileSync` takes twice as long. */
+const block = Buffer.allocUnsafeSlow(64 * 1024);
+
+/** True where the kernel tells of its processes in files. */
+export const hasProc = fs.existsSync('/proc/self/stat');
+
+export const bootId = readOr('/proc/sys/kernel/random/boot_id').trim();
+
+/** How the processes of one replica are known. */
+export interface Family {
+  readonly agentId: string;
+  readonly assignmentId: string;
+  /** The first process. */
+  readonly leader: ProcessIdentity;
+  /** T4: its session; undefined if its processes have marks, or if this agent never saw the leader alive. */
+  readonly session: number | undefined;
+  /** The agent's own processes that serve the replica (keeper.ts). */
+  readonly keeper: ProcessIdentity | undefined;
+  readonly relay: ProcessIdentity | undefined;
+  /** Path of the pipe that takes its output. */
+  readonly pipe: string;
+}
+
+/** The soft limit on file locks of everything that runs for this assignment (T3). */
+export function markOf(agentId: string, assignmentId: string): number {
+  return Number(digest128(`${agentId} ${assignmentId}`) % 2n ** 48n) + 2 ** 48;
+}
+
+/** The process that has this pid now (it may be a zombie); undefined if there is none. */
+export function identify(pid: number): ProcessIdentity | undefined {
+  const startTime = hasProc ? readStat(pid)?.startTime : startTimeFromPs(pid);
+  return startTime === undefined ? undefined : { pid, startTime, bootId };
+}
+
+/** An identity from the text of `/proc/PID/stat`, or from a pid alone where there is no such file. */
+export function identityOf(stat: string, boot: string): ProcessIdentity | undefined {
+  const pid = Number.parseInt(stat, 10);
+  const parsed = parseStat(stat);
+  if (parsed !== undefined) return { pid, startTime: parsed.startTime, bootId: boot };
+  return Number.isNaN(pid) ? undefined : identify(pid);
+}
+
+/** True while exactly this process lives. */
+export function isAlive(process: ProcessIdentity): boolean {
+  if (process.bootId !== bootId) return false;
+  if (!hasProc) return startTimeFromPs(process.pid) === process.startTime;
+  const stat = readStat(process.pid);
+  return stat !== undefined && stat.startTime === process.startTime && !stat.isZombie;
+}
+
+/** True while a process of the family lives. */
+export function isFamilyAlive(family: Family): boolean {
+  if (!hasProc) return isAlive(family.leader);
+  return membersOf(family, processes()).length > 0;
+}
+
+/** Passes over the process table that one SIGKILL makes, while processes still start others. */
+const killPassesMax = 50;
+
+/** Signals each process of the family, and those that they start meanwhile. Answers which they were. */
+export function signalFamily(family: Family, signal: NodeJS.Signals): readonly ProcessIdentity[] {
+  if (!hasProc) return signalGroup(family.leader, signal) ? [family.leader] : [];
+  const signalled = new Map<string, ProcessIdentity>();
+  const passesMax = signal === 'SIGKILL' ? killPassesMax : 2;
+  for (let pass = 0; pass < passesMax; pass += 1) {
+    const fresh = membersOf(family, readProcesses()).filter(
+      ({ pid, startTime }) => !signalled.has(`${pid} ${startTime}`),
+    );
+    if (fresh.length === 0) break;
+    for (const member of fresh) {
+      const { pid, startTime } = member;
+      signalled.set(`${pid} ${startTime}`, { pid, startTime, bootId });
+      signalOne(member, signal);
+    }
+  }
+  return [...signalled.values()];
+}
+
+/** False also for a process that has ended, and whose parent does not know it yet. */
+export const isReaped = ({ pid, startTime }: ProcessIdentity): boolean =>
+  readStat(pid)?.startTime !== startTime;
+
+const startedBy = new Map<string, ReadonlyMap<string, ProcessIdentity>>();
+
+/**
+ * By assignment, the oldest process that this agent started for it. It finds the replicas whose records are lost, as long
+ * as their environment is readable. Read once for all that is asked in one turn.
+ */
+export function findStarted(agentId: string): ReadonlyMap<string, ProcessIdentity> {
+  const known = startedBy.get(agentId);
+  if (known !== undefined) return known;
+  const started = readStarted(agentId);
+  startedBy.set(agentId, started);
+  setImmediate(() => startedBy.delete(agentId));
+  return started;
+}
+
+function readStarted(agentId: string): Map<string, ProcessIdentity> {
+  const found = new Map<string, Listed>();
+  for (const listed of processes()) {
+    const environment = environmentOf(listed.pid);
+    if (listed.isZombie || !environment.includes(`${agentVariable}=${agentId}`)) continue;
+    const variable = environment.find((entry) => entry.startsWith(`${assignmentVariable}=`));
+    const assignmentId = variable?.slice(assignmentVariable.length + 1);
+    if (assignmentId === undefined) continue;
+    if (environment.some((entry) => entry.startsWith(`${attachedVariable}=`))) continue;
+    const known = found.get(assignmentId);
+    if (known === undefined || isOlder(listed, known)) found.set(assignmentId, listed);
+  }
+  return new Map([...found].map(([id, { pid, startTime }]) => [id, { pid, startTime, bootId }]));
+}
+
+const isOlder = (a: Listed, b: Listed): boolean =>
+  Number(a.startTime) - Number(b.startTime) < 0 || (a.startTime === b.startTime && a.pid < b.pid);
+
+function membersOf(family: Family, all: readonly Listed[]): Listed[] {
+  const { leader, session, keeper, relay } = family;
+  if (leader.bootId !== bootId) return [];
+  const mark = String(markOf(family.agentId, family.assignmentId));
+  const isOurs = ({ pid, startTime }: Listed): boolean =>
+    [keeper, relay].some((one) => one?.pid === pid && one.startTime === startTime);
+  // Nobody starts a process before itself.
+  const later = all.filter((one) => !(Number(one.startTime) < Number(leader.startTime)));
+  const candidates = later.filter((one) => !one.isZombie && !isOurs(one) && one.parent !== relay?.pid);
+  const members = candidates.filter((one) => {
+    if (one.mark !== undefined) return one.mark === mark; // T3
+    return one.session === session || hasVariables(one.pid, family); // T4
+  });
+  // T5. The relay ends with the last process that can write to it.
+  if (members.length > 0 || relay === undefined || !isAlive(relay)) return members;
+  return candidates.filter(({ pid }) => canWriteTo(pid, family.pipe));
+}
+
+/** True if the process has `path`, whose name is gone, open for writing. */
+function canWriteTo(pid: number, path: string): boolean {
+  return namesIn(`/proc/${pid}/fd`).some((descriptor) => {
+    try {
+      if (fs.readlinkSync(`/proc/${pid}/fd/${descriptor}`) !== `${path} (deleted)`) return false;
+    } catch {
+      return false;
+    }
+    // proc(5): the flags of open(2) in octal; the lowest two bits are the access mode, 0 for reading only.
+    const flags = /^flags:\s+([0-7]+)/m.exec(readOr(`/proc/${pid}/fdinfo/${descriptor}`))?.[1] ?? '0';
+    return Number.parseInt(flags, 8) % 4 !== 0;
+  });
+}
+
+function hasVariables(pid: number, { agentId, assignmentId }: Family): boolean {
+  const environment = environmentOf(pid);
+  return (
+    environment.includes(`${agentVariable}=${agentId}`) &&
+    environment.includes(`${assignmentVariable}=${assignmentId}`)
+  );
+}
+
+// T1
+function signalOne({ pid, startTime }: Listed, signal: NodeJS.Signals): void {
+  try {
+    if (readStat(pid)?.startTime === startTime) process.kill(pid, signal);
+  } catch {
+    // Gone in the meantime, or another user's: `isFamilyAlive` tells.
+  }
+}
+
+// T6
+function signalGroup(leader: ProcessIdentity, signal: NodeJS.Signals): boolean {
+  if (!isAlive(leader)) return false;
+  try {
+    const group = execFileSync('ps', ['-o', 'pgid=', '-p', String(leader.pid)], { encoding: 'utf8' });
+    process.kill(-Number(group), signal);
+  } catch {
+    // Gone in the meantime.
+  }
+  return true;
+}
+
+const environmentOf = (pid: number): string[] => readOr(`/proc/${pid}/environ`).split('\0');
+
+interface Stat {
+  readonly isZombie: boolean;
+  readonly parent: number;
+  readonly session: number;
+  readonly startTime: string;
+}
+
+interface Listed extends Stat {
+  readonly pid: number;
+  /** Undefined: no limit, as everywhere but in replicas. Read when it is needed. */
+  readonly mark: string | undefined;
+}
+
+let listed: readonly Listed[] | undefined;
+
+/** The process table, read once for all that is asked in one turn: many replicas may be stopped at once. */
+function processes(): readonly Listed[] {
+  if (listed === undefined) {
+    listed = readProcesses();
+    setImmediate(() => (listed = undefined));
+  }
+  return listed;
+}
+
+function readProcesses(): Listed[] {
+  if (!hasProc) return [];
+  return namesIn('/proc').flatMap((name) => {
+    const pid = Number(name);
+    const stat = Number.isInteger(pid) ? readStat(pid) : undefined;
+    if (stat === undefined) return [];
+    let mark: string | undefined | null = null;
+    return [
+      {
+        pid,
+        ...stat,
+        get mark() {
+          return mark === null ? (mark = readMark(pid)) : mark;
+        },
+      },
+    ];
+  });
+}
+
+/** T3. */
+export const readMark = (pid: number): string | undefined =>
+  /^Max file locks +(\d+)/m.exec(readOr(`/proc/${pid}/limits`))?.[1];
+
+const readStat = (pid: number): Stat | undefined => parseStat(readOr(`/proc/${pid}/stat`));
+
+/** proc(5), `/proc/PID/stat`: fields 3 (state), 4 (parent), 6 (session) and 22 (start time), after the name in brackets. */
+function parseStat(text: string): Stat | undefined {
+  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  const state = fields[0];
+  const startTime = fields[19];
+  if (state === undefined || startTime === undefined) return undefined;
+  return {
+    isZombie: state === 'Z' || state === 'X',
+    parent: Number(fields[1]),
+    session: Number(fields[3]),
+    startTime,
+  };
+}
+
+function startTimeFromPs(pid: number): string | undefined {
+  try {
+    const text = execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' }).trim();
+    return text === '' ? undefined : text;
+  } catch {
+    return undefined;
+  }
+}
+
+function namesIn(directory: string): string[] {
+  try {
+    return fs.readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+/** A file that may be gone, or not ours to read, at any moment. */
+function readOr(path: string): string {
+  let file: number;
+  try {
+    file = fs.openSync(path, 'r');
+  } catch {
+    return '';
+  }
+  try {
+    let text = '';
+    for (;;) {
+      const length = fs.readSync(file, block, 0, block.length, null);
+      if (length === 0) return text;
+      text += block.toString('latin1', 0, length);
+    }
+  } catch {
+    return '';
+  } finally {
+    fs.closeSync(file);
+  }
+}

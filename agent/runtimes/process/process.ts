@@ -1,0 +1,239 @@
+// Starting a workload's process so that it outlives the agent.
+//
+// P1. A session of its own, and no pipe to the agent: a keeper (keeper.ts) starts it, and its output goes to the log.
+// P2. Arguments reach the program byte for byte: no splitting, and no shell interprets them.
+// P3. The environment is what is listed here, what the workload asks for, and what orion says, which wins.
+
+import { spawn, type ChildProcess } from 'node:child_process';
+import * as fs from 'node:fs';
+import { constants } from 'node:os';
+import { resolve } from 'node:path';
+import type { Readable } from 'node:stream';
+import { present } from '../../../src/lib/assert.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+import { urlVariableOf } from '../../../src/model/network/service-address.ts';
+import { inputOf } from '../../replicas/attempt.ts';
+import type { ControlGroup } from './cgroups.ts';
+import { isErrno } from '../../files.ts';
+import type { Machine } from '../../fingerprint/machine.ts';
+import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
+import { createFileFor } from '../../users/ownership.ts';
+import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
+import type { RunEnd, Started, StartOptions } from '../runtime.ts';
+import { invocationAs, noDirectoryStatus } from '../../users/unprivileged.ts';
+
+const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'TMPDIR'];
+
+export interface LaunchOptions extends StartOptions {
+  /** Program and arguments. */
+  readonly argv: readonly string[];
+  /** Of the agent alone, beside those of every replica. */
+  readonly variables: Readonly<Record<string, string>>;
+  readonly agentId: string;
+  readonly nodeId: string;
+  readonly machine: Pick<Machine, 'user' | 'pathFor' | 'gpuVariables'>;
+  readonly logFile: string;
+  /** Where the keeper records what becomes of the process; `beginRun` made it. */
+  readonly runFile: string;
+  readonly groups: readonly ControlGroup[];
+  /** See `KeeperOptions`. */
+  readonly opening: readonly string[];
+}
+
+export const inputFileOf = (runFile: string): string => `${runFile}.in`;
+
+/** Starts the process. It never throws for what a workload can get wrong. */
+export async function launch(options: LaunchOptions): Promise<Started> {
+  const { workload, assignmentId } = options.assigned;
+  const { argv, agentId, logFile, runFile } = options;
+  const { user } = options.machine;
+  const words = [...argv, ...Object.values(workload.env)];
+  if (words.some((word) => word.includes('\0'))) {
+    return {
+      kind: 'failed',
+      message: 'an argument or a variable holds a NUL, which ends a text for the kernel',
+    };
+  }
+  let keeper: ChildProcess;
+  try {
+    fs.rmSync(pipePathOf(logFile), { force: true });
+    fs.closeSync(fs.openSync(logFile, 'a', 0o600));
+    const input = inputOf(workload);
+    if (input !== undefined) createFileFor(user, inputFileOf(runFile), input);
+    const { prefix, cwd, environment } = invocationAs(user, {
+      cwd: workload.path,
+      environment: { ...environmentOf(options), ...options.variables },
+      secretNames: secretNamesOf(workload),
+      reportFile: userFileOf(runFile),
+    });
+    const script = keeperScript({
+      argv: [...prefix, ...argv],
+      environment,
+      runFile,
+      logFile,
+      inputFile: input && inputFileOf(runFile),
+      mark: markOf(agentId, assignmentId),
+      groups: options.groups,
+      opening: options.opening,
+    });
+    keeper = spawnKeeper(script, `${runFile}.sh`, cwd);
+  } catch (error) {
+    return { kind: 'failed', message: explain(error, workload, argv) };
+  }
+  const exited = new Promise<void>((settle) => keeper.once('exit', () => settle()));
+  if (keeper.pid === undefined) {
+    const error = await new Promise<unknown>((settle) => keeper.once('error', settle));
+    return { kind: 'failed', message: explain(error, workload, argv) };
+  }
+  keeper.unref();
+  await isReady(keeper);
+  fs.rmSync(pipePathOf(logFile), { force: true });
+  const { process } = readRun(runFile) ?? {};
+  if (process === undefined) {
+    return { kind: 'failed', message: `the shell that starts it ended first; is there room in ${runFile}?` };
+  }
+  // In a later turn: the caller learns of the start before it learns of the end.
+  void exited.then(() => setImmediate(() => options.onExit(process)));
+  return { kind: 'started', handle: process };
+}
+
+const interpreters = /(^|\/)(node|bun|deno|perl|php|ruby|python[\d.]*)$/;
+/** What Node adds to the name of a script. */
+const scriptSuffixes = ['', '.js', '.json', '.node'];
+
+/** The script that an interpreter should run, if this node does not have it. */
+function missingScript({ path, entry, command = [] }: Workload): string | undefined {
+  const [program = '', first = ''] = command;
+  const script = entry ?? (interpreters.test(program) && /^[^-].*\./.test(first) ? first : undefined);
+  if (script === undefined) return undefined;
+  const file = resolve(path, script);
+  return scriptSuffixes.some((suffix) => fs.existsSync(`${file}${suffix}`)) ? undefined : file;
+}
+
+/** The script is a file without a name: it holds the environment, and a shell shows its arguments to everyone. */
+function spawnKeeper(script: string, path: string, cwd: string): ChildProcess {
+  fs.writeFileSync(path, script, { mode: 0o600 });
+  const input = fs.openSync(path, 'r');
+  fs.unlinkSync(path);
+  try {
+    return spawn('/bin/sh', ['-s', 'keeper'], {
+      cwd,
+      env: inheritedEnvironment(),
+      stdio: [input, 'ignore', 'ignore', 'pipe'],
+      detached: true,
+    });
+  } finally {
+    fs.closeSync(input);
+  }
+}
+
+/** Resolves when the process is in the run file, or when the keeper ended without it. */
+async function isReady(keeper: ChildProcess): Promise<void> {
+  const pipe = keeper.stdio[keeperReadyDescriptor] as Readable;
+  await new Promise<void>((settle) => {
+    pipe.once('data', () => settle());
+    pipe.once('close', () => settle());
+    pipe.once('error', () => settle());
+  });
+  pipe.destroy();
+}
+
+/** How the process of a run ended, in words and numbers; undefined without a record. */
+export function endOfRun(
+  run: Run | undefined,
+  workload: Workload,
+  argv: readonly string[],
+): RunEnd | undefined {
+  if (run?.end === undefined) return undefined;
+  const { kind, code } = run.end;
+  if (run.unopened !== undefined) return { kind: 'notExecuted', message: run.unopened };
+  if (kind === 'notExecuted' && code === noDirectoryStatus && fs.existsSync(workload.path)) {
+    return { kind, message: `the user of services may not enter the working directory ${workload.path}` };
+  }
+  if (kind === 'notExecuted') {
+    const errno = code === 127 ? 'ENOENT' : 'EACCES';
+    return { kind, message: explain(Object.assign(new Error(errno), { code: errno }), workload, argv) };
+  }
+  const missing = code === 0 ? undefined : missingScript(workload);
+  if (missing !== undefined) {
+    return { kind: 'notExecuted', message: `the file ${missing} does not exist on this node` };
+  }
+  const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
+  return { kind, code, signal };
+}
+
+type OwnOptions = Pick<LaunchOptions, 'assigned' | 'ports' | 'agentId' | 'nodeId' | 'machine'>;
+
+export function environmentOf(options: OwnOptions): Record<string, string> {
+  const { machine, assigned } = options;
+  const { user } = machine;
+  const own = { ...inheritedEnvironment(), ...user?.variables };
+  return variablesOf(options, {
+    ...own,
+    ...(user !== undefined && { HOME: user.home, USER: user.name, LOGNAME: user.name }),
+    PATH: machine.pathFor(assigned.workload, own['PATH']),
+  });
+}
+
+/** The variables that hold secrets. */
+export const secretNamesOf = ({ usedSecrets }: Workload): readonly string[] =>
+  Object.keys(usedSecrets?.env ?? {});
+
+/** Without the variables that hold secrets. `PORT` is the first port of the workload, `PORT_<NAME>` each by its name. */
+export function variablesOf(
+  { assigned, ports, agentId, nodeId, machine }: OwnOptions,
+  inherited: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const environment: Record<string, string> = { ...inherited, ...assigned.workload.env };
+  for (const name of secretNamesOf(assigned.workload)) delete environment[name];
+  for (const [i, { name }] of assigned.workload.ports.entries()) {
+    const port = String(present(ports[name], 'every port of the workload was chosen'));
+    if (i === 0) environment['PORT'] = port;
+    environment[`PORT_${name.toUpperCase().replaceAll('-', '_')}`] = port;
+  }
+  return Object.assign(environment, {
+    ORION_MANAGED: 'true',
+    ORION_SERVICE_NAME: assigned.service,
+    ORION_REPLICA_ID: `${assigned.service}-${assigned.index}`,
+    ORION_REPLICA_INDEX: String(assigned.index),
+    ORION_NODE_ID: nodeId,
+    ...machine.gpuVariables(assigned),
+    ...(assigned.fence !== undefined && { ORION_FENCE: String(assigned.fence) }),
+    ...Object.fromEntries(
+      Object.entries(assigned.urls ?? {}).map(([name, url]) => [urlVariableOf(name), url]),
+    ),
+    [assignmentVariable]: assigned.assignmentId,
+    [agentVariable]: agentId,
+  });
+}
+
+function inheritedEnvironment(): Record<string, string> {
+  const environment: Record<string, string> = {};
+  for (const name of inherited) {
+    const value = process.env[name];
+    if (value !== undefined) environment[name] = value;
+  }
+  return environment;
+}
+
+/** The kernel says ENOENT for a program, for what a script names behind `#!`, and for a working directory that is not there. */
+function explain(error: unknown, { path }: Workload, [program = '']: readonly string[]): string {
+  if (!fs.existsSync(path)) return `the working directory ${path} does not exist on this node`;
+  if (!canEnter(path)) return `the working directory ${path} may not be entered on this node`;
+  if (isErrno(error, 'ENOENT') && program.includes('/') && fs.existsSync(resolve(path, program))) {
+    return `what runs the program ${program} was not found on this node: look at its first line, and for Windows line ends`;
+  }
+  if (isErrno(error, 'ENOENT')) return `the program ${program} was not found on this node`;
+  if (isErrno(error, 'EACCES')) return `the program ${program} may not be executed on this node`;
+  return `the program ${program} could not be started: ${messageOf(error)}`;
+}
+
+function canEnter(path: string): boolean {
+  try {
+    fs.accessSync(path, fs.constants.X_OK);
+    return fs.statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}

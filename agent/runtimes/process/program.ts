@@ -1,0 +1,74 @@
+// A program that the agent runs for a moment beside a replica, as a health check does. What it leaves behind has the variables of the
+// replica, and ends with it.
+
+import { spawn, type ChildProcess } from 'node:child_process';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { isErrno } from '../../files.ts';
+import type { BesideEnd } from '../runtime.ts';
+
+export const outputBytesMax = 2_048;
+/** For what the program wrote last: a process that it left behind may keep its output open for ever. */
+const outputMs = 100;
+
+export function runProgram(
+  options: {
+    readonly argv: readonly string[];
+    readonly cwd: string;
+    readonly environment: Readonly<Record<string, string>>;
+  },
+  onEnd: (end: BesideEnd) => void,
+): () => void {
+  const { argv, cwd, environment } = options;
+  const [program = '', ...args] = argv;
+  let isOver = false;
+  let written = Buffer.alloc(0);
+  const settle = (words: string, hasSucceeded = false): void => {
+    if (isOver) return;
+    isOver = true;
+    onEnd({ words, hasSucceeded, output: written.toString().trimEnd() });
+  };
+  let child: ChildProcess;
+  try {
+    child = spawn(program, args, {
+      cwd,
+      env: environment,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true,
+    });
+  } catch (error) {
+    setImmediate(settle, `could not be started: ${messageOf(error)}`); // An argument holds a NUL, for example.
+    return () => (isOver = true);
+  }
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.on('data', (data: Buffer) => {
+      written = Buffer.concat([written, data]).subarray(-outputBytesMax);
+    });
+  }
+  const end = (code: number | null, signal: string | null): void => {
+    for (const stream of [child.stdout, child.stderr]) stream?.destroy();
+    settle(signal === null ? `exited with code ${code}` : `was killed by ${signal}`, code === 0);
+  };
+  child.once('error', (error) =>
+    settle(
+      isErrno(error, 'ENOENT') ? 'was not found on this node' : `could not be started: ${messageOf(error)}`,
+    ),
+  );
+  child.once('exit', (code, signal) => {
+    const timer = setTimeout(end, outputMs, code, signal);
+    child.once('close', () => {
+      clearTimeout(timer);
+      end(code, signal);
+    });
+  });
+  return () => {
+    isOver = true;
+    // Until its exit was noticed, its pid is nobody else's.
+    const { pid, exitCode, signalCode } = child;
+    if (pid === undefined || exitCode !== null || signalCode !== null) return;
+    try {
+      process.kill(-pid, 'SIGKILL');
+    } catch {
+      // It runs as another user.
+    }
+  };
+}

@@ -1,0 +1,187 @@
+// The keeper of a process: a small shell that starts it, outlives the agent, and records how it ended.
+//
+// A process reports its end to its parent alone. If the agent were the parent, the exit code of a process that ends
+// while no agent lives would be lost, and a service that must run once could not be told from one that never ran.
+//
+// K1. The keeper appends what happened to the run file, in this order: its own identity, the relay's, the process's
+//     before its program is loaded, and the end. A process that is not in the run file has not run any of its program.
+//     The relay does not record itself: it starts in the background, and a short program could end first.
+// K2. Output goes through a pipe to a relay (`tee`) that appends it to the log. Its own standard output is not the log, so only
+//     a replica's processes have a file of the agent's directory there. A program may open /dev/stderr by path:
+//     the kernel then opens the same file again, and `>` would empty a regular file.
+// K3. Nothing that happens to the log blocks or ends a service. The process holds the pipe open for reading, too, so that
+//     it never receives SIGPIPE; a relay that cannot write (a full disk) drops output for a second and tries again.
+// K4. Keeper and relay ignore the signals that ask a service to stop: they end when the service has ended.
+// K5. Only the process and its descendants carry the mark (process-table.ts), and are in the control groups of the start. If the
+//     process cannot join a group, it runs without.
+// K6. Secrets are opened in the process that becomes the program, so that the keeper never has them, and before it joins a control group:
+//     what opens them needs memory of its own.
+//
+// With `--run-as`, keeper and relay are root, and only root can write the run file. The process reports to a second file, `userFileOf`.
+
+import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
+import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
+import { shellNames } from '../../../src/model/manifest/rules.ts';
+import type { ControlGroup } from './cgroups.ts';
+import { readBeginning } from '../../files.ts';
+import { bootId, identityOf } from './process-table.ts';
+import { unopenedWord } from '../../secrets/opening.ts';
+import { quote, shellVariablesOf } from '../../users/unprivileged.ts';
+
+export interface KeeperOptions {
+  /** Program and arguments. */
+  readonly argv: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly runFile: string;
+  readonly logFile: string;
+  /** Its standard input. Default /dev/null. */
+  readonly inputFile?: string | undefined;
+  /** See `markOf`. */
+  readonly mark: number;
+  readonly groups: readonly ControlGroup[];
+  /** Prints what sets further variables (secrets/opening.ts); empty: none. */
+  readonly opening: readonly string[];
+}
+
+/** What the run file says about the last start of a replica. */
+export interface Run {
+  /** Of the kernel that ran it. */
+  readonly boot: string;
+  readonly keeper: ProcessIdentity | undefined;
+  readonly relay: ProcessIdentity | undefined;
+  readonly process: ProcessIdentity | undefined;
+  /** K5: whether the shell could set the mark. */
+  readonly isMarked: boolean;
+  /** Path of the control group that limits its memory. */
+  readonly memoryGroup: string | undefined;
+  /** Why its secrets could not be opened. */
+  readonly unopened: string | undefined;
+  /** `notExecuted`: the shell's code for a program that it could not load, 126 or 127. */
+  readonly end: { readonly kind: 'exited' | 'notExecuted'; readonly code: number } | undefined;
+}
+
+/** The descriptor on which the keeper writes a line when the process is in the run file. */
+export const keeperReadyDescriptor = 3;
+
+/** Where the pipe of the output stands until the keeper has opened it. */
+export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
+
+export const userFileOf = (runFile: string): string => `${runFile}.user`;
+
+/** The script of one start. The whole of it is one compound command: a shell that reads only a part runs nothing. */
+export function keeperScript({
+  argv,
+  environment,
+  runFile,
+  logFile,
+  inputFile = '/dev/null',
+  mark,
+  groups,
+  opening,
+}: KeeperOptions): string {
+  const exported = Object.entries(environment).filter(([name]) => !shellNames.test(name));
+  const program = [...shellVariablesOf(environment), ...argv];
+  const pipe = quote(pipePathOf(logFile));
+  return `{
+__run=${quote(runFile)}
+__log=${quote(logFile)}
+__note() {
+  if read -r __line < /proc/self/stat; then echo "$1 $__line"; else sh -c 'echo "$0 $PPID"' "$1"; fi >> "$__run"
+}
+trap : HUP INT QUIT TERM USR1 USR2 PIPE
+__note keeper
+if mkfifo -m 622 ${pipe}; then
+  exec 4<> ${pipe} 5< ${pipe}
+  (
+    trap '' HUP INT QUIT TERM USR1 USR2
+    cd /
+    exec 3>&- 4>&-
+    if tee --output-error=exit /dev/null < /dev/null; then __strict=--output-error=exit; else __strict=; fi
+    until tee $__strict -a "$__log" <&5; do timeout 1 cat <&5 && break; done
+  ) &
+  if read -r __line < /proc/$!/stat; then echo "relay $__line"; else echo "relay $!"; fi >> "$__run"
+  exec 5<&-
+else
+  exec 4>> "$__log"
+fi
+(
+  if ulimit -S -w ${mark} || ulimit -S -x ${mark}; then echo marked >> "$__run"; fi
+  __note process
+  trap '' PIPE
+  echo ready >&${keeperReadyDescriptor}
+  trap - PIPE
+  exec ${keeperReadyDescriptor}>&-
+${opening.length === 0 ? '' : openingScript(opening)}\
+${groups.map(joining).join('')}\
+  trap 'echo "notExecuted $?" >> "$__run"' EXIT
+  shopt -s execfail
+${exported.map(([name, value]) => `  export ${name}=${quote(value)}\n`).join('')}\
+  exec ${program.map(quote).join(' ')} < ${quote(inputFile)} >&4 2>&4 4>&-
+  exit $?
+)
+__code=$?
+echo "exited $__code" >> "$__run"
+exit $__code
+}
+`;
+}
+
+/** K6. */
+const openingScript = (opening: readonly string[]): string => `\
+  __secrets=$(${opening.map(quote).join(' ')} < /dev/null 2>> "$__run") ||
+    { echo 'notExecuted 126' >> "$__run"; exit 126; }
+  eval "$__secrets"
+  unset __secrets
+`;
+
+/** A process that writes 0 joins a group by itself. */
+function joining({ path, limited }: ControlGroup): string {
+  const note = limited.includes('memory') ? `echo ${quote(`memoryGroup ${path}`)} >> "$__run"` : ':';
+  return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; fi\n`;
+}
+
+/**
+ * Makes the run file of a start, before the replica's record says that it is launched. So a missing process in it means
+ * that none was started, unless the machine has lost its power since.
+ */
+export function beginRun(runFile: string): void {
+  replaceFile(runFile, `boot ${bootId}\n`);
+}
+
+/** What stands in a run file; undefined when there is none. */
+export function readRun(runFile: string): Run | undefined {
+  const text = readBeginning(runFile);
+  if (text === '') return undefined;
+  // A line without its end is still being written.
+  const lines = text.split('\n').slice(0, -1);
+  const rest = (word: string): string | undefined =>
+    lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1);
+  const boot = rest('boot') ?? '';
+  const identity = (word: string): ProcessIdentity | undefined => {
+    const stat = rest(word);
+    return stat === undefined ? undefined : identityOf(stat, boot);
+  };
+  const unopened = rest(unopenedWord);
+  const exited = rest('exited');
+  const notExecuted =
+    rest('notExecuted') ?? (exited === undefined ? undefined : reportedFailure(runFile, exited));
+  return {
+    boot,
+    keeper: identity('keeper'),
+    relay: identity('relay'),
+    process: identity('process'),
+    isMarked: lines.includes('marked'),
+    memoryGroup: rest('memoryGroup'),
+    unopened,
+    end:
+      notExecuted !== undefined
+        ? { kind: 'notExecuted', code: Number(notExecuted) }
+        : exited !== undefined
+          ? { kind: 'exited', code: Number(exited) }
+          : undefined,
+  };
+}
+
+/** `status`, if the process reported that it could not load the program. */
+const reportedFailure = (runFile: string, status: string): string | undefined =>
+  readBeginning(userFileOf(runFile)).startsWith(`notExecuted ${status}\n`) ? status : undefined;

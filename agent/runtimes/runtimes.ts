@@ -1,0 +1,32 @@
+// The runtimes by the names that a manifest gives them.
+
+import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
+import { ContainerRuntime } from './containers/container-runtime.ts';
+import { engineSockets } from './containers/engine-socket.ts';
+import { InterpretedEntries } from './entries.ts';
+import { ProcessRuntime } from './process/process-runtime.ts';
+import { wasmEntries } from './wasm/entries.ts';
+import type { Runtime, RuntimeOptions } from './runtime.ts';
+import { sites } from './static/sites.ts';
+
+export type Runtimes = Readonly<Record<RuntimeName, Runtime>>;
+
+export function createRuntimes(options: RuntimeOptions): Runtimes {
+  const { interpreters } = options.machine;
+  return {
+    node: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'node')),
+    bun: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'bun')),
+    deno: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'deno', ['run', '-A'])),
+    command: new ProcessRuntime(options),
+    static: new ProcessRuntime(options, sites),
+    container: new ContainerRuntime(options, engineSockets),
+    wasm: new ProcessRuntime(options, wasmEntries),
+  };
+}
+
+/** The names of those that work on this node. */
+export async function findInstalled(runtimes: Runtimes): Promise<RuntimeName[]> {
+  const names = Object.keys(runtimes) as RuntimeName[];
+  const installed = await Promise.all(names.map((name) => runtimes[name].isInstalled()));
+  return names.filter((_, i) => installed[i]);
+}

@@ -1,0 +1,119 @@
+// Which file of a site answers a path.
+//
+// F1. Nothing outside the folder of the site is served, wherever symbolic links lead.
+// F2. Names that begin with a dot are as if they were not there, except for `/.well-known`.
+// F3. Folders are not listed: one without an index.html has no page.
+
+import { constants, type Stats } from 'node:fs';
+import { type FileHandle, open, realpath } from 'node:fs/promises';
+import { extname, join, sep } from 'node:path';
+import { lookup } from 'mrmime';
+import { isErrno } from '../../files.ts';
+
+/** The caller closes it. */
+export interface SiteFile {
+  readonly path: string;
+  readonly handle: FileHandle;
+  readonly stats: Stats;
+}
+
+export type Found =
+  | { readonly kind: 'file'; readonly file: SiteFile }
+  /** No file answers it; `file`: what is shown instead. */
+  | { readonly kind: 'missing'; readonly file: SiteFile | undefined }
+  /** `location` is relative, so that it also fits behind a proxy that takes a prefix away. */
+  | { readonly kind: 'moved'; readonly location: string }
+  | { readonly kind: 'malformed' };
+
+const indexPage = 'index.html';
+const missingPage = '404.html';
+
+export class SiteFiles {
+  readonly #folder: string;
+  readonly #fallback: string | undefined;
+
+  /** `fallback`: a file within `folder` that answers paths without a file of their own. */
+  constructor(folder: string, fallback: string | undefined) {
+    this.#folder = folder;
+    this.#fallback = fallback;
+  }
+
+  /** `path`: of a URL, encoded and without its query. May throw what the disk has to say. */
+  async find(path: string): Promise<Found> {
+    const names = namesIn(path);
+    if (names === undefined) return { kind: 'malformed' };
+    if (names.some(isHidden)) return this.#missing(); // F2
+    const isFolder = path.endsWith('/');
+    const file = await this.open(isFolder ? [...names, indexPage] : names);
+    if (file !== undefined) return { kind: 'file', file };
+    const name = names.at(-1);
+    if (name !== undefined && !isFolder) {
+      const page = await this.open([...names.slice(0, -1), `${name}.html`]);
+      if (page !== undefined) return { kind: 'file', file: page };
+      const index = await this.open([...names, indexPage]);
+      await index?.handle.close();
+      if (index !== undefined) return { kind: 'moved', location: `./${encodeURIComponent(name)}/` };
+    }
+    const fallback = name === undefined || !isAsset(name) ? await this.#openFallback() : undefined;
+    return fallback === undefined ? this.#missing() : { kind: 'file', file: fallback };
+  }
+
+  open(names: readonly string[]): Promise<SiteFile | undefined> {
+    return this.#openAt(join(this.#folder, ...names));
+  }
+
+  /** The file that has the same name with `suffix`. */
+  beside({ path }: SiteFile, suffix: string): Promise<SiteFile | undefined> {
+    return this.#openAt(path + suffix);
+  }
+
+  /** Undefined unless there is a regular file within the folder (F1). */
+  async #openAt(wanted: string): Promise<SiteFile | undefined> {
+    let handle: FileHandle | undefined;
+    try {
+      const [folder, path] = await Promise.all([realpath(this.#folder), realpath(wanted)]);
+      if (!path.startsWith(folder.endsWith(sep) ? folder : folder + sep)) return undefined;
+      handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK); // It may be a pipe.
+      const stats = await handle.stat();
+      if (stats.isFile()) return { path, handle, stats };
+    } catch (error) {
+      if (!isErrno(error, ...absent)) throw error;
+    }
+    await handle?.close();
+    return undefined;
+  }
+
+  async #openFallback(): Promise<SiteFile | undefined> {
+    return this.#fallback === undefined ? undefined : this.open(this.#fallback.split('/'));
+  }
+
+  async #missing(): Promise<Found> {
+    return { kind: 'missing', file: await this.open([missingPage]) };
+  }
+}
+
+/** What open(2) says of names that lead to no file. ENXIO: a socket. */
+const absent = ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP', 'ENXIO', 'EISDIR'];
+
+/** Undefined for a path that is not well encoded, or whose names hold what none can hold. */
+function namesIn(path: string): readonly string[] | undefined {
+  let names: readonly string[];
+  try {
+    names = path
+      .split('/')
+      .filter((name) => name !== '')
+      .map(decodeURIComponent);
+  } catch {
+    return undefined;
+  }
+  return names.some((name) => /[/\0]/.test(name)) ? undefined : names;
+}
+
+const isHidden = (name: string, at: number): boolean =>
+  name.startsWith('.') && !(at === 0 && name === '.well-known');
+
+/** A script or a picture that is gone must not be answered with a page. */
+function isAsset(name: string): boolean {
+  const type = lookup(extname(name));
+  return type !== undefined && type !== 'text/html';
+}

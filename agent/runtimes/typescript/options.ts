@@ -1,0 +1,17 @@
+// How Node is started for an entry in TypeScript: recent versions remove its types themselves.
+
+import { pathToFileURL } from 'node:url';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
+import { compareVersions } from '../../../src/model/services/runtime-versions.ts';
+
+const isFrom = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
+
+const removesTypes = (version: string): boolean =>
+  isFrom(version, '23.6.0') || (isFrom(version, '22.18.0') && !isFrom(version, '23.0.0'));
+
+const loader = pathToFileURL(helperPath('typescriptLoader'));
+
+export const isTypeScript = (entry: string): boolean => /\.[cm]?ts$/.test(entry);
+
+export const typeScriptOptions = (version: string): readonly string[] =>
+  removesTypes(version) ? [] : ['--import', loader.href];

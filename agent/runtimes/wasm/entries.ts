@@ -1,0 +1,31 @@
+// WebAssembly programs run with WASI in a process of the agent's own Node (main.ts). Their limit of memory is that of the program:
+// memory that it asks for beyond it is refused.
+
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+import type { Entries } from '../entries.ts';
+
+const pageBytes = 65_536;
+/** As many as there can be. */
+const pagesMax = 65_536;
+
+const main = helperPath('wasm');
+
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+
+export const wasmEntries: Entries = {
+  ownMemory: 128 * 2 ** 20,
+  isInstalled: () => true,
+  obstacle({ mounts = [] }: Workload): string | undefined {
+    const missing = mounts.find(({ source }) => !isFolder(source));
+    return missing && `the folder ${missing.source} of its mounts does not exist on this node`;
+  },
+  command({ path, entry = '', mounts = [], resources }: Workload): readonly string[] {
+    const { memory } = resources.limits ?? {};
+    const pages = memory === undefined ? pagesMax : Math.min(pagesMax, Math.floor(memory / pageBytes));
+    const options = [`--wasm-max-mem-pages=${pages}`, '--disable-warning=ExperimentalWarning'];
+    return [process.execPath, ...options, main, JSON.stringify(mounts), resolve(path, entry)];
+  },
+};

@@ -1,0 +1,79 @@
+// Runs one WebAssembly program with WASI in this process: `main.js MOUNTS FILE ARGUMENT...`, with the mounts as JSON.
+//
+// W1. The program sees its mounts, and the folder of its service as `.`, which it cannot change. There is no other way to files.
+// W2. Read-only folders lack the rights to write. Programs ask for rights that they do not use, so these are taken from what they ask for.
+
+import { readFile } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { WASI } from 'node:wasi';
+import type { Mount } from '../../../src/model/services/container-schema.ts';
+
+const rightsOf = (...bits: readonly number[]): bigint =>
+  bits.reduce((all, bit) => all | (1n << BigInt(bit)), 0n);
+
+/** By their numbers in WASI preview 1: to open, list, and read links and facts. */
+const folderRights = rightsOf(13, 14, 15, 18, 21);
+/** Also to read, seek, tell, advise and wait. */
+const readingRights = folderRights | rightsOf(1, 2, 3, 5, 7, 27);
+
+/** As much of it as is used here: the types of Node have none. */
+interface Engine {
+  instantiate(
+    program: Uint8Array,
+    imports: object,
+  ): Promise<{
+    readonly instance: {
+      readonly exports: { readonly memory: { readonly buffer: ArrayBuffer }; readonly _start?: () => void };
+    };
+  }>;
+}
+const { WebAssembly } = globalThis as unknown as { readonly WebAssembly: Engine };
+
+/** Standard streams come first. */
+const firstMount = 3;
+
+const [, , mountsJson = '[]', file = '', ...args] = process.argv;
+const given = JSON.parse(mountsJson) as readonly Mount[];
+const own: Mount = { source: process.cwd(), target: '.', readOnly: true };
+const mounts = given.some(({ target }) => target === '/') ? given : [own, ...given];
+
+const wasi = new WASI({
+  version: 'preview1',
+  args: [basename(file), ...args],
+  env: process.env,
+  preopens: Object.fromEntries(mounts.map(({ source, target }) => [target, source])),
+});
+type Call = (...values: readonly (number | bigint)[]) => number;
+const calls = wasi.wasiImport as Readonly<Record<string, Call>>;
+const { path_open: open = missing, fd_close: close = missing, fd_fdstat_set_rights: limit = missing } = calls;
+
+const readOnly = new Set(mounts.flatMap((mount, at) => (mount.readOnly === true ? [firstMount + at] : [])));
+const limited = {
+  ...calls,
+  path_open: (
+    ...values: [number, number, number, number, number, bigint, bigint, number, number]
+  ): number => {
+    const [folder, lookup, path, length, flags, rights, inherited, mode, opened] = values;
+    if (!readOnly.has(folder)) return open(...values);
+    const [base, below] = [rights & readingRights, inherited & readingRights]; // W2
+    const error = open(folder, lookup, path, length, flags, base, below, mode, opened);
+    if (error === 0) readOnly.add(new DataView(memory.buffer).getUint32(opened, true));
+    return error;
+  },
+  fd_close: (descriptor: number): number => {
+    readOnly.delete(descriptor);
+    return close(descriptor);
+  },
+  proc_exit: (code: number): never => process.exit(code),
+};
+
+const { instance } = await WebAssembly.instantiate(await readFile(file), { wasi_snapshot_preview1: limited });
+const { memory, _start: start } = instance.exports;
+if (start === undefined) throw new Error(`${file} is a library: a program exports _start`);
+wasi.initialize({ exports: { memory } });
+for (const descriptor of readOnly) limit(descriptor, folderRights, readingRights);
+start();
+
+function missing(): never {
+  throw new Error('this version of Node lacks a part of WASI');
+}

@@ -1,0 +1,94 @@
+// What becomes of a set that a leader sends: it is saved, and then run.
+// Owns: the tries to save the last one.
+//
+// C1. A set that cannot be saved is obeyed as far as it stops something: that may be what fills the disk. Nothing of it is
+//     started before it is saved; each replica that waits for that is reported, once, as failed, and as stopped if it should not run any
+//     more.
+// C2. The session goes on meanwhile: another one would bring the same set, and cost an entry in every log.
+
+import { messageOf } from '../../src/lib/errors.ts';
+import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
+import type { DesiredSet } from './desired.ts';
+import type { AgentLog } from '../log.ts';
+import type { Status } from '../replicas/status.ts';
+
+type Assignments = Extract<AgentDown, { type: 'assignments' }>;
+
+export interface AcceptanceOptions {
+  readonly desired: DesiredSet;
+  readonly run: (set: readonly Assigned[]) => void;
+  /** Whether a replica is on this node, and so reported by itself. */
+  readonly isHere: (assignmentId: string) => boolean;
+  readonly nextSequence: () => number;
+  readonly onStatus: (status: Status) => void;
+  /** Between two tries to save a set, in milliseconds. */
+  readonly retryMs: number;
+  readonly log: AgentLog;
+}
+
+export class Acceptance {
+  readonly #options: AcceptanceOptions;
+  #retry: NodeJS.Timeout | undefined;
+  /** C1: what was asked for when it was reported, by id. */
+  readonly #reported = new Map<string, Assigned['desired']>();
+
+  constructor(options: AcceptanceOptions) {
+    this.#options = options;
+  }
+
+  /** Why the session cannot go on, or undefined. */
+  onSet(message: Assignments): string | undefined {
+    const refusal = this.#options.desired.accept(message);
+    if (refusal !== undefined) return refusal;
+    if (message.complete) this.#reported.clear(); // A new session: what was reported may be lost.
+    this.#follow();
+    return undefined;
+  }
+
+  close(): void {
+    clearTimeout(this.#retry);
+  }
+
+  #follow(): void {
+    clearTimeout(this.#retry);
+    const { desired, run, log, retryMs } = this.#options;
+    try {
+      desired.save();
+      this.#reported.clear();
+    } catch (error) {
+      log({ error: messageOf(error) }, 'the set cannot be saved');
+      this.#report(`the agent cannot save what this node shall run: ${messageOf(error)}`);
+      this.#retry = setTimeout(() => this.#follow(), retryMs);
+    }
+    run(desired.unsaved === undefined ? (desired.set ?? []) : stopsOf(desired.set ?? [], desired.unsaved));
+  }
+
+  #report(message: string): void {
+    const { desired, isHere, nextSequence, onStatus } = this.#options;
+    for (const { assignmentId, desired: wanted } of desired.unsaved ?? []) {
+      if (isHere(assignmentId) || this.#reported.get(assignmentId) === wanted) continue;
+      this.#reported.set(assignmentId, wanted);
+      const common = {
+        type: 'status',
+        assignmentId,
+        sequence: nextSequence(),
+        ports: {},
+        restarts: 0,
+      } as const;
+      onStatus(
+        wanted === 'stopped'
+          ? { ...common, state: 'exited', reason: 'STOPPED' }
+          : { ...common, state: 'failed', reason: 'SET_NOT_SAVED', message },
+      );
+    }
+  }
+}
+
+/** `saved` without what `next` stops or does not have. */
+function stopsOf(saved: readonly Assigned[], next: readonly Assigned[]): Assigned[] {
+  const wanted = new Map(next.map(({ assignmentId, desired }) => [assignmentId, desired]));
+  return saved.flatMap((one) => {
+    const desired = wanted.get(one.assignmentId);
+    return desired === undefined ? [] : [{ ...one, desired: desired === 'stopped' ? desired : one.desired }];
+  });
+}

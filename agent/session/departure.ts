@@ -1,0 +1,45 @@
+// The departure of a node whose machine shuts down: the leader is told, so that it has the replicas replaced at once.
+//
+// P1. It is told again over every new connection: the first leader may shut down with this machine.
+// P2. A shutdown never waits for longer than `agentShutdownMs` for that. The cluster then finds out by the silence of the node.
+
+import { limits } from '../../src/lib/limits.ts';
+import type { Session } from './session.ts';
+
+export class Departure {
+  readonly #session: Pick<Session, 'send' | 'capabilities'>;
+  #isLeaving = false;
+  #settle: () => void = () => {};
+
+  constructor(session: Pick<Session, 'send' | 'capabilities'>) {
+    this.#session = session;
+  }
+
+  /** Resolves when a leader knows it, or none has answered in time. */
+  begin(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, limits.agentShutdownMs); // P2
+      this.#settle = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+      this.#isLeaving = true;
+      this.#tell();
+    });
+  }
+
+  /** P1. */
+  onWelcome(): void {
+    if (this.#isLeaving) this.#tell();
+  }
+
+  onAnswer(): undefined {
+    this.#settle();
+  }
+
+  /** A peer of an earlier version would not understand it. */
+  #tell(): void {
+    if (this.#session.capabilities.has('shutdown')) this.#session.send({ type: 'shutdown' });
+    else this.#settle();
+  }
+}

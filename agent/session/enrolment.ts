@@ -1,0 +1,60 @@
+// The agent of an open cluster that is being locked gets credentials from the leader, over the session that it has.
+
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { type CredentialFile, newCredentials } from '../../src/platform/pki/credentials.ts';
+import { NextKeys } from '../../src/platform/pki/next-keys.ts';
+import { provedMachine, secretOfOffer } from '../../src/platform/pki/proved-machine.ts';
+import type { AgentLog } from '../log.ts';
+
+export interface EquipmentOptions {
+  readonly directory: string;
+  readonly nodeId: string;
+  readonly credentials: CredentialFile;
+  readonly send: (message: AgentUp) => void;
+  /** From now on the agent speaks TLS alone. */
+  readonly onEquipped: () => void;
+  readonly log: AgentLog;
+}
+
+export class Equipment {
+  readonly #options: EquipmentOptions;
+  readonly #keys: NextKeys;
+
+  constructor(options: EquipmentOptions) {
+    this.#options = options;
+    this.#keys = new NextKeys(options.directory);
+  }
+
+  onMessage(message: Extract<AgentDown, { type: 'credentials.ask' | 'credentials' }>): void {
+    const { credentials, log } = this.#options;
+    if (credentials.current !== undefined) return;
+    try {
+      if (message.type === 'credentials.ask') this.#offer(message.nonce);
+      else this.#take(message);
+    } catch (error) {
+      log({ error: messageOf(error) }, 'this agent cannot take credentials');
+    }
+  }
+
+  #offer(nonce: string): void {
+    const { nodeId: name, send } = this.#options;
+    const about = { role: 'agent' as const, name, addresses: [] };
+    const machine = provedMachine(secretOfOffer(nonce), about, this.#keys.make());
+    send({ type: 'credentials.offer', machine });
+  }
+
+  #take(message: Extract<AgentDown, { type: 'credentials' }>): void {
+    const { credentials, onEquipped, log } = this.#options;
+    const keys = this.#keys.current;
+    if (keys === undefined) return;
+    if (!new X509Certificate(message.certificate).checkPrivateKey(createPrivateKey(keys.privateKey))) {
+      throw new Error('the certificate is for another key');
+    }
+    credentials.replace(newCredentials(keys, message.certificate, message));
+    this.#keys.forget();
+    log({}, 'this agent has credentials, and speaks TLS from now on');
+    onEquipped();
+  }
+}

@@ -1,0 +1,243 @@
+// Where the leader may be: the peers that the agent was given or told of, which one to try next, and when.
+//
+// B1. A leader that was named is tried at once, a few times in a row at most; then the others, in turn: the one that
+//     was asked longest ago comes first, since each peer names them in another order.
+// B2. There is a wait only after every peer was tried, with jitter: short while any of them answers, since an election
+//     is over soon, growing while none does, or while the leader will not have this agent, or not for a heartbeat.
+// B3. With a leader that does not answer here, the agent speaks through a peer that still names it.
+// B4. Without credentials, a peer on another machine is spoken to only if that is asked for.
+// B5. While no peer answers, addresses at which peers were found by other means (src/platform/discovery) are tried before the others.
+// B6. Only a leader makes the agent forget a peer. A redirect only adds addresses: a removed or wiped peer names old members.
+
+import { join } from 'node:path';
+import { addressOfUrl, isLoopback } from '../../src/lib/address.ts';
+import { backoffMs } from '../../src/lib/backoff.ts';
+import { OrionError, messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Prng } from '../../src/lib/prng.ts';
+import { rememberedPeersSchema } from '../../src/protocol/agent/agent-directory.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import type { AgentLog } from '../log.ts';
+
+export interface PeerBookOptions {
+  /** URLs of peers' APIs; these are never forgotten. */
+  readonly configured: readonly string[];
+  /** The agent's directory. */
+  readonly directory: string;
+  /** B4. */
+  readonly mayLeaveMachine: () => boolean;
+  /** For the jitter of waits. */
+  readonly prng: Prng;
+  readonly log: AgentLog;
+}
+
+/** So a node whose peers all moved is back before it counts as down, however many peers there are. */
+const lostAfterDials = 2;
+
+interface Dialled {
+  readonly url: string;
+  /** The peer shall connect the agent with the leader. */
+  readonly relay: boolean;
+}
+
+export class PeerBook {
+  readonly #path: string;
+  readonly #configured: readonly string[];
+  readonly #mayLeaveMachine: () => boolean;
+  readonly #prng: Prng;
+  readonly #log: AgentLog;
+  #urls: string[];
+  /** B5, the newest first. */
+  #found: readonly string[] = [];
+  #isLost = false;
+  /** By URL: in which turn it was tried last. */
+  readonly #turns = new Map<string, number>();
+  #named: Dialled | undefined;
+  #taken: Dialled = { url: '', relay: false };
+  /** Those that did not answer since the last session (B3). */
+  readonly #unreachable = new Set<string>();
+  #redirects = 0;
+  /** Since the last wait. */
+  #tried = 0;
+  #answered = false;
+  #refused = false;
+  /** The last one taken leads, and has not served yet. */
+  #isWelcome = false;
+  /** Rounds in a row in which no peer answered, or all did in vain. */
+  #rounds = 0;
+
+  /** Throws USAGE for a URL that is none, FORBIDDEN for one on another machine (B4). */
+  constructor(options: PeerBookOptions) {
+    this.#path = join(options.directory, 'peers.json');
+    this.#mayLeaveMachine = options.mayLeaveMachine;
+    this.#prng = options.prng;
+    this.#log = options.log;
+    for (const url of options.configured) this.#check(url);
+    this.#configured = options.configured.map(normalise);
+    if (this.#configured.length === 0)
+      throw new OrionError('USAGE', 'an agent needs the URL of a peer; give --peers');
+    const remembered = readWhole(this.#path, rememberedPeersSchema)?.peers ?? [];
+    this.#urls = this.#known(remembered);
+  }
+
+  /** Those that it knows now, the last one that served first. */
+  get urls(): readonly string[] {
+    return [...new Set([this.#taken.url, ...this.#urls])].filter((url) => url !== '');
+  }
+
+  /** The same from any of them on: for what each peer can answer, agents do not all ask the same one. */
+  get anyFirst(): readonly string[] {
+    const { urls } = this;
+    const at = Math.floor(this.#prng.fraction() * urls.length);
+    return [...urls.slice(at), ...urls.slice(0, at)];
+  }
+
+  /** The URL to dial now. */
+  take(): Dialled {
+    const named = this.#named;
+    this.#named = undefined;
+    this.#isWelcome = false;
+    this.#taken = named ?? this.#inTurn();
+    return this.#taken;
+  }
+
+  /** The one that was dialled last. */
+  get taken(): Dialled {
+    return this.#taken;
+  }
+
+  /** Several peers in a row did not answer, or all of them. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
+  /** A peer may be at that URL. */
+  found(url: string): void {
+    if (!this.#isLost || !this.#isAllowed(url)) return;
+    const [known, origin] = [this.#inOrder, normalise(url)];
+    if (known.includes(origin)) return;
+    this.#found = [origin, ...this.#found].slice(0, limits.agentPeersFoundMax);
+  }
+
+  get #inOrder(): readonly string[] {
+    return [...this.#found, ...this.#urls];
+  }
+
+  #inTurn(): Dialled {
+    this.#tried += 1;
+    const turnOf = (url: string): number => this.#turns.get(url) ?? 0;
+    const [url = ''] = this.#inOrder.toSorted((a, b) => turnOf(a) - turnOf(b));
+    const latest = Math.max(0, ...this.#turns.values());
+    for (const known of this.#turns.keys()) if (!this.#inOrder.includes(known)) this.#turns.delete(known);
+    this.#turns.set(url, latest + 1);
+    return { url, relay: false };
+  }
+
+  /** A peer said who leads, or that nobody does. Answers the wait before the next `take`, in milliseconds. */
+  redirected(leader: string | null, peers: readonly string[]): number {
+    this.#answered = true;
+    this.#isLost = false;
+    this.learn([...peers, ...this.#urls]); // B6
+    const isTiresome = this.#refused || this.#redirects >= limits.agentRedirectsMax;
+    if (leader === null || !this.#isAllowed(leader) || isTiresome) {
+      return this.#wait();
+    }
+    const { url, relay } = this.#taken;
+    const isUnreachable = this.#unreachable.has(normalise(leader));
+    if (isUnreachable && relay) return this.#wait(); // nor can that peer reach it
+    this.#redirects += 1;
+    this.#named = isUnreachable ? { url, relay: true } : { url: normalise(leader), relay: false }; // B3, B1
+    return 0;
+  }
+
+  /** The last one taken did not serve, or does not any more. The wait as above. */
+  failed(): number {
+    const { url, relay } = this.#taken;
+    if (!relay && !this.#isWelcome) this.#unreachable.add(url);
+    return this.#isWelcome ? this.refused() : this.#wait();
+  }
+
+  /** The last one taken leads, but not this agent. The wait as above; nobody's word leads back to it before. */
+  refused(): number {
+    this.#refused = true;
+    return this.#wait();
+  }
+
+  /** The last one taken leads, and says where its successor may be. */
+  welcomed(peers: readonly string[]): void {
+    this.#isLost = false;
+    this.#found = [];
+    this.learn(peers);
+    this.#isWelcome = true;
+  }
+
+  /** Replaces the known peers with `peers`, and saves them. The configured ones stay. */
+  learn(peers: readonly string[]): void {
+    const urls = this.#known(peers);
+    if (urls.join(' ') === this.#urls.join(' ')) return;
+    this.#urls = urls;
+    try {
+      writeWhole(this.#path, { format: 1, peers: urls });
+    } catch (error) {
+      this.#log({ error: messageOf(error) }, 'peers cannot be remembered');
+    }
+  }
+
+  /** The session lasts: when it ends, the search begins with the shortest waits. */
+  served(): void {
+    this.#unreachable.clear();
+    this.#isWelcome = false;
+    this.#rounds = 0;
+    this.#beginRound();
+  }
+
+  // B2
+  #wait(): number {
+    const isOver = this.#tried >= this.#inOrder.length;
+    if (isOver || this.#tried >= lostAfterDials) this.#isLost = !this.#answered && !this.#refused;
+    if (!isOver) return 0;
+    const isSoonOver = this.#answered && !this.#refused;
+    const maxMs = isSoonOver ? limits.agentRetryAnsweredMaxMs : limits.agentRetryMaxMs;
+    const delayMs = backoffMs(this.#rounds, this.#prng.fraction(), {
+      baseMs: limits.agentRetryBaseMs,
+      maxMs,
+    });
+    this.#rounds += 1;
+    this.#beginRound();
+    return delayMs;
+  }
+
+  #beginRound(): void {
+    this.#tried = 0;
+    this.#redirects = 0;
+    this.#answered = false;
+    this.#refused = false;
+  }
+
+  #known(peers: readonly string[]): string[] {
+    const told = peers.filter((url) => this.#isAllowed(url)).map(normalise);
+    return [...new Set([...told, ...this.#configured])].slice(0, limits.agentPeersMax);
+  }
+
+  #isAllowed(url: string): boolean {
+    try {
+      this.#check(url);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  #check(url: string): void {
+    if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol)) {
+      throw new OrionError('USAGE', `${url} is not the URL of a peer; it looks like http://127.0.0.1:6060`);
+    }
+    if (this.#mayLeaveMachine() || isLoopback(addressOfUrl(url).host)) return;
+    throw new OrionError(
+      'FORBIDDEN',
+      `${url} is on another machine, and this agent has no credentials: let it join a locked cluster with \`orion cluster join\`, or allow plain text with --insecure`,
+    );
+  }
+}
+
+const normalise = (url: string): string => new URL(url).origin;

@@ -1,0 +1,22 @@
+// What a peer says that refuses a request of an agent: its problem in words, else the status of its answer.
+
+import type { StreamAnswer } from '../../src/lib/http.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
+
+/** Reads the answer to its end, or to its bound. It never rejects. */
+export async function tellRefusal({ status: code, body }: StreamAnswer): Promise<string> {
+  const status = `answered ${code}`;
+  try {
+    const decoder = new TextDecoder();
+    let text = '';
+    for await (const chunk of body) {
+      text += decoder.decode(chunk, { stream: true });
+      if (text.length > limits.agentReportChars) return status;
+    }
+    const { detail, help } = problemSchema.parse(JSON.parse(text));
+    return `${status}: ${detail} ${help}`;
+  } catch {
+    return status; // No problem of ours: a proxy, or another program.
+  }
+}

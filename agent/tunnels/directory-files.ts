@@ -1,0 +1,37 @@
+// Files of a replica that runs as processes, as tar files: `orion cp`. Links that lead out of what is copied are refused, as in src/platform/tar/tar.ts.
+
+import { stat } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { OrionError } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { packFolder, unpackArchive } from '../../src/platform/tar/tar.ts';
+
+export async function isFolder(folder: string, path: string): Promise<boolean> {
+  const stats = await stat(resolve(folder, path)).catch(() => undefined);
+  return stats?.isDirectory() === true;
+}
+
+/** `path` is relative to `folder`, or absolute. Throws `NOT_FOUND`, and what `packFolder` throws. */
+export async function readFiles(folder: string, path: string): Promise<Readable> {
+  const from = resolve(folder, path);
+  const name = basename(from);
+  if (name === '') throw new OrionError('INVALID', 'The whole disk of a node is not copied: name a folder.');
+  const exists = await stat(from).catch(() => undefined);
+  if (exists === undefined) throw new OrionError('NOT_FOUND', `${from} does not exist on this node.`);
+  const packed = await packFolder(dirname(from), {
+    only: { name, as: name },
+    isCopy: true,
+    entriesMax: limits.copyEntriesMax,
+  });
+  return Readable.from(packed.read(), { objectMode: false });
+}
+
+/** Throws `NOT_FOUND`, and what `unpackArchive` throws. */
+export async function writeFiles(folder: string, path: string, tar: Readable): Promise<void> {
+  const into = resolve(folder, path);
+  if (!(await isFolder(folder, path))) {
+    throw new OrionError('NOT_FOUND', `The folder ${into} does not exist on this node.`);
+  }
+  await unpackArchive(tar, into, { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax });
+}

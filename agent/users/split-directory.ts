@@ -1,0 +1,139 @@
+// Owners and modes of the agent's directories with `--run-as`. They are set at each start, which also converts the directory of an agent that ran
+// as the user of its services, while these keep running.
+//
+//   ./                root 0755; its files are 0600
+//   replicas/, logs/  root 0710; the user can open the files that it owns there, but cannot replace them
+//   sources/          root 0750; each version's directory belongs to the user
+//   home/             the user's, if it cannot write its own home directory
+
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { OrionError } from '../../src/lib/errors.ts';
+import { makeDirectory } from '../files.ts';
+import { readRun } from '../runtimes/process/shim.ts';
+import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
+import { isAlive } from '../runtimes/process/process-table.ts';
+import { commandAs, type SystemUser } from './users.ts';
+
+/** Call while no other agent uses the directory. Throws CONFIG_INVALID. */
+export function splitDirectory(dataDirectory: string, user: SystemUser): void {
+  makeDirectory(dataDirectory);
+  const path = fs.realpathSync(dataDirectory);
+  const names = fs.readdirSync(path);
+  if (names.length > 0 && !names.some((name) => /^(replicas|credentials\.json|lost\+found)$/.test(name))) {
+    throw invalid(`${path} contains other files, and --run-as changes their owner; use an empty directory`);
+  }
+  const code = [process.execPath, fileURLToPath(import.meta.url)].map((file) => fs.realpathSync(file));
+  verifyAccess(user, [...code, dirname(path), dirname(dataDirectory)]);
+
+  const owner = fs.statSync(path).uid;
+  const take = (directory: string, access: Access): readonly string[] => {
+    // An operator may have moved the directory to another disk.
+    const isMoved = fs.lstatSync(directory, { throwIfNoEntry: false })?.uid === 0;
+    takeDirectory(isMoved ? fs.realpathSync(directory) : directory, access);
+    const entries = fs.readdirSync(directory).map((name) => join(directory, name));
+    return entries.filter((entry) => owner === 0 || !removeForeignLink(entry, owner));
+  };
+  for (const entry of take(path, { mode: 0o755 })) {
+    // Running Node services load the recorder for each new thread.
+    if (!isDirectory(entry)) takeTree(entry, basename(entry) === 'lag-recorder.cjs' ? 0o644 : 0o600);
+  }
+  for (const name of ['access', 'image-volumes', 'mount-points']) {
+    for (const entry of take(join(path, name), { mode: 0o700 }))
+      if (!isDirectory(entry)) takeTree(entry, 0o600);
+  }
+  for (const entry of take(join(path, 'programs'), { mode: 0o755 })) takeDirectory(entry, { mode: 0o755 });
+  for (const entry of take(join(path, 'sources'), { mode: 0o750, gid: user.gid })) {
+    if (!isDirectory(entry)) takeTree(entry, 0o600);
+    else if (fs.lstatSync(entry).uid === 0) giveVersion(entry, user);
+  }
+  const shared = ['replicas', 'logs'].flatMap((name) =>
+    take(join(path, name), { mode: 0o710, gid: user.gid }),
+  );
+  const running = new Set(shared.filter(isRunningKeeper).map((runFile) => basename(runFile, '.run')));
+  for (const entry of shared) {
+    const id = /^(.+)\.(run|run\.in|run\.user|log)$/.exec(basename(entry))?.[1];
+    const isInUse = id !== undefined && running.has(id) && fs.lstatSync(entry).isFile();
+    if (!isInUse) takeTree(entry, 0o600);
+  }
+}
+
+/** A directory that the user cannot search would turn "not found" into "permission denied". */
+const searchableScript = `for entry; do
+  known=$entry
+  until [ -e "$known/" ]; do known=\${known%/*}; done
+  if [ -x "$known/" ]; then echo "$entry"; fi
+done`;
+
+/** `user` with a home and a temporary directory that it can write, and the part of the agent's `PATH` that it can search. */
+export function withEnvironment(user: SystemUser, dataDirectory: string): SystemUser {
+  const entries = (process.env['PATH'] ?? '').split(':').filter((entry) => entry.startsWith('/'));
+  const path = runShell(user, searchableScript, entries).output.replaceAll('\n', ':');
+  const canWrite = (directory: string): boolean =>
+    runShell(user, '[ -d "$1" ] && [ -w "$1" ]', [directory]).status === 0;
+  const home = canWrite(user.home) ? user.home : join(dataDirectory, 'home');
+  if (home !== user.home) giveDirectory(home, user, 0o700);
+  const variables = { ...(path !== '' && { PATH: path }), ...(!canWrite(tmpdir()) && { TMPDIR: '/tmp' }) };
+  return { ...user, home, variables };
+}
+
+const accessScript = `for path; do
+  if [ -d "$path" ]; then [ -x "$path" ]; else [ -r "$path" ]; fi || { echo "cannot access $path"; exit 1; }
+  if [ -O "$path" ] || { [ -w "$path" ] && [ ! -k "$path" ]; }; then echo "can modify $path"; exit 1; fi
+done`;
+
+/** The user must reach these paths, and must not be able to replace them. */
+function verifyAccess(user: SystemUser, paths: readonly string[]): void {
+  const { status, output } = runShell(user, accessScript, paths.flatMap(fromRoot));
+  if (status === 0) return;
+  throw invalid(
+    `--run-as: the user ${user.name} ${output.startsWith('can') ? '' : 'cannot run programs: '}${output}; ` +
+      'Node, orion and the parents of the data directory must be readable but not writable for it, as in /opt and /var/lib',
+  );
+}
+
+const fromRoot = (path: string): readonly string[] =>
+  path === '/' ? [path] : [...fromRoot(dirname(path)), path];
+
+function runShell(
+  user: SystemUser,
+  script: string,
+  args: readonly string[],
+): { readonly status: number | null; readonly output: string } {
+  const [program = '', ...rest] = commandAs(user, ['/bin/sh', '-c', script, 'orion', ...args]);
+  const options = { cwd: '/', env: {}, encoding: 'utf8', timeout: 30_000, killSignal: 'SIGKILL' } as const;
+  const { status, stdout, stderr, error } = spawnSync(program, rest, options);
+  return { status, output: error?.message ?? `${stdout}${stderr}`.trim() };
+}
+
+/** Removes a hard link that `owner` made to another user's file. True if it was one. */
+function removeForeignLink(path: string, owner: number): boolean {
+  const entry = fs.lstatSync(path);
+  const isForeign = !entry.isDirectory() && entry.nlink > 1 && entry.uid !== owner;
+  if (isForeign) fs.unlinkSync(path);
+  return isForeign;
+}
+
+/** A version that a root agent unpacked without `--run-as`. Each directory changes its owner last, and files with other names keep theirs. */
+function giveVersion(path: string, user: SystemUser): void {
+  const entry = fs.lstatSync(path);
+  if (entry.uid !== 0) return;
+  if (entry.isDirectory()) {
+    fs.chmodSync(path, entry.mode & 0o755);
+    for (const name of fs.readdirSync(path)) giveVersion(join(path, name), user);
+  }
+  if (entry.isDirectory() || entry.nlink === 1) fs.lchownSync(path, user.uid, user.gid);
+}
+
+/** Keepers that an unprivileged agent started still write their run file and their log. */
+function isRunningKeeper(path: string): boolean {
+  const keeper = path.endsWith('.run') && fs.lstatSync(path).isFile() ? readRun(path)?.keeper : undefined;
+  return keeper !== undefined && isAlive(keeper);
+}
+
+const isDirectory = (path: string): boolean => fs.lstatSync(path).isDirectory();
+
+const invalid = (message: string): OrionError => new OrionError('CONFIG_INVALID', message);

@@ -1,0 +1,126 @@
+// File operations in directories that workloads can write. With `--run-as`, each runs in a short process of that user (user-files-main.ts), so a
+// link that a service made leads only to files that the service can reach anyway.
+
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { finished, Readable } from 'node:stream';
+import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
+import { unpackArchive } from '../../src/platform/tar/tar.ts';
+import type { UnpackLimits } from '../../src/platform/tar/unpacking.ts';
+import { type SecretFiles, unlinkSecretFiles } from '../secrets/secret-files.ts';
+import * as copying from '../tunnels/directory-files.ts';
+import { commandAs, type SystemUser } from './users.ts';
+import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
+
+export type FileOperation =
+  /** Outputs the reason of a failure. */
+  | { readonly kind: 'writeSettings'; readonly files: SettingFiles }
+  | { readonly kind: 'unlinkSecrets'; readonly directory: string; readonly files: SecretFiles }
+  | { readonly kind: 'unpack'; readonly folder: string; readonly limits: UnpackLimits }
+  /** Those of `orion cp`. `isFolder` outputs `true` or `false`. */
+  | { readonly kind: 'isFolder' | 'copyOut' | 'copyIn'; readonly folder: string; readonly path: string };
+
+/** The standard error of a process that failed. */
+export interface Failure {
+  readonly message: string;
+  readonly code?: string;
+  readonly isOrionError: boolean;
+}
+
+const program = helperPath('userFiles');
+
+/** A service can stop the process, since it has the same user. */
+const blockingMs = 5_000;
+const textCharsMax = 16_384;
+
+/** Performs `operation` in this process, and returns its output. */
+export async function perform(operation: FileOperation, input: Readable): Promise<Readable> {
+  switch (operation.kind) {
+    case 'writeSettings':
+      return Readable.from(writeFiles(operation.files) ?? []);
+    case 'isFolder':
+      return Readable.from(String(await copying.isFolder(operation.folder, operation.path)));
+    case 'copyOut':
+      return copying.readFiles(operation.folder, operation.path);
+    case 'copyIn':
+      await copying.writeFiles(operation.folder, operation.path, input);
+      break;
+    case 'unpack':
+      await unpackArchive(input, operation.folder, operation.limits);
+      break;
+    case 'unlinkSecrets':
+      unlinkSecretFiles(operation.directory, operation.files);
+      break;
+  }
+  return Readable.from([]);
+}
+
+/** Resolves when the output begins or the operation has ended, and rejects as `perform` does. A later failure destroys the output. */
+export async function performAs(
+  user: SystemUser | undefined,
+  operation: FileOperation,
+  input: Readable = Readable.from([]),
+): Promise<Readable> {
+  if (user === undefined) return perform(operation, input);
+  const [file = '', ...args] = commandAs(user, [process.execPath, program]);
+  const child = spawn(file, args, { cwd: '/', env: {} });
+  let failure = '';
+  let inputError: Error | undefined;
+  child.stderr.setEncoding('utf8').on('data', (data: string) => {
+    failure = (failure + data).slice(0, textCharsMax);
+  });
+  child.stdin.on('error', () => {}); // The exit status reports the failure.
+  child.stdin.write(`${JSON.stringify(operation)}\n`);
+  input.pipe(child.stdin);
+  finished(input, { writable: false }, (error) => {
+    if (error === undefined || error === null) return;
+    inputError = error;
+    child.kill('SIGKILL');
+  });
+  const closed = once(child, 'close');
+  closed.catch(() => {}); // Awaited after the output.
+  async function* chunks(): AsyncGenerator<Buffer> {
+    yield* child.stdout;
+    const [status] = await closed;
+    if (status !== 0) throw inputError ?? errorOf(failure);
+  }
+  const output = Readable.from(chunks(), { objectMode: false });
+  output.once('close', () => {
+    child.kill('SIGKILL');
+    if (inputError === undefined) input.destroy();
+  });
+  await once(output, 'readable');
+  return output;
+}
+
+/** The output of an operation that has little, when it has ended. */
+export async function resultAs(...args: Parameters<typeof performAs>): Promise<string> {
+  let result = '';
+  for await (const chunk of await performAs(...args)) result = `${result}${chunk}`.slice(0, textCharsMax);
+  return result;
+}
+
+/** For a quick operation that must end before the agent continues. Ignores failures. */
+export function performNowAs(user: SystemUser, operation: FileOperation): void {
+  const [file = '', ...args] = commandAs(user, [process.execPath, program]);
+  spawnSync(file, args, {
+    cwd: '/',
+    env: {},
+    input: `${JSON.stringify(operation)}\n`,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    timeout: blockingMs,
+    killSignal: 'SIGKILL',
+  });
+}
+
+function errorOf(output: string): Error {
+  try {
+    const { message, code, isOrionError } = JSON.parse(output) as Failure;
+    return isOrionError
+      ? new OrionError(code as ErrorCode, message)
+      : Object.assign(new Error(message), { code });
+  } catch {
+    return new Error(output.trim() || 'the process that accesses the files was killed');
+  }
+}

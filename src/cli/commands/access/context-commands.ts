@@ -1,0 +1,137 @@
+// `orion context ls|use|add|rm`: clusters by name, so that nobody types addresses.
+
+import { Option } from 'clipanion';
+import type { Contexts } from '../../../platform/config/contexts.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { parseUrls } from '../../arguments.ts';
+import { readContexts, writeContexts } from '../../connection/context-file.ts';
+import { keepCredentials } from '../../connection/credentials.ts';
+import { absentContext } from '../../connection/find-peers.ts';
+import { objectName } from '../../kinds.ts';
+import { OrionCommand } from '../../orion-command.ts';
+import { outputOption, parseOutputFormat, rendered, type Views } from '../../output/output.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+
+const category = 'Shell';
+
+interface ContextRow {
+  readonly name: string;
+  readonly isCurrent: boolean;
+  readonly peers: readonly string[];
+}
+
+const columns: readonly Column<ContextRow>[] = [
+  { title: 'CURRENT', cell: ({ isCurrent }) => (isCurrent ? '*' : ' '), tone: () => 'good' },
+  { title: 'NAME', cell: ({ name }) => name },
+  { title: 'PEERS', cell: ({ peers }) => peers.join(','), isCut: true },
+];
+
+abstract class ContextCommand extends OrionCommand {
+  output = outputOption();
+
+  /** What is printed of the contexts that there are. Throws before anything is done when `-o` is none. */
+  protected async show<T>(value: () => T, views: Views<T>): Promise<void> {
+    const format = parseOutputFormat(this.output);
+    this.print(await rendered(format, value(), views, this.tableStyle(format)));
+  }
+}
+
+export class ContextListCommand extends ContextCommand {
+  static override paths = [['context', 'ls']];
+  static override usage = {
+    category,
+    description: 'List the clusters that have a name.',
+  };
+
+  protected override async run(): Promise<void> {
+    const { current, peers } = readContexts(this.context.env);
+    const items = [...peers].map(([name, urls]) => ({ name, isCurrent: name === current, peers: urls }));
+    const views: Views<{ readonly items: readonly ContextRow[] }> = {
+      table: (value, style) => renderTable(columns, value.items, style),
+      names: (value) => value.items.map(({ name }) => objectName('context', name)),
+    };
+    await this.show(() => ({ items }), views);
+  }
+}
+
+/** Changes the file, and says what it did. */
+abstract class ContextChange extends ContextCommand {
+  name = Option.String({ name: 'NAME' });
+
+  /** The contexts after the change; throws when it cannot be. */
+  protected abstract changed(contexts: Contexts): Contexts;
+  protected abstract readonly action: string;
+
+  protected override async run(): Promise<void> {
+    const change = (): object => {
+      writeContexts(this.context.env, this.changed(readContexts(this.context.env)));
+      return { kind: 'Context', name: this.name, action: this.action };
+    };
+    const name = objectName('context', this.name);
+    await this.show(change, { table: () => `${name} ${this.action}\n`, names: () => [name] });
+  }
+}
+
+export class ContextUseCommand extends ContextChange {
+  static override paths = [['context', 'use']];
+  static override usage = {
+    category,
+    description: 'Make a cluster the default for all commands.',
+    details:
+      'The `orion dev` of a folder takes precedence over it, and --peers, --context and ORION_PEERS over both.',
+    examples: [['The one at home', '$0 context use home']] as [string, string][],
+  };
+
+  protected override readonly action = 'in use';
+
+  protected override changed(contexts: Contexts): Contexts {
+    if (!contexts.peers.has(this.name)) throw absentContext(this.name, [...contexts.peers.keys()]);
+    return { ...contexts, current: this.name };
+  }
+}
+
+export class ContextAddCommand extends ContextChange {
+  static override paths = [['context', 'add']];
+  static override usage = {
+    category,
+    description: 'Give a cluster a name. The first one becomes the default.',
+    details: 'One peer is enough. Each command that uses the name updates the list of peers.',
+    examples: [
+      ['Three boxes', '$0 context add home http://pi-1:6060'],
+      ['After all of them got other addresses', '$0 context add home http://10.0.0.7:6060 --replace'],
+    ] as [string, string][],
+  };
+
+  peers = Option.String({ name: 'URL,URL' });
+  mayReplace = Option.Boolean('--replace', false, {
+    description: 'Replace the peers of an existing context, and keep its token',
+  });
+
+  protected override readonly action = 'added';
+
+  protected override changed(contexts: Contexts): Contexts {
+    if (contexts.peers.has(this.name) && !this.mayReplace) {
+      const message = `context ${this.name} is there already: --replace replaces its peers`;
+      throw new OrionError('CONFLICT', message);
+    }
+    const peers = new Map([...contexts.peers, [this.name, parseUrls(this.peers, 'URL,URL')]]);
+    return { current: contexts.current ?? this.name, peers };
+  }
+}
+
+export class ContextRemoveCommand extends ContextChange {
+  static override paths = [['context', 'rm']];
+  static override usage = {
+    category,
+    description: 'Remove the name of a cluster. The cluster itself does not change.',
+  };
+
+  protected override readonly action = 'removed';
+
+  protected override changed({ current, peers }: Contexts): Contexts {
+    if (!peers.has(this.name)) throw absentContext(this.name, [...peers.keys()]);
+    keepCredentials(this.name, undefined, this.context.env);
+    const left = new Map([...peers].filter(([name]) => name !== this.name));
+    return { current: current === this.name ? undefined : current, peers: left };
+  }
+}

@@ -1,0 +1,106 @@
+// `orion cluster lock`: an open cluster gets certificates and tokens while it works on, and later ends plain text.
+
+import { randomBytes } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import { newRecoveryKey } from '../../../platform/pki/recovery-key.ts';
+import { confirm } from '../../confirm.ts';
+import { authorityIn } from '../../connection/credentials.ts';
+import { keepAccess } from '../../connection/keep-access.ts';
+import { objectName } from '../../kinds.ts';
+import { ClientCommand } from '../../orion-command.ts';
+
+/** Between two looks, in milliseconds. */
+const lookMs = 500;
+
+export class ClusterLockCommand extends ClientCommand {
+  static override paths = [['cluster', 'lock']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Lock an open cluster while it works on.',
+    details:
+      'Peers and agents get certificates, you get a recovery key and an admin token, and every port takes plain text and TLS. With --finish, plain text ends.',
+    examples: [
+      ['Begin', '$0 cluster lock'],
+      ['When every program has a token', '$0 cluster lock --finish'],
+    ] as [string, string][],
+  };
+
+  isFinal = Option.Boolean('--finish', false, { description: 'End plain text' });
+  isYes = Option.Boolean('--yes', false, {
+    description: 'Do not ask, though machines are cut off that still speak plain text',
+  });
+
+  protected override async run(): Promise<void> {
+    await (this.isFinal ? this.#finish() : this.#begin());
+  }
+
+  async #begin(): Promise<void> {
+    const client = this.client();
+    const recovery = newRecoveryKey();
+    try {
+      await client.lock({ recoveryKey: recovery.publicKey });
+    } catch (error) {
+      if (isOrionError(error, 'OUTCOME_UNKNOWN', 'UNREACHABLE')) {
+        this.say(
+          'If `orion cluster status` says that the cluster is being locked, this is its recovery key:',
+        );
+        this.print(`${recovery.text}\n`);
+      }
+      throw error;
+    }
+    this.print(
+      `Recovery key: ${recovery.text}\nWrite it down. It opens the keys in a backup, and nobody can show it again.\n\n`,
+    );
+    await this.#follow(client, 'peer');
+    const { token } = await client.createToken({
+      name: `admin-${randomBytes(3).toString('hex')}`,
+      role: 'admin',
+    });
+    const ca = authorityIn(token);
+    const { name, peers } = await client.cluster();
+    const context = this.access().context ?? name;
+    const urls = peers.map(({ api }) => new URL(api).origin);
+    const credentials = { token, ...(ca !== undefined && { ca }) };
+    keepAccess(context, { peers: urls, credentials }, this.context.env);
+    this.print(
+      `Context ${context} has an admin token. Give other people and programs their own: orion token create --role ROLE\n`,
+    );
+    const plain = await this.#follow(client, 'agent');
+    if (plain.length > 0) this.say(`without a certificate: ${namesOf(plain)}`);
+    this.print('Plain text is still accepted. To end it: orion cluster lock --finish\n');
+  }
+
+  /** Until all machines with this role that can have certificates have them. Answers those without one. */
+  async #follow(client: OrionClient, awaited: 'peer' | 'agent'): Promise<SecurityAnswer['plain']> {
+    let told = 0;
+    for (;;) {
+      const { mode, plain } = await client.security();
+      const left = plain.filter(({ role, isComing }) => isComing && role === awaited).length;
+      if (left === 0 && mode !== 'open') return plain; // open: this peer is behind
+      if (left !== told) this.say(`${awaited}s that wait for a certificate: ${left}`);
+      told = left;
+      await pause(lookMs);
+    }
+  }
+
+  async #finish(): Promise<void> {
+    const client = this.client();
+    if (!this.access().hasToken) {
+      const remedy = 'use the context that `orion cluster lock` made, or `orion login URL`';
+      throw new OrionError('USAGE', `you have no token here, and would be locked out: ${remedy}`);
+    }
+    const { plain } = await client.security();
+    if (plain.length > 0 && !this.isYes) {
+      await confirm(this.context, `these are cut off, and have to join again: ${namesOf(plain)}`);
+    }
+    await client.lock({ finish: true, force: plain.length > 0 });
+    this.print('The cluster is locked: plain text is refused on every port.\n');
+  }
+}
+
+const namesOf = (plain: SecurityAnswer['plain']): string =>
+  plain.map(({ role, name, reason }) => `${objectName(role, name)} (${reason})`).join(', ');

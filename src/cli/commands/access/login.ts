@@ -1,0 +1,72 @@
+// `orion login URL`: keeps a token for a locked cluster, under a context.
+
+import type { Readable, Writable } from 'node:stream';
+import { createInterface } from 'node:readline/promises';
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
+import { parseUrls } from '../../arguments.ts';
+import type { Context } from '../../context.ts';
+import { authorityIn, credentialsFor } from '../../connection/credentials.ts';
+import { textOfInput } from '../../project/input-text.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { keepAccess } from '../../connection/keep-access.ts';
+import { openClient } from '../../connection/open-client.ts';
+import { OrionCommand } from '../../orion-command.ts';
+
+export class LoginCommand extends OrionCommand {
+  static override paths = [['login']];
+  static override usage = {
+    category: 'Access',
+    description: 'Use a locked cluster with a token.',
+    details:
+      'Asks for the token, or reads it from standard input or ORION_TOKEN. The cluster is then the current context.',
+    examples: [
+      ['The cluster at home', '$0 login https://pi-1:6060'],
+      ['In a script', 'pass show orion | $0 login https://pi-1:6060'],
+    ] as [string, string][],
+  };
+
+  url = Option.String({ name: 'URL' });
+  name = Option.String('--name', { description: 'Name of the context (default: that of the cluster)' });
+
+  protected override async run(): Promise<void> {
+    const { env } = this.context;
+    const text = /^[a-z]+:\/\//i.test(this.url) ? this.url : `https://${this.url}`;
+    const peers = parseUrls(text.replace(/^http:/i, 'https:'), 'URL');
+    if (this.name !== undefined && !namePattern.test(this.name))
+      throw new OrionError('USAGE', `--name: ${nameRule}`);
+    const given = credentialsFor(undefined, env);
+    const token = given.token ?? (await tokenFrom(this.context));
+    const ca = given.ca ?? authorityIn(token);
+    if (ca === undefined)
+      throw new OrionError('USAGE', 'this is no token of orion: `orion token create` prints one');
+    const client = openClient(peers, { token, ca });
+    const { name, role } = await client.whoami();
+    const context = this.name ?? (await client.cluster()).name;
+    const told = client.clusterPeers;
+    keepAccess(context, { peers: told.length > 0 ? told : peers, credentials: { token, ca } }, env);
+    this.print(`logged in to ${context} as ${name} (${role})\n`);
+  }
+}
+
+/** What somebody types is not shown. */
+async function tokenFrom({ stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>): Promise<string> {
+  const token = isTerminal(stdin) ? await askedFor(stdin, stderr) : (await textOfInput(stdin)).text;
+  if (token.trim() !== '') return token.trim();
+  throw new OrionError(
+    'USAGE',
+    'no token was given: `orion token create --role ROLE` prints one, where you are logged in',
+  );
+}
+
+async function askedFor(stdin: Readable, stderr: Writable): Promise<string> {
+  stderr.write('Token: ');
+  const terminal = createInterface({ input: stdin, terminal: true }); // without an output, nothing is echoed
+  try {
+    return await terminal.question('');
+  } finally {
+    terminal.close();
+    stderr.write('\n');
+  }
+}

@@ -1,0 +1,82 @@
+// `orion secret set|ls|rm`: texts that services get, and that nobody can read again.
+
+import { Option } from 'clipanion';
+import { readFileSync } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { unreadable } from '../../project/input-text.ts';
+import { KindCommand } from '../inspect/kind-command.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+const category = 'Settings';
+
+export class SecretSetCommand extends OutputCommand {
+  static override paths = [['secret', 'set']];
+  static override usage = {
+    category,
+    description: 'Set a secret. The replicas of services that use it are replaced.',
+    details:
+      'It is encrypted before it is sent, and nobody can read it again. Only a locked cluster keeps secrets. In a manifest, `${secrets.NAME}` stands for it in `env`, and `files` writes it to a file.',
+    examples: [
+      ['A file', '$0 secret set tls-key -f tls.key'],
+      ['What a program prints', 'pass show db | $0 secret set db-password -f -'],
+    ] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+  file = Option.String('-f,--file', {
+    required: true,
+    description: 'Read the secret from a file; - is standard input',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const data = await this.#given();
+    if (data.length > limits.secretBytesMax) {
+      throw new OrionError(
+        'TOO_LARGE',
+        `it has ${data.length} bytes, and a secret holds at most ${limits.secretBytesMax}`,
+      );
+    }
+    const secret = await this.client().putSecret(this.name, data);
+    const name = objectName('secret', this.name);
+    await this.show(format, secret, { table: () => `${name} set\n`, names: () => [name] });
+  }
+
+  async #given(): Promise<Buffer> {
+    if (this.file === '-') return buffer(this.context.stdin);
+    try {
+      return readFileSync(this.file);
+    } catch (error) {
+      throw unreadable(this.file, messageOf(error), error);
+    }
+  }
+}
+
+export class SecretListCommand extends KindCommand {
+  static override paths = [['secret', 'ls']];
+  static override usage = {
+    category,
+    description: 'List the names of secrets.',
+  };
+
+  protected override async run(): Promise<void> {
+    await this.showAll(this.outputFormat(), 'Secret');
+  }
+}
+
+export class SecretRemoveCommand extends OutputCommand {
+  static override paths = [['secret', 'rm']];
+  static override usage = {
+    category,
+    description: 'Delete a secret that no service uses.',
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    await this.deleteObject('Secret', this.name);
+  }
+}

@@ -1,0 +1,124 @@
+// `orion cert status|rotate` and `orion cluster invite`: certificates of a protected cluster, and tokens for further boxes.
+
+import { Option } from 'clipanion';
+import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import { listViews } from '../inspect/kind-command.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
+
+type Machine = SecurityAnswer['machines'][number];
+
+const dayOf = (time: string): string => time.slice(0, 10);
+
+const machineColumns: readonly Column<Machine>[] = [
+  { title: 'MACHINE', cell: ({ role, name }) => objectName(role, name) },
+  { title: 'JOINED', cell: ({ since }) => dayOf(since), leaves: 1 },
+  { title: 'EXPIRES', cell: ({ expires }) => dayOf(expires) },
+  {
+    title: 'AUTHORITY',
+    cell: ({ renewed }) => (renewed ? 'current' : 'earlier'),
+    tone: ({ renewed }) => (renewed ? 'good' : 'warning'),
+  },
+];
+
+export class CertStatusCommand extends OutputCommand {
+  static override paths = [['cert', 'status']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Show the certificates of all peers and agents, and those for hosts of routes.',
+    examples: [['When each of them ends', '$0 cert status']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const security = await client.security();
+    const { items } = security.mode === 'open' ? { items: [] } : await client.listAll('certificates');
+    const certificates = listViews({ name: 'Certificate', singular: 'certificate' });
+    await this.show(
+      format,
+      { ...security, certificates: items },
+      {
+        table: (answer, style) =>
+          renderSecurity(answer, style) +
+          (items.length === 0 ? '' : `\n${certificates.table({ items }, style)}`),
+        names: (answer) => [...namesIn(answer), ...certificates.names({ items })],
+      },
+    );
+  }
+}
+
+export class CertRotateCommand extends OutputCommand {
+  static override paths = [['cert', 'rotate']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Replace the CA and the keys that peers share, without interruption.',
+    details:
+      'Machines get new certificates within about a minute. Tokens, contexts and invitations stay valid. After a leak, follow it with --finish: that drops all earlier keys at once, and ends open invitations and every token from before the last rotation. Your own token is replaced, and stored in your context.',
+    examples: [
+      ['Begin', '$0 cert rotate'],
+      ['After a peer was stolen, or for machines that are off', '$0 cert rotate --finish'],
+    ] as [string, string][],
+  };
+
+  isFinal = Option.Boolean('--finish', false, {
+    description: 'Drop the earlier CAs and keys now, and end their tokens',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const answer = await this.client().rotateAuthority({ finish: this.isFinal });
+    try {
+      const contexts = answer.token === undefined ? [] : this.access().replaceToken(answer.token);
+      for (const context of contexts) this.say(`context ${context} has your new token`);
+    } finally {
+      // The old token has ended, so the new one is printed even if it cannot be stored.
+      await this.show(format, answer, { table: renderSecurity, names: namesIn });
+    }
+  }
+}
+
+export class ClusterInviteCommand extends OutputCommand {
+  static override paths = [['cluster', 'invite']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Create a token with which another box joins.',
+    details: 'Standard output has the token alone. It is valid once, and for 15 minutes.',
+    examples: [
+      ['A box with a peer', '$0 cluster invite'],
+      ['A box that only runs services', '$0 cluster invite --agent'],
+    ] as [string, string][],
+  };
+
+  isForAgent = Option.Boolean('--agent', false, { description: 'The box gets no peer' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const answer = await this.client().invite({ role: this.isForAgent ? 'agent' : 'peer' });
+    await this.show(format, answer, {
+      table: ({ token }) => `${token}\n`,
+      names: ({ token }) => [token],
+    });
+    this.say(`On the other box: orion cluster join ${answer.token}`);
+  }
+}
+
+const namesIn = ({ machines }: SecurityAnswer): readonly string[] =>
+  machines.map(({ role, name }) => objectName(role, name));
+
+function renderSecurity({ mode, authorities, machines, token }: SecurityAnswer, style: TableStyle): string {
+  if (mode === 'open') return 'This cluster is open: nothing is encrypted, and there are no certificates.\n';
+  const [current, ...earlier] = authorities.toReversed();
+  const lines = [
+    `authority ${current?.fingerprint.slice(0, 16) ?? 'not known yet'}, valid until ${dayOf(current?.expires ?? '')}`,
+  ];
+  if (earlier.length > 0) {
+    const late = machines.filter(({ renewed }) => !renewed).length;
+    lines.push(
+      `the cluster waits for ${late} of ${machines.length} machines before it forgets the earlier authority`,
+    );
+  }
+  if (token !== undefined) lines.push(`access tokens from before have ended; yours is now ${token}`);
+  return `${renderTable(machineColumns, machines, style)}\n${lines.join('\n')}\n`;
+}

@@ -1,0 +1,124 @@
+// `orion setting set|get|ls|rm`: small texts that the cluster keeps, and that services can use.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { type InputText, textOfFile, textOfInput } from '../../project/input-text.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { KindCommand, oneViews } from '../inspect/kind-command.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { escaped } from '../../../views/text.ts';
+
+const category = 'Settings';
+const settingViews = oneViews({ name: 'Setting', singular: 'setting' });
+
+export class SettingSetCommand extends OutputCommand {
+  static override paths = [['setting', 'set']];
+  static override usage = {
+    category,
+    description: 'Write a setting. The replicas of services that use it are replaced.',
+    examples: [
+      ['A word', "$0 setting set greeting 'Good morning'"],
+      ['A file', '$0 setting set nginx-conf -f nginx.conf'],
+      ['What a program prints', 'pass show db | $0 setting set db-password -f -'],
+    ] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+  data = Option.String({ name: 'DATA', required: false });
+  file = Option.String('-f,--file', {
+    description:
+      'Read the text from a file; - is standard input, where the line break of a single line is removed',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const setting = await this.client().putSetting(this.name, await this.#given());
+    const name = objectName('setting', this.name);
+    await this.show(format, setting, { table: () => `${name} set\n`, names: () => [name] });
+  }
+
+  async #given(): Promise<string> {
+    const { data, file } = this;
+    if ((data === undefined) === (file === undefined)) {
+      throw new OrionError('USAGE', 'give DATA, or -f FILE (- for standard input)');
+    }
+    if (data !== undefined) return withinLimit(data);
+    if (file === '-') return withinLimit(oneLine(this.#unmarked(await textOfInput(this.context.stdin))));
+    return withinLimit(this.#unmarked(textOfFile(file ?? '')));
+  }
+
+  /** A byte-order mark says how a file is encoded, and is no part of its text: programs that get the setting would stumble over it. */
+  #unmarked({ text, mark }: InputText): string {
+    if (mark !== undefined) {
+      const how = mark === 'UTF-8' ? 'without its byte-order mark' : `as UTF-8: the file is in ${mark}`;
+      this.say(`setting ${this.name} is stored ${how}`);
+    }
+    return text;
+  }
+}
+
+/** Throws TOO_LARGE: a peer would break the connection off before it had read so much. */
+function withinLimit(data: string): string {
+  const bytes = Buffer.byteLength(data);
+  if (bytes <= limits.settingBytesMax) return data;
+  throw new OrionError(
+    'TOO_LARGE',
+    `the text has ${bytes} bytes, and a setting holds at most ${limits.settingBytesMax}`,
+  );
+}
+
+/** What is one line stands without its end: programs that print a password add one. */
+function oneLine(input: string): string {
+  return /^[^\n]*\n$/.test(input) ? input.replace(/\r?\n$/, '') : input;
+}
+
+export class SettingGetCommand extends OutputCommand {
+  static override paths = [['setting', 'get']];
+  static override usage = {
+    category,
+    description: 'Print the text of a setting.',
+    examples: [['Into a file', '$0 setting get nginx-conf > nginx.conf']] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const setting = await this.client().get('settings', this.name);
+    await this.show(format, setting, { ...settingViews, table: ({ spec }) => this.#text(spec.data) });
+  }
+
+  /** Without an end of its own, the next prompt would stand behind it. */
+  #text(data: string): string {
+    if (!isTerminal(this.context.stdout)) return data;
+    return escaped(data.endsWith('\n') ? data : `${data}\n`);
+  }
+}
+
+export class SettingListCommand extends KindCommand {
+  static override paths = [['setting', 'ls']];
+  static override usage = {
+    category,
+    description: 'List settings, without their texts.',
+  };
+
+  protected override async run(): Promise<void> {
+    await this.showAll(this.outputFormat(), 'Setting');
+  }
+}
+
+export class SettingRemoveCommand extends OutputCommand {
+  static override paths = [['setting', 'rm']];
+  static override usage = {
+    category,
+    description: 'Delete a setting that no service uses.',
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    await this.deleteObject('Setting', this.name);
+  }
+}

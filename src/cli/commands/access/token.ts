@@ -1,0 +1,98 @@
+// `orion token create|ls|revoke`, `orion whoami`: access to a locked cluster.
+
+import { randomBytes } from 'node:crypto';
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import { roles } from '../../../model/security/roles.ts';
+import { parseLifetime } from '../../../lib/duration.ts';
+import { KindCommand } from '../inspect/kind-command.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+const category = 'Access';
+
+export class TokenCreateCommand extends OutputCommand {
+  static override paths = [['token', 'create']];
+  static override usage = {
+    category,
+    description: 'Create an access token and print it.',
+    details:
+      'readonly: reads everything except values of settings, secrets, tokens, the audit and backups. developer: also changes services, settings and secrets, and reads the audit. admin: everything. ' +
+      'Nobody can read the token again: keep it in a safe place.',
+    examples: [
+      ['For a CI job, valid for 30 days', '$0 token create --role developer --name ci --ttl 30d'],
+    ] as [string, string][],
+  };
+
+  role = Option.String('--role', {
+    required: true,
+    description: `What its bearer may do: ${roles.join(', ')}`,
+  });
+  name = Option.String('--name', {
+    description: 'Names its bearer in the audit (default: the role and a number)',
+  });
+  ttl = Option.String('--ttl', {
+    description: 'How long it is valid: 12h, 30d, 1y (default: until it is revoked)',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const role = roles.find((one) => one === this.role);
+    if (role === undefined) {
+      throw new OrionError('USAGE', `--role is one of ${roles.join(', ')}, not "${this.role}"`);
+    }
+    const name = this.name ?? `${role}-${randomBytes(3).toString('hex')}`;
+    const ttlSeconds = this.ttl === undefined ? undefined : parseLifetime(this.ttl, '--ttl');
+    const created = await this.client().createToken({
+      name,
+      role,
+      ...(ttlSeconds !== undefined && { ttlSeconds }),
+    });
+    await this.show(format, created, {
+      table: ({ token }) => `${token}\n`,
+      names: () => [objectName('token', name)],
+    });
+  }
+}
+
+export class TokenListCommand extends KindCommand {
+  static override paths = [['token', 'ls']];
+  static override usage = {
+    category,
+    description: 'List access tokens: names, roles and when they expire.',
+  };
+
+  protected override async run(): Promise<void> {
+    await this.showAll(this.outputFormat(), 'Token');
+  }
+}
+
+export class TokenRevokeCommand extends OutputCommand {
+  static override paths = [['token', 'revoke']];
+  static override usage = {
+    category,
+    description: 'Revoke an access token. Connected peers refuse it from then on.',
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    await this.deleteObject('Token', this.name, 'revoked');
+  }
+}
+
+export class WhoAmICommand extends OutputCommand {
+  static override paths = [['whoami']];
+  static override usage = {
+    category,
+    description: 'Print the name and role that the cluster knows you by.',
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    await this.show(format, await this.client().whoami(), {
+      table: ({ name, role }) => `${name} (${role})\n`,
+      names: ({ name }) => [name],
+    });
+  }
+}

@@ -1,0 +1,90 @@
+// `orion cluster status`: who is a peer, who leads, and how many more may be lost.
+
+import type { OrionClient } from '../../../client/index.ts';
+import { unreachable } from '../../../lib/assert.ts';
+import { isOrionError } from '../../../lib/errors.ts';
+import type { ClusterView } from '../../../protocol/api/api.ts';
+import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import { peerColumns } from '../../output/columns.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { renderTable, type TableStyle } from '../../output/table.ts';
+import { bytesOf, printable } from '../../../views/text.ts';
+
+export class ClusterStatusCommand extends OutputCommand {
+  static override paths = [['cluster', 'status']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Show the peers, the leader, and the quorum.',
+    examples: [['As the first peer that answers sees it', '$0 cluster status']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const view = await client.cluster();
+    const security = format === 'table' || format === 'wide' ? await securityOf(client) : undefined;
+    await this.show(format, view, {
+      table: (value, style) => renderCluster(value, style) + renderSecurity(security, style),
+      names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
+    });
+  }
+}
+
+/** The table of peers, the quorum, and where the log stands. */
+function renderCluster(view: ClusterView, style: TableStyle): string {
+  const leader = view.leader === null ? 'no leader is known' : `${view.leader} leads`;
+  const log = `term ${view.term}, committed ${view.commitIndex}, applied ${view.appliedIndex}, as ${view.self} sees it`;
+  const alarms = view.alarms.map(({ peer, kind, message }) =>
+    style.paint(printable(`ALARM ${kind} of ${peer}: ${message}`), 'bad'),
+  );
+  const lines = [`${leader}; ${renderQuorum(view)}`, log, renderLog(view), ...alarms];
+  return `${renderTable(peerColumns, view.peers, style)}\n${lines.join('\n')}\n`;
+}
+
+/** `log of pi-1: entries 5001 to 17250, 4.2Mi` */
+function renderLog({ self, log: { base, lastIndex, bytes } }: ClusterView): string {
+  return `log of ${self}: entries ${base + 1} to ${lastIndex}, ${bytesOf(bytes)}`;
+}
+
+/** `3/3 voters, can lose 1`; only a leader knows who is there. */
+function renderQuorum({ quorum }: ClusterView): string {
+  if (quorum.have === null) return `${quorum.voters} voters, ${quorum.need} needed`;
+  const spare = quorum.have - quorum.need;
+  const outlook = spare < 0 ? `${-spare} missing: nothing can be written` : `can lose ${spare}`;
+  return `${quorum.have}/${quorum.voters} voters, ${outlook}`;
+}
+
+/** Undefined: the peer is of the first release. */
+async function securityOf(client: OrionClient): Promise<SecurityAnswer | undefined> {
+  try {
+    return await client.security();
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND')) return undefined;
+    throw error;
+  }
+}
+
+function renderSecurity(security: SecurityAnswer | undefined, style: TableStyle): string {
+  if (security === undefined) return '';
+  const { mode, plain } = security;
+  switch (mode) {
+    case 'open':
+      return 'open: everyone who reaches a port may do everything; `orion cluster lock` changes that\n';
+    case 'locked':
+      return 'locked: every connection is encrypted\n';
+    case 'converting': {
+      const left = plain.map(({ role, name, reason }) => `\n  ${objectName(role, name)} ${reason}`).join('');
+      const who =
+        plain.length === 0 ? 'all machines have certificates' : `still without a certificate:${left}`;
+      return (
+        style.paint(
+          `being locked, and takes plain text until \`orion cluster lock --finish\`; ${who}`,
+          'warning',
+        ) + '\n'
+      );
+    }
+    default:
+      return unreachable(mode);
+  }
+}

@@ -1,0 +1,28 @@
+// The drain of a node, followed to its end: what is left, and what blocks it.
+
+import { OrionError } from '../../../lib/errors.ts';
+import { drainedType, partsOfDrain } from '../../../model/scheduling/node.ts';
+import { observe, type ObjectSource } from '../inspect/observe.ts';
+
+/** `cancelled`: somebody uncordoned the node; `stopped`: by the signal. */
+type DrainEnd = 'drained' | 'cancelled' | 'stopped';
+
+/** Says each news of the drain of `name` once. Throws NOT_FOUND if the node goes, and what the client throws. */
+export async function followDrain(
+  client: ObjectSource,
+  name: string,
+  { signal, say }: { readonly signal: AbortSignal; readonly say: (text: string) => void },
+): Promise<DrainEnd> {
+  let told = '';
+  for await (const objects of observe(client, ['Node'], { signal, say })) {
+    const node = objects.get('Node', name);
+    if (node === undefined) throw new OrionError('NOT_FOUND', `node/${name} is gone`);
+    if (node.spec.drain === undefined) return 'cancelled';
+    const drained = node.status.conditions.find(({ type }) => type === drainedType);
+    if (drained === undefined) continue;
+    if (drained.message !== told) say(partsOfDrain(drained.message).join('\n  '));
+    told = drained.message;
+    if (drained.status === 'True') return 'drained';
+  }
+  return 'stopped';
+}

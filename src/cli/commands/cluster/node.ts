@@ -1,0 +1,142 @@
+// `orion node …`: maintenance of one node.
+
+import { Option } from 'clipanion';
+import { activeBindings, unbindHint } from '../../../model/services/binding.ts';
+import type { Node, Service } from '../../../model/objects.ts';
+import { parseLabelChanges } from '../../../views/explain/label-changes.ts';
+import { parseDuration } from '../../../lib/duration.ts';
+import { followDrain } from './drain-follow.ts';
+import { exitFailed, exitInterrupted } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+abstract class NodeCommand extends OutputCommand {
+  name = Option.String({ name: 'NAME' });
+
+  /** `outcome`: what to say of the node after its name. */
+  protected async tell(write: Promise<Node>, outcome: string): Promise<void> {
+    const format = this.outputFormat();
+    const name = objectName('node', this.name);
+    await this.show(format, await write, { table: () => `${name} ${outcome}\n`, names: () => [name] });
+  }
+}
+
+export class NodeCordonCommand extends NodeCommand {
+  static override paths = [['node', 'cordon']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Place no new replicas on a node.',
+    details: 'The replicas that the node has continue. `node uncordon` undoes it.',
+    examples: [['Before you change something on pi-2', '$0 node cordon pi-2']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    await this.tell(this.client().cordon(this.name), 'takes no new replicas');
+  }
+}
+
+export class NodeUncordonCommand extends NodeCommand {
+  static override paths = [['node', 'uncordon']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Use a node again after `node cordon` or `node drain`.',
+    details: 'This also ends a drain. Replicas that moved stay where they are.',
+    examples: [['pi-2 is back', '$0 node uncordon pi-2']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    await this.tell(this.client().uncordon(this.name), 'takes replicas again');
+  }
+}
+
+export class NodeDrainCommand extends NodeCommand {
+  static override paths = [['node', 'drain']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Move the replicas of a node to other nodes.',
+    details:
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Replicas that are bound to the node by their data, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
+    examples: [
+      ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
+      ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
+    ] as [string, string][],
+  };
+
+  deadline = Option.String('--deadline', {
+    description: 'When to stop the replicas that are left: 30s, 10m, 1h',
+  });
+  wait = Option.Boolean('--wait', false, {
+    description: 'Show the progress, and end when the node is empty',
+  });
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    const deadlineSeconds =
+      this.deadline === undefined ? undefined : Math.ceil(parseDuration(this.deadline, '--deadline') / 1_000);
+    const client = this.client();
+    const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
+    const services = this.wait ? [] : (await client.listAll('services')).items;
+    await this.tell(client.drain(this.name, { deadlineSeconds }), `is drained from now on${more}`);
+    if (!this.wait) return this.#listBound(services);
+    const say = (text: string): void => this.say(text);
+    const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
+    if (end === 'drained') return;
+    this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
+    this.say(
+      end === 'stopped'
+        ? `detached; the drain goes on. Follow it: orion node drain ${this.name} --wait`
+        : `error: the drain of ${objectName('node', this.name)} was ended by somebody: it takes replicas again`,
+    );
+  }
+
+  #listBound(services: readonly Service[]): void {
+    for (const service of services) {
+      if (!activeBindings(service).some(({ node }) => node === this.name)) continue;
+      const name = objectName('service', service.metadata.name);
+      this.say(`${name} does not move, because its data is on this node: ${unbindHint(service)}`);
+    }
+  }
+}
+
+export class NodeLabelCommand extends NodeCommand {
+  static override paths = [['node', 'label']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Set or remove labels of a node.',
+    details:
+      'The labels stay when the agent restarts, and take precedence over its --label options. Replicas whose placement no longer permits the node move.',
+    examples: [
+      ['Set two', '$0 node label pi-2 disk=ssd zone=attic'],
+      ['Remove one', '$0 node label pi-2 zone-'],
+    ] as [string, string][],
+  };
+
+  labels = Option.Rest({ name: 'KEY=VALUE|KEY-', required: 1 });
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    const labels = parseLabelChanges(this.labels);
+    await this.tell(this.client().label(this.name, labels), 'labelled');
+  }
+}
+
+export class NodeRemoveCommand extends NodeCommand {
+  static override paths = [['node', 'remove']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Forget a node that is down.',
+    details: 'Drain the node first, then stop its agent. If the agent starts again, the node comes back.',
+    examples: [['pi-2 is gone for good', '$0 node remove pi-2']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    await this.client().delete('nodes', this.name);
+    const name = objectName('node', this.name);
+    const answer = { kind: 'Node', name: this.name, action: 'deleted' };
+    await this.show(format, answer, { table: () => `${name} removed\n`, names: () => [name] });
+  }
+}

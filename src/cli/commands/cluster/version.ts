@@ -1,0 +1,122 @@
+// `orion version`: of this program, and of every peer, agent and proxy. It warns of mismatches, and of what holds the level back.
+
+import { buildOf } from '../../../platform/build.ts';
+import type { ClusterView } from '../../../protocol/api/api.ts';
+import { supportedLevel } from '../../../model/level.ts';
+import { version } from '../../../model/version.ts';
+import type { LeaderStats } from '../../../protocol/api/watch.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+
+interface Build {
+  readonly id: string;
+  /** Null when it is not known: nothing was heard of it, or it is of a release that does not say. */
+  readonly version: string | null;
+  /** The highest feature level that it supports. */
+  readonly level: number | null;
+}
+
+interface Versions {
+  readonly client: string;
+  readonly level: ClusterView['level'] | null;
+  readonly peers: readonly (Build & { readonly api: string })[];
+  /** Null while no leader can tell. */
+  readonly agents: readonly Build[] | null;
+  /** By the node whose agent reports it. Null while no leader can tell. */
+  readonly proxies: readonly Omit<Build, 'level'>[] | null;
+}
+
+export class VersionCommand extends OutputCommand {
+  static override paths = [['version']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Show the version of this program, and of every peer, agent and proxy.',
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const own = buildOf(version);
+    if (format === 'table' || format === 'wide') this.print(`client  ${own}  level ${supportedLevel}\n`); // known, whoever answers
+    const client = this.client();
+    const view = await client.cluster();
+    const stats = await client.stats().catch(() => undefined); // no leader, or one of the first release
+    const versions: Versions = {
+      client: own,
+      level: view.level ?? null,
+      peers: view.peers.map(({ id, api, version: of, level = null }) => ({ id, api, version: of, level })),
+      agents: stats === undefined ? null : agentsOf(stats),
+      proxies: stats === undefined ? null : proxiesOf(stats),
+    };
+    await this.show(format, versions, {
+      table: ({ peers, agents, proxies, level }, style) =>
+        `\n${renderTable([...columns('PEER', own), levelColumn, apiColumn], peers, style)}` +
+        (agents === null || agents.length === 0
+          ? ''
+          : `\n${renderTable([...columns('AGENT', own), levelColumn], agents, style)}`) +
+        (proxies === null || proxies.length === 0
+          ? ''
+          : `\n${renderTable(columns('PROXY', own), proxies, style)}`) +
+        (level ? `\nactive level ${level.active}\n` : ''),
+      names: ({ peers }) => peers.map(({ id }) => objectName('peer', id)),
+    });
+    for (const warning of warnings(versions)) this.say(warning);
+  }
+}
+
+const agentsOf = ({ nodes }: LeaderStats): readonly Build[] =>
+  Object.entries(nodes).map(([id, { version: of = null, level = null }]) => ({ id, version: of, level }));
+
+const proxiesOf = ({ nodes }: LeaderStats): Versions['proxies'] =>
+  Object.entries(nodes).flatMap(([id, { proxy }]) => (proxy === undefined ? [] : [{ id, version: proxy }]));
+
+const columns = (title: string, own: string): readonly Column<Omit<Build, 'level'>>[] => [
+  { title, cell: ({ id }) => id },
+  {
+    title: 'VERSION',
+    cell: (build) => build.version ?? 'unknown',
+    tone: (build) => (build.version === own ? 'good' : 'warning'),
+  },
+];
+
+const levelColumn: Column<Build> = {
+  title: 'LEVEL',
+  cell: ({ level }) => (level === null ? '-' : String(level)),
+};
+
+const apiColumn: Column<Versions['peers'][number]> = { title: 'API', cell: (peer) => peer.api, leaves: 1 };
+
+/** What does not go together, and what to do about it. */
+function warnings(versions: Versions): readonly string[] {
+  return [differing(versions), outdatedProxies(versions), waiting(versions)].filter(
+    (warning) => warning !== undefined,
+  );
+}
+
+function differing({ client, peers }: Versions): string | undefined {
+  const known = new Set(peers.map((peer) => peer.version).filter((one) => one !== null));
+  if (known.size > 1) {
+    return `warning: peers run different versions (${[...known].join(', ')}): bring all to the newest`;
+  }
+  const [only] = known;
+  if (only === undefined || only === client) return undefined;
+  return `warning: this program is ${client} and the peers are ${only}: bring both to the same version`;
+}
+
+function outdatedProxies({ agents, proxies }: Versions): string | undefined {
+  const outdated = (proxies ?? []).filter(
+    (proxy) => proxy.version !== agents?.find(({ id }) => id === proxy.id)?.version,
+  );
+  if (outdated.length === 0) return undefined;
+  const names = outdated.map(({ id }) => id).join(', ');
+  return `warning: the proxy runs another version than the agent on ${names}: upgrade and restart all agents of that machine; if that does not help, see the proxy's log`;
+}
+
+/** Which peers keep the cluster below the level that the others support: one that is off does, too. */
+function waiting({ level, peers }: Versions): string | undefined {
+  if (level === null || level === undefined || level.active >= level.supported) return undefined;
+  const behind = peers.filter((peer) => (peer.level ?? 0) < level.supported);
+  if (behind.length === 0) return undefined; // it rises in a moment
+  const names = behind.map((peer) => (peer.level === null ? `${peer.id} (not connected)` : peer.id));
+  return `warning: level ${level.supported} waits for ${names.join(', ')}: upgrade them, or remove what will not come back`;
+}

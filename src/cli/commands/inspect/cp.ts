@@ -1,0 +1,125 @@
+// `orion cp FROM TO`, one of them `SERVICE[/INDEX]:PATH`: files and folders as `cp -r` copies them, or a tar file by way of `-`.
+
+import { Option } from 'clipanion';
+import { stat } from 'node:fs/promises';
+import { basename, dirname, posix, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { Tunnel } from '../../../client/index.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { packFolder, unpackArchive } from '../../../platform/tar/tar.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { parseReplica, type ReplicaName } from './replica-argument.ts';
+
+interface Place extends ReplicaName {
+  readonly path: string;
+}
+
+export class CpCommand extends ClientCommand {
+  static override paths = [['cp']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Copy files and folders from or to a replica.',
+    details:
+      'Paths of a replica begin at its folder, unless they are absolute. If the target is a folder, the copy is put into it. Links that lead out of what is copied are refused. In place of a local path, - is a tar file on standard input or output.',
+    examples: [
+      ['A folder from replica 0', '$0 cp web/0:uploads ./uploads'],
+      ['A file to it', '$0 cp config.json web/0:config.json'],
+      ['As a tar file', '$0 cp web:uploads - | gzip > uploads.tar.gz'],
+    ] as [string, string][],
+  };
+
+  from = Option.String({ name: 'FROM' });
+  to = Option.String({ name: 'TO' });
+
+  protected override async run(): Promise<void> {
+    const [from, to] = [placeIn(this.from), placeIn(this.to)];
+    if (from !== undefined && to === undefined) return this.#read(from);
+    if (to !== undefined && from === undefined) return this.#write(to);
+    throw new OrionError('USAGE', 'one of FROM and TO is SERVICE:PATH, the other one a local path');
+  }
+
+  async #read({ service, replica, path }: Place): Promise<void> {
+    const tunnel = await this.client().readFiles(service, path, { replica });
+    if (this.to === '-') {
+      return withTunnel(tunnel, pipeline(tunnel.output, this.context.stdout, { end: false }));
+    }
+    const target = resolve(this.to);
+    const isInto = await isFolder(target);
+    const folder = isInto ? target : dirname(target);
+    if (!(await isFolder(folder))) {
+      tunnel.close();
+      throw new OrionError('USAGE', `the folder ${folder} does not exist`);
+    }
+    const bounds = { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax };
+    const as = isInto ? undefined : basename(target);
+    await withTunnel(tunnel, unpackArchive(tunnel.output, folder, { ...bounds, as }));
+  }
+
+  async #write({ service, replica, path }: Place): Promise<void> {
+    const source = this.from === '-' ? undefined : await sourceAt(resolve(this.from));
+    const tunnel = await this.client().writeFiles(service, path, { replica });
+    await withTunnel(tunnel, this.#send(tunnel, path, source));
+  }
+
+  async #send(tunnel: Tunnel, path: string, source: Source | undefined): Promise<void> {
+    let answer = '';
+    for await (const part of tunnel.output) {
+      answer = String(part);
+      break;
+    }
+    const isInto = answer === 'folder';
+    if (source === undefined) {
+      if (!isInto) throw new OrionError('USAGE', `${path} is no folder there: a tar file is unpacked in one`);
+      return pipeline(this.context.stdin, tunnel.input);
+    }
+    if (!isInto && !source.isFolder && path.endsWith('/')) {
+      throw new OrionError('USAGE', `the folder ${path} does not exist there`);
+    }
+    const packed = await packFolder(dirname(source.path), {
+      only: { name: basename(source.path), as: isInto ? basename(source.path) : posix.basename(path) },
+      isCopy: true,
+      entriesMax: limits.copyEntriesMax,
+    });
+    return pipeline(Readable.from(packed.read()), tunnel.input);
+  }
+}
+
+interface Source {
+  readonly path: string;
+  readonly isFolder: boolean;
+}
+
+/** Throws USAGE. */
+async function sourceAt(path: string): Promise<Source> {
+  const stats = await stat(path).catch(() => undefined);
+  if (stats === undefined) throw new OrionError('USAGE', `${path} does not exist`);
+  if (basename(path) === '') throw new OrionError('USAGE', 'name a folder, not the whole disk');
+  return { path, isFolder: stats.isDirectory() };
+}
+
+/** An error of the replica's side counts more than its consequences here. */
+async function withTunnel(tunnel: Tunnel, work: Promise<unknown>): Promise<void> {
+  try {
+    await work;
+  } catch (error) {
+    const isTold = tunnel.ended.then(
+      () => undefined,
+      (told: unknown) => told,
+    );
+    const told = await Promise.race([isTold, new Promise((settle) => setImmediate(settle, undefined))]);
+    tunnel.close();
+    throw told ?? error;
+  }
+  await tunnel.ended;
+}
+
+/** `web:PATH`, `web/0:PATH`; undefined for a local path, which may begin with `./` to have a colon. */
+function placeIn(text: string): Place | undefined {
+  const [, name, path = ''] = /^([a-z0-9][^./:]*(?:\/\d+)?):(.*)$/s.exec(text) ?? [];
+  return name === undefined ? undefined : { ...parseReplica(name), path: path === '' ? '.' : path };
+}
+
+const isFolder = async (path: string): Promise<boolean> =>
+  (await stat(path).catch(() => undefined))?.isDirectory() === true;

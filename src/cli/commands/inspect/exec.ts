@@ -1,0 +1,100 @@
+// `orion exec SERVICE[/INDEX] [-it] -- COMMAND…`: a program in the place of a replica.
+//
+// X1. The exit code is that of the program, or 125 if there is none, as with `docker exec`.
+// X2. Standard output and standard error hold what the program wrote, byte for byte.
+
+import { Option } from 'clipanion';
+import { basename } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import type { Tunnel } from '../../../client/index.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { parseReplica } from './replica-argument.ts';
+import { terminalSizeOf, withTerminal } from './terminal-session.ts';
+
+/** X1 */
+const exitNotRun = 125;
+const shells: ReadonlySet<string> = new Set(['sh', 'bash', 'zsh', 'ash', 'dash', 'fish']);
+const passedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+
+export class ExecCommand extends ClientCommand {
+  static override paths = [['exec']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Run a command in the folder and environment of a replica.',
+    details: `Exits with the exit code of the command, or with ${exitNotRun} if it could not be run.`,
+    examples: [
+      ['Open a shell', '$0 exec web -it -- bash'],
+      ['One command in replica 1', '$0 exec web/1 -- ls -l'],
+      ['Data through it', 'gunzip < dump.sql.gz | $0 exec db -i -- psql'],
+    ] as [string, string][],
+  };
+
+  replica = Option.String({ name: 'SERVICE[/INDEX]' });
+  command = Option.Rest({ name: 'COMMAND', required: 1 });
+  interactive = Option.Boolean('-i,--interactive', false, { description: 'Pass standard input on' });
+  terminal = Option.Boolean('-t,--tty', false, { description: 'Give the command a terminal' });
+
+  protected override codeOf(): number {
+    return exitNotRun;
+  }
+
+  protected override async run(): Promise<void> {
+    const { stdin, stdout } = this.context;
+    const { service, replica } = parseReplica(this.replica);
+    const isAtTerminal = isTerminal(stdin) && isTerminal(stdout);
+    if (this.terminal && !isAtTerminal) {
+      this.say('warning: this is no terminal, so the command gets none');
+    }
+    if (this.terminal && isAtTerminal) {
+      const term = this.context.env['TERM'] ?? 'xterm';
+      const terminal = { ...terminalSizeOf(stdout), term };
+      const tunnel = await this.client().exec(service, this.command, { replica, terminal });
+      this.exitCode = await withTerminal(tunnel, { input: process.stdin, output: process.stdout });
+      return;
+    }
+    const [program = ''] = this.command;
+    if (
+      isTerminal(stdin) &&
+      !this.interactive &&
+      this.command.length === 1 &&
+      shells.has(basename(program))
+    ) {
+      this.say(`warning: ${program} gets no input, and ends at once: -it opens it in this terminal`);
+    }
+    this.exitCode = await this.#pipe(await this.client().exec(service, this.command, { replica }));
+  }
+
+  /** X2 */
+  async #pipe(tunnel: Tunnel): Promise<number> {
+    const { stdin, stdout, stderr } = this.context;
+    if (this.interactive) stdin.pipe(tunnel.input);
+    else tunnel.input.end();
+    const signalled = new Set<string>();
+    const listeners = passedSignals.map((name) => {
+      const listener = (): void => {
+        if (signalled.has(name)) tunnel.close(); // It does not end by that.
+        signalled.add(name);
+        tunnel.signal(name);
+      };
+      process.on(name, listener);
+      return { name, listener };
+    });
+    const written = Promise.all([
+      pipeline(tunnel.output, stdout, { end: false }),
+      pipeline(tunnel.errorOutput, stderr, { end: false }),
+    ]);
+    try {
+      await written.catch((error: unknown) => {
+        tunnel.close(); // Nobody reads what it writes, as in `orion exec … | head`.
+        throw new OrionError('INVALID', 'Nobody reads the output of the command any more.', { cause: error });
+      });
+      return await tunnel.ended;
+    } finally {
+      for (const { name, listener } of listeners) process.off(name, listener);
+      stdin.unpipe(tunnel.input);
+      stdin.pause();
+    }
+  }
+}

@@ -1,0 +1,66 @@
+// What `get KIND`, `events` and `setting ls` share: objects of one kind as a list, and what becomes of them.
+
+import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
+import type { List } from '../../../protocol/api/api.ts';
+import type { ServiceOf } from '../../../views/explain/route-state.ts';
+import { columnsOf, inOrder, type Listed, nameOf } from '../../output/columns.ts';
+import { followObjects } from './follow.ts';
+import { type Kind, objectName } from '../../kinds.ts';
+import { ListCommand } from '../../orion-command.ts';
+import type { OutputFormat, Views } from '../../output/output.ts';
+import { renderTable } from '../../output/table.ts';
+
+export abstract class KindCommand extends ListCommand {
+  /** All objects of `kind` that are selected, or with `-w` those and what becomes of them. */
+  protected async showAll(format: OutputFormat, kind: ObjectKind, fields?: string): Promise<void> {
+    const { fieldSelector, ...others } = this.selectors();
+    const all = [fieldSelector, fields].filter((one) => one !== undefined).join(',');
+    const selectors = all === '' ? others : { ...others, fieldSelector: all };
+    if (this.watch) {
+      return followObjects({
+        client: this.client(),
+        kind,
+        selectors,
+        format,
+        style: this.tableStyle(format),
+        print: (text) => this.print(text),
+        say: (text) => this.say(text),
+      });
+    }
+    const list = await this.client().listAll(collectionOf(kind), selectors);
+    const serviceOf = await this.servicesFor(format, kind);
+    await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }, serviceOf));
+    if (list.items.length > 0 || (format !== 'table' && format !== 'wide')) return;
+    const isSelected = Object.keys(selectors).length > 0;
+    this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' like that' : ''}`);
+  }
+
+  /** What a table of routes tells of services; undefined for anything else. */
+  protected async servicesFor(format: OutputFormat, kind: ObjectKind): Promise<ServiceOf | undefined> {
+    if (kind !== 'Route' || (format !== 'table' && format !== 'wide')) return undefined;
+    const { items } = await this.client().listAll('services');
+    const byName = new Map(items.map((one) => [one.metadata.name, one]));
+    return (name) => byName.get(name);
+  }
+}
+
+/** How a list of one kind looks. */
+export function listViews(
+  { name, singular }: Pick<Kind, 'name' | 'singular'>,
+  serviceOf?: ServiceOf,
+): Views<Pick<List<Listed>, 'items'>> {
+  return {
+    table: ({ items }, style) =>
+      renderTable(columnsOf(name, Date.now, serviceOf), inOrder(name, items), style),
+    names: ({ items }) => items.map((one) => objectName(singular, nameOf(one))),
+  };
+}
+
+/** How one of them looks. */
+export function oneViews(kind: Pick<Kind, 'name' | 'singular'>, serviceOf?: ServiceOf): Views<Listed> {
+  const { table, names } = listViews(kind, serviceOf);
+  return {
+    table: (one, style) => table({ items: [one] }, style),
+    names: (one) => names({ items: [one] }),
+  };
+}

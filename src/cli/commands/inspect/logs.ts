@@ -1,0 +1,126 @@
+// `orion logs SERVICE [-f] [--previous] [--since 10m] [--grep TEXT] ...`: what the replicas of a service write.
+//
+// L1. Standard output holds what the replicas wrote, and nothing else: what is missing of it is told on standard error. Only a terminal
+//     shows the level of a JSON line in front of it, and control characters as text.
+
+import { Option } from 'clipanion';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { withZone } from '../../../lib/moment.ts';
+import { type LogLevel, levelOf, logLevels } from '../../../protocol/agent/log-level.ts';
+import { parseCount } from '../../arguments.ts';
+import { type Tone, withoutColours } from '../../output/colour.ts';
+import { exitFailed } from '../../exit.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { escaped } from '../../../views/text.ts';
+
+const tones: Readonly<Record<LogLevel, Tone | undefined>> = {
+  trace: 'faint',
+  debug: 'faint',
+  info: 'good',
+  warn: 'warning',
+  error: 'bad',
+  fatal: 'bad',
+};
+
+const keptDays = limits.logPreviousMs / (24 * 3_600_000);
+const keptMiB = limits.logPreviousBytesMax / (1024 * 1024);
+
+export class LogsCommand extends ClientCommand {
+  static override paths = [['logs']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Print the output of a service, job or run: replica index, time, line.',
+    details: `Lines of all replicas are in the order of time. \`--since\` and \`--until\` take how long ago (\`30s\`, \`10m\`, \`2h\`, \`7d\`) or a time (\`14:30\`, \`2026-01-31 14:30\`, \`2026-01-31T14:30:00Z\`).
+
+Ends with 1 if the log of a replica is missing because its node is disconnected; the other logs are printed. Nodes keep the logs of replaced replicas for ${keptDays} days, up to ${keptMiB} MiB per node.`,
+    examples: [
+      ['The last ten lines, and what follows', '$0 logs hello -f --tail 10'],
+      ['What it wrote before it crashed, or was replaced', '$0 logs hello --previous'],
+      ['Failures of the last ten minutes', "$0 logs hello --since 10m --grep '/time(d )?out|refused/' -i"],
+      ['Warnings and errors, as they come', '$0 logs hello -f --level warn'],
+      ['All kept runs of a job', '$0 logs job/backup'],
+      ['Requests as they come', '$0 logs hello --access -f'],
+    ] as [string, string][],
+  };
+
+  service = Option.String({ name: 'SERVICE|job/NAME|run/NAME' });
+  follow = Option.Boolean('-f,--follow', false, { description: 'Continue with new lines until interrupted' });
+  previous = Option.Boolean('-p,--previous', false, {
+    description: 'Output of earlier runs and of replaced replicas, even of a deleted service',
+  });
+  requests = Option.Boolean('--access', false, {
+    description:
+      'Requests through the proxies instead: time, client, request, host, status, bytes, seconds, replica',
+  });
+  replica = Option.String('--replica', { description: 'Only the replica with this index' });
+  tail = Option.String('--tail', {
+    description: `Number of existing lines to print per replica (default: ${limits.logTailLines}, or ${limits.logTailLinesMax} with the options below)`,
+  });
+  since = Option.String('--since', { description: 'Lines from this time on: 10m, 14:30' });
+  until = Option.String('--until', { description: 'Lines up to this time' });
+  grep = Option.String('--grep', {
+    description: 'Lines with this text, or that match a regular expression: /time(d )?out/',
+  });
+  ignoreCase = Option.Boolean('-i,--ignore-case', false, {
+    description: 'With --grep: upper and lower case are the same',
+  });
+  level = Option.String('--level', {
+    description: `JSON lines of this level or above (${logLevels.join(', ')}), and lines without a level`,
+  });
+
+  protected override async run(): Promise<void> {
+    const { follow, previous, requests: access } = this;
+    if (access && (previous || this.replica !== undefined)) {
+      throw new OrionError(
+        'USAGE',
+        '--access shows the requests of all replicas: leave --previous and --replica out',
+      );
+    }
+    if (follow && previous) throw new OrionError('USAGE', 'give -f or --previous, not both');
+    if (follow && this.until !== undefined) throw new OrionError('USAGE', 'give -f or --until, not both');
+    if (this.ignoreCase && this.grep === undefined) throw new OrionError('USAGE', '-i needs a --grep TEXT');
+    const now = new Date();
+    const lines = this.client().logs(this.service, {
+      follow,
+      previous,
+      access,
+      ...(this.tail === undefined ? {} : { tail: parseCount(this.tail, '--tail') }),
+      ...(this.since === undefined ? {} : { since: withZone(this.since, now) }),
+      ...(this.until === undefined ? {} : { until: withZone(this.until, now) }),
+      grep: this.grep,
+      ignoreCase: this.ignoreCase,
+      ...(this.level === undefined ? {} : { level: levelNamed(this.level) }),
+      ...(this.replica === undefined ? {} : { replica: parseCount(this.replica, '--replica') }),
+    });
+    const shown = (line: string): string =>
+      isTerminal(this.context.stdout) ? this.#levelOf(line) + escaped(withoutColours(line)) : line;
+    let isEmpty = true;
+    for await (const { index, run, time, line, skipped, missing } of lines) {
+      const writer = run === undefined ? index : `${run}/${index}`;
+      isEmpty = false;
+      if (skipped === undefined && missing === undefined)
+        this.print(access ? `${shown(line)}\n` : `${writer} ${time} ${shown(line)}\n`);
+      else this.say(`warning: ${line.replace(/^\[orion\] /, '')}`); // L1
+      if (missing?.isReplaced === false) this.exitCode = exitFailed;
+    }
+    if (previous && isEmpty) this.say(`no node keeps earlier logs of ${this.service}`);
+  }
+
+  protected override advise(error: unknown): string | undefined {
+    const mayBeJob = isOrionError(error, 'NOT_FOUND') && !this.service.includes('/');
+    return mayBeJob ? `for a job: orion logs job/${this.service}` : super.advise(error);
+  }
+
+  #levelOf(line: string): string {
+    const level = levelOf(line);
+    return level === undefined ? '' : `${this.paint(level.toUpperCase().padEnd(5), tones[level])} `;
+  }
+}
+
+function levelNamed(text: string): LogLevel {
+  const level = logLevels.find((one) => one === text.toLowerCase());
+  if (level !== undefined) return level;
+  throw new OrionError('USAGE', `--level is one of ${logLevels.join(', ')}, not "${text}"`);
+}

@@ -1,0 +1,33 @@
+// `orion plan --lose NODE`: where the replicas of a node would go, and which would find no room.
+
+import { Option } from 'clipanion';
+import { placeText } from '../../output/dry-run.ts';
+import { exitFailed } from '../../exit.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+export class PlanCommand extends OutputCommand {
+  static override paths = [['plan']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Show what the loss of a node would mean, and change nothing.',
+    details:
+      'Lists where each replica of the node would be placed, and replicas of lower priority that would make room. The exit code is 1 if a replica would find no room.',
+    examples: [['Can pi-2 be switched off?', '$0 plan --lose pi-2']] as [string, string][],
+  };
+
+  lose = Option.String('--lose', { required: true, description: 'Node that would be gone' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const answer = await this.client().planLoss(this.lose);
+    const homeless = answer.placement.filter(({ node }) => node === null).length;
+    const verdict = homeless === 0 ? 'every replica has a node' : `${homeless} replica(s) fit no node`;
+    await this.show(format, answer, {
+      table: ({ placement }) => `${placement.map(placeText).join('')}without ${this.lose}, ${verdict}\n`,
+      names: ({ placement }) =>
+        placement.map(({ service, index }) => `${objectName('service', service)}/${index}`),
+    });
+    if (homeless > 0) this.exitCode = exitFailed;
+  }
+}

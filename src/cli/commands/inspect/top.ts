@@ -1,0 +1,210 @@
+// `orion top`: what replicas or nodes use, the hungriest first. On a terminal it goes on until Ctrl-C.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
+import { gpuLoads } from '../../../views/gpu-text.ts';
+import { interruptible } from '../../interruptible.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { objectName } from '../../kinds.ts';
+import { LiveLines } from '../../output/live-lines.ts';
+import { didYouMean } from '../../../views/nearest.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
+import { bytesOf, coresOf } from '../../../views/text.ts';
+import { plain } from '../../output/colour.ts';
+
+const refreshMs = 2_000;
+
+const orders = ['cpu', 'memory', 'restarts', 'lag'] as const;
+type Order = (typeof orders)[number];
+
+/** A table of one kind of things. */
+interface Ranking<T> {
+  readonly columnsFor: (rows: readonly T[]) => readonly Column<T>[];
+  /** What is in it, in order. */
+  readonly rowsOf: (usage: Usage) => readonly T[];
+  readonly nameOf: (row: T) => string;
+  /** Only of this one. */
+  readonly service?: string | undefined;
+}
+
+export class TopCommand extends OutputCommand {
+  static override paths = [['top']];
+  static override usage = {
+    category: 'Looking',
+    description:
+      'Show CPU, memory, restarts and event-loop lag of replicas, or CPU, memory, disk and GPUs of nodes.',
+    details:
+      'In a terminal, the table is refreshed until Ctrl-C; otherwise it is printed once. Agents measure every 5 seconds. A value after a slash is the limit of a replica, or what a node has. The lag is the longest time in the last 10 seconds for which a Node program could not handle events.',
+    examples: [
+      ['All replicas, sorted by CPU', '$0 top'],
+      ['The replicas of one service, sorted by memory', '$0 top services web --sort memory'],
+      ['All nodes', '$0 top nodes'],
+    ] as [string, string][],
+  };
+
+  what = Option.String({ name: 'services|nodes', required: false });
+  service = Option.String({ name: 'SERVICE', required: false });
+  sort = Option.String('--sort', 'cpu', {
+    description: `${orders.join(', ')} (the last two: replicas only)`,
+  });
+
+  protected override async run(): Promise<void> {
+    const order = orderOf(this.sort);
+    const { what = 'services', service } = this;
+    if (what !== 'nodes') {
+      if (what !== 'services' && service !== undefined) {
+        throw new OrionError('USAGE', `top takes services or nodes, not "${what}"${didYouMean(what, kinds)}`);
+      }
+      return this.#tell(replicaRanking(order, what === 'services' ? service : what));
+    }
+    if (service !== undefined) throw new OrionError('USAGE', 'top nodes takes no name: it shows all nodes');
+    return this.#tell(nodeRanking(order));
+  }
+
+  async #tell<T>(ranking: Ranking<T>): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const usage = await usageFrom(client);
+    if (ranking.service !== undefined && ranking.rowsOf(usage).length === 0) {
+      await client.get('services', ranking.service); // Throws for one that is not there.
+      this.say(`no replica of ${ranking.service} runs`);
+    }
+    const { stdout } = this.context;
+    if (isTerminal(stdout) && (format === 'table' || format === 'wide')) {
+      const style = { ...this.tableStyle(format), paint: plain };
+      return interruptible(({ signal }) => this.#follow(client, { ranking, usage, style, signal }));
+    }
+    await this.show(format, ranking.rowsOf(usage), {
+      table: (rows, style) => renderTable(ranking.columnsFor(rows), rows, style),
+      names: (rows) => rows.map(ranking.nameOf),
+    });
+  }
+
+  async #follow<T>(
+    client: OrionClient,
+    options: {
+      readonly ranking: Ranking<T>;
+      readonly usage: Usage;
+      readonly style: TableStyle;
+      readonly signal: AbortSignal;
+    },
+  ): Promise<void> {
+    const { ranking, style, signal } = options;
+    const lines = new LiveLines(this.context.stdout, this.paint);
+    let { usage } = options;
+    let problem: string | undefined;
+    for (;;) {
+      const rows = ranking.rowsOf(usage);
+      const table = renderTable(ranking.columnsFor(rows), rows, style).trimEnd().split('\n');
+      lines.show([
+        ...table.map((text, at) => ({
+          key: String(at),
+          text,
+          tone: at === 0 ? ('faint' as const) : undefined,
+        })),
+        ...(problem === undefined ? [] : [{ key: 'problem', text: problem, tone: 'warning' as const }]),
+      ]);
+      await sleep(refreshMs, undefined, { signal }).catch(() => undefined);
+      if (signal.aborted) return;
+      try {
+        usage = await usageFrom(client);
+        problem = undefined;
+      } catch (error) {
+        problem = `not up to date: ${messageOf(error)}`;
+      }
+    }
+  }
+}
+
+const kinds = ['services', 'nodes'];
+
+function orderOf(text: string): Order {
+  const order = orders.find((one) => one === text);
+  if (order !== undefined) return order;
+  throw new OrionError(
+    'USAGE',
+    `--sort is one of ${orders.join(', ')}, not "${text}"${didYouMean(text, orders)}`,
+  );
+}
+
+async function usageFrom(client: OrionClient): Promise<Usage> {
+  try {
+    return await client.usage();
+  } catch (error) {
+    if (!isOrionError(error, 'NOT_FOUND')) throw error;
+    const message =
+      'The leader is of an earlier version, which measures nothing: upgrade it (orion version).';
+    throw new OrionError('NOT_FOUND', message, { cause: error });
+  }
+}
+
+/** Highest first; those that are equal stay as they are. */
+const by =
+  <T>(valueOf: (row: T) => number | undefined) =>
+  (a: T, b: T): number =>
+    (valueOf(b) ?? -1) - (valueOf(a) ?? -1);
+
+function replicaRanking(order: Order, service: string | undefined): Ranking<ReplicaUsage> {
+  const values: Readonly<Record<Order, (row: ReplicaUsage) => number | undefined>> = {
+    cpu: ({ cpu }) => cpu,
+    memory: ({ memory }) => memory,
+    restarts: ({ restarts }) => restarts,
+    lag: ({ eventLoopLagMs }) => eventLoopLagMs,
+  };
+  return {
+    columnsFor: () => [
+      { title: 'REPLICA', cell: ({ service: name, index }) => `${name}/${index}` },
+      { title: 'NODE', cell: ({ node }) => node },
+      { title: 'CPU', cell: ({ cpu, limits }) => ofMost(cpu, limits?.cpu, coresOf) },
+      {
+        title: 'MEMORY',
+        cell: ({ memory, limits }) => ofMost(memory, limits?.memory, bytesOf),
+      },
+      { title: 'RESTARTS', cell: ({ restarts }) => String(restarts) },
+      { title: 'LAG', cell: ({ eventLoopLagMs: lag }) => (lag === undefined ? '' : `${Math.round(lag)}ms`) },
+      { title: 'ASSIGNMENT', cell: ({ assignment }) => assignment, isWide: true },
+    ],
+    rowsOf: ({ replicas }) => {
+      const rows = replicas.filter((row) => service === undefined || row.service === service);
+      return rows.toSorted(by(values[order]));
+    },
+    nameOf: ({ assignment }) => objectName('assignment', assignment),
+    service,
+  };
+}
+
+const gpuColumn: Column<NodeUsage> = {
+  title: 'GPUS',
+  cell: ({ gpus, capacity }) => gpuLoads(capacity.gpus, gpus),
+};
+
+function nodeRanking(order: Order): Ranking<NodeUsage> {
+  if (order !== 'cpu' && order !== 'memory') {
+    throw new OrionError('USAGE', `nodes are sorted by cpu or memory, not by ${order}`);
+  }
+  return {
+    columnsFor: (rows) => [
+      { title: 'NODE', cell: ({ node }) => node },
+      { title: 'CPU', cell: ({ cpu, capacity }) => ofMost(cpu, capacity.cpu, coresOf) },
+      { title: 'MEMORY', cell: ({ memory, capacity }) => ofMost(memory, capacity.memory, bytesOf) },
+      { title: 'DISK', cell: ({ disk, capacity }) => ofMost(disk, capacity.disk, bytesOf) },
+      ...(rows.some(({ capacity }) => capacity.gpus !== undefined) ? [gpuColumn] : []),
+    ],
+    rowsOf: ({ nodes }) => nodes.toSorted(by((row) => row[order])),
+    nameOf: ({ node }) => objectName('node', node),
+  };
+}
+
+/** `0.25/1`; empty when it is not known. */
+function ofMost(
+  used: number | undefined,
+  most: number | undefined,
+  textOf: (value: number) => string,
+): string {
+  if (used === undefined) return '';
+  return most === undefined ? textOf(used) : `${textOf(used)}/${textOf(most)}`;
+}

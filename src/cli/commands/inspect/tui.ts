@@ -1,0 +1,44 @@
+// `orion tui`: the screen on which the cluster is seen as it is, and handled.
+
+import { ReadStream, WriteStream } from 'node:tty';
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import { findPeers } from '../../connection/find-peers.ts';
+import { openClient } from '../../connection/open-client.ts';
+import { ClientCommand } from '../../orion-command.ts';
+
+export class TuiCommand extends ClientCommand {
+  static override paths = [['tui']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Show and operate the cluster on one screen.',
+    details: 'Press `?` to see all keys. If the peer is lost, the screen continues with another one.',
+    examples: [
+      ['The cluster that other commands find, too', '$0 tui'],
+      ['Only look', '$0 tui --read-only'],
+    ] as [string, string][],
+  };
+
+  readOnly = Option.Boolean('--read-only', false, {
+    description: 'Disable all actions that change something',
+  });
+  ascii = Option.Boolean('--ascii', false, { description: 'Use only ASCII characters' });
+
+  protected override async run(): Promise<void> {
+    const { stdin, stdout, env, programs } = this.context;
+    if (!(stdin instanceof ReadStream) || !(stdout instanceof WriteStream)) {
+      throw new OrionError('USAGE', 'The screen needs a terminal; a script asks with `orion get`.');
+    }
+    const { peers, context, credentials } = findPeers({ peers: this.peers, context: this.cluster, env });
+    await programs.tui({
+      peers,
+      openClient: (urls) => openClient(urls, credentials),
+      context,
+      readOnly: this.readOnly,
+      ascii: this.ascii,
+      stdin,
+      stdout,
+      env,
+    });
+  }
+}

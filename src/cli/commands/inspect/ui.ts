@@ -1,0 +1,52 @@
+// `orion ui`: opens the dashboard in a browser, logged in.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { Option } from 'clipanion';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
+import type { Context } from '../../context.ts';
+import { ClientCommand } from '../../orion-command.ts';
+
+export class UiCommand extends ClientCommand {
+  static override paths = [['ui']];
+  static override usage = {
+    category: 'Looking',
+    description: 'Open the dashboard in a browser, logged in.',
+    details:
+      'Prints the link, and opens it with the program in BROWSER or the default browser. In a locked cluster, the link logs in once, with the role of your token.',
+    examples: [
+      ['Open the dashboard', '$0 ui'],
+      ['A link for another device', '$0 ui --print'],
+    ] as [string, string][],
+  };
+
+  onlyPrint = Option.Boolean('--print', false, { description: 'Only print the link' });
+
+  protected override async run(): Promise<void> {
+    const { env, stderr } = this.context;
+    const client = this.client();
+    const { path, ttlSeconds } = await client.loginLink().catch((error: unknown) => {
+      if (!isOrionError(error, 'NOT_FOUND')) throw error;
+      throw new OrionError('CONFLICT', `${client.peers[0]} has no dashboard yet: upgrade that peer`);
+    });
+    const [peer = ''] = client.peers;
+    const isLocked = ttlSeconds !== undefined;
+    const url = (isLocked ? peer.replace(/^http:/, 'https:') : peer) + path;
+    this.print(`${url}\n`);
+    if (isLocked) stderr.write(`This link works once, within ${ttlSeconds / 60} minutes.\n`);
+    const browser = this.onlyPrint ? undefined : browserOf(env);
+    if (browser === undefined) return;
+    const child = spawn(browser, [url], { env, detached: true, stdio: 'ignore' });
+    await once(child, 'spawn').catch((error: unknown) => {
+      stderr.write(`The browser did not start (${messageOf(error)}): open the link yourself.\n`);
+    });
+    child.unref();
+  }
+}
+
+/** Undefined without a desktop, as over SSH. */
+function browserOf({ BROWSER, DISPLAY, WAYLAND_DISPLAY }: Context['env']): string | undefined {
+  if (BROWSER !== undefined && BROWSER !== '') return BROWSER;
+  if (process.platform === 'darwin') return 'open';
+  return (DISPLAY ?? WAYLAND_DISPLAY) === undefined ? undefined : 'xdg-open';
+}

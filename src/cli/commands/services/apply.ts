@@ -1,0 +1,86 @@
+// `orion apply -f FILE|DIR|-`: makes the cluster want what files say, and follows it there.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import { requestFor } from '../../../model/manifest/manifest.ts';
+import { renderDryRun } from '../../output/dry-run.ts';
+import { FollowCommand } from './follow-command.ts';
+import { objectName } from '../../kinds.ts';
+import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import type { Views } from '../../output/output.ts';
+import { onceLevelRises } from './rising-level.ts';
+
+export class ApplyCommand extends FollowCommand {
+  static override paths = [['apply']];
+  static override usage = {
+    category: 'Services',
+    description: 'Create and change services as files describe them, all or nothing.',
+    details:
+      'All files together are one request, which is applied completely or not at all. Paths in a file are relative to the file. Services of other manifests (with another `metadata.name`) do not change. On a terminal, or with --wait, the command follows the rollouts; Ctrl-C ends the command, not the rollouts. In a script it checks for up to 5 seconds whether the services run, and warns about those that do not; --no-wait skips the check.',
+    examples: [
+      ['What the file says', '$0 apply -f orion.yaml'],
+      ['All manifests of a folder, and one that a program writes', '$0 apply -f services/ -f -'],
+      ['What it would do, and where replicas would run', '$0 apply -f orion.yaml --dry-run'],
+      ['In a script: fails unless everything runs', '$0 apply -f orion.yaml --prune --wait --timeout 2m'],
+    ] as [string, string][],
+  };
+
+  files = Option.Array('-f,--file', { required: true, description: manifestOption });
+  dryRun = Option.Boolean('--dry-run', false, {
+    description: 'Show changes and the placement of replicas, and apply nothing',
+  });
+  prune = Option.Boolean('--prune', false, {
+    description: 'Delete services that this metadata.name applied before and no longer lists',
+  });
+
+  protected override async run(): Promise<void> {
+    const { dryRun, prune } = this;
+    const format = this.outputFormat();
+    this.patienceMs();
+    const client = this.client();
+    const files = await ManifestFiles.read(this.files, this.context);
+    const answer = await applyFiles(client, files, { dryRun, prune });
+    const warnings = warningsOf(answer, files);
+    const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
+    await this.show(format, answer, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
+    if (!dryRun || format === 'name') this.warn(warnings);
+    if (dryRun || files.serviceNames.length === 0) return;
+    if (this.follows) await this.follow(client, files.serviceNames);
+    else if (this.wait === undefined) await this.warnUnlessRunning(client, files.serviceNames);
+  }
+}
+
+/** Uploads the files of services, and sends `files` as one request. Throws what the client throws, with the places of problems in the files. */
+export async function applyFiles(
+  client: OrionClient,
+  files: ManifestFiles,
+  options: { readonly dryRun: boolean; readonly prune: boolean },
+): Promise<ApplyAnswer> {
+  try {
+    const { text, format } = requestFor(files.manifests);
+    if (!options.dryRun) await files.upload(client);
+    return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
+  } catch (error) {
+    throw files.located(error);
+  } finally {
+    files.release();
+  }
+}
+
+/** What a peer warns of, and the likely mistakes in `files`, with their places; a peer of an older version knows none of them. */
+export function warningsOf({ warnings = [] }: ApplyAnswer, { mistakes }: ManifestFiles): readonly string[] {
+  const told = new Set(mistakes.map((mistake) => mistake.told));
+  return [...warnings.filter((warning) => !told.has(warning)), ...mistakes.map(({ placed }) => placed)];
+}
+
+/** `service/hello created`, one line a change. */
+export function renderChanges({ changes }: ApplyAnswer): string {
+  const lines = changes.map(({ kind, name, action }) => `${objectName(kind, name)} ${action}\n`);
+  return lines.length === 0 ? 'nothing to change\n' : lines.join('');
+}
+
+export const applyViews: Views<ApplyAnswer> = {
+  table: renderChanges,
+  names: ({ changes }) => changes.map(({ kind, name }) => objectName(kind, name)),
+};

@@ -1,0 +1,37 @@
+// `orion delete KIND NAME`: services, jobs, routes and settings, and nodes that are down.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import { parseTarget } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+export class DeleteCommand extends OutputCommand {
+  static override paths = [['delete']];
+  static override usage = {
+    category: 'Services',
+    description: 'Delete a service, a job, a route, a setting, or a node that is down.',
+    examples: [
+      ['Stop and forget hello', '$0 delete service hello'],
+      ['The same', '$0 delete service/hello'],
+    ] as [string, string][],
+  };
+
+  kind = Option.String({ name: 'KIND' });
+  name = Option.String({ name: 'NAME', required: false });
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    const { kind, name } = parseTarget(this.kind, this.name);
+    if (name === undefined)
+      throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);
+    if (kind.name === 'Assignment' || kind.name === 'Event') {
+      const remedy = kind.name === 'Event' ? '' : ': orion restart SERVICE replaces them';
+      throw new OrionError('USAGE', `${kind.plural} come and go by themselves${remedy}`);
+    }
+    if (kind.name === 'Peer') {
+      throw new OrionError('USAGE', 'a peer is no object: orion cluster remove takes one out');
+    }
+    // A run goes with its job, or by `keep`: the API takes its deletion as a cancellation.
+    await this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
+  }
+}

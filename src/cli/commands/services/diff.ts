@@ -1,0 +1,44 @@
+// `orion diff -f FILE|DIR|-`: what applying files would change.
+
+import { Option } from 'clipanion';
+import { applyFiles, applyViews } from './apply.ts';
+import { renderDiff } from '../../output/dry-run.ts';
+import { exitFailed, exitOk, exitUsage } from '../../exit.ts';
+import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+/** As diff(1) has it: something differs. */
+const exitDiffers = 1;
+
+export class DiffCommand extends OutputCommand {
+  static override paths = [['diff']];
+  static override usage = {
+    category: 'Services',
+    description: 'Show what applying files would change, and change nothing.',
+    details:
+      'Exit codes are those of diff(1): 0 without differences, 1 with differences, 2 for failures that are 1 elsewhere, such as an invalid manifest.',
+    examples: [['Does the cluster want what the file says?', '$0 diff -f orion.yaml']] as [string, string][],
+  };
+
+  files = Option.Array('-f,--file', { required: true, description: manifestOption });
+  prune = Option.Boolean('--prune', false, {
+    description: 'Include services that `apply --prune` would delete',
+  });
+
+  override async execute(): Promise<number> {
+    const code = await super.execute();
+    if (code === exitFailed) return exitUsage;
+    return code === exitOk && this.#differs ? exitDiffers : code;
+  }
+
+  #differs = false;
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const files = await ManifestFiles.read(this.files, this.context);
+    const answer = await applyFiles(client, files, { dryRun: true, prune: this.prune });
+    this.#differs = answer.changes.some(({ action }) => action !== 'unchanged');
+    await this.show(format, answer, { ...applyViews, table: renderDiff });
+  }
+}

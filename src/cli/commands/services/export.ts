@@ -1,0 +1,107 @@
+// `orion export NAME…`: services and jobs as a manifest that can be applied again.
+
+import { Option } from 'clipanion';
+import { manifestText, type Remark } from '../../project/import/manifest-text.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { collectionOf } from '../../../model/kinds.ts';
+import { askedIn, askedInJob, documentOf } from '../../../model/manifest/manifest.ts';
+import type { Job, Service } from '../../../model/objects.ts';
+import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
+import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
+import { nameOfKind, parseName } from '../../kinds.ts';
+import { type Objects, objectsNow } from '../inspect/observe.ts';
+import { ClientCommand } from '../../orion-command.ts';
+
+export class ExportCommand extends ClientCommand {
+  static override paths = [['export']];
+  static override usage = {
+    category: 'Services',
+    description: 'Print services and jobs as a manifest that can be applied again.',
+    details:
+      'It has everything that was asked for, with the routes to the services, and without defaults. Files that the cluster keeps are named by their digest.',
+    examples: [
+      ['What runs, as a file', '$0 export hello > orion.yaml'],
+      ['Several in one file', '$0 export web db job/backup > orion.yaml'],
+    ] as [string, string][],
+  };
+
+  names = Option.Rest({ name: 'NAME', required: 1 });
+
+  protected override async run(): Promise<void> {
+    const objects = await objectsNow(this.client(), ['Service', 'Route', 'Job']);
+    const chosen = [...new Set(this.names.map((text) => workloadNamed(text, objects)))];
+    const texts = [...new Set(chosen.map(ownerOf))].map((owner) => exported(owner, chosen, objects));
+    this.print(texts.join('---\n'));
+  }
+}
+
+type Workload = Service | Job;
+
+/** A name without a kind means a service, or else a job. Throws `USAGE` or `NOT_FOUND`. */
+function workloadNamed(text: string, objects: Objects): Workload {
+  const kind = nameOfKind('Job', text) === undefined ? 'Service' : 'Job';
+  const name = parseName(kind, text);
+  const found = objects.get(kind, name) ?? objects.get('Job', text);
+  if (found !== undefined) return found;
+  throw new OrionError('NOT_FOUND', `There is no ${kind.toLowerCase()} "${name}".`);
+}
+
+const ownerOf = ({ metadata }: Workload): string => metadata.owner ?? metadata.name;
+
+function exported(owner: string, chosen: readonly Workload[], objects: Objects): string {
+  const isOwn = (one: Workload): boolean => ownerOf(one) === owner;
+  const services = chosen.filter((one) => one.kind === 'Service').filter(isOwn);
+  const jobs = chosen.filter((one) => one.kind === 'Job').filter(isOwn);
+  const routes = objects
+    .of('Route')
+    .filter(
+      ({ metadata, spec }) =>
+        metadata.owner === owner && services.some((one) => one.metadata.name === spec.service),
+    )
+    .map(({ metadata, spec }) => ({ name: metadata.name, spec }));
+  const manifest = documentOf({ owner, services: [], routes }) as {
+    readonly spec: { readonly routes: object[] };
+  };
+  const spec = {
+    ...(services.length > 0 && { services: services.map(written) }),
+    ...(routes.length > 0 && { routes: manifest.spec.routes }),
+    ...(jobs.length > 0 && { jobs: jobs.map(written) }),
+  };
+  const more = (['Service', 'Job'] as const)
+    .filter((kind) => objects.of(kind).some((one) => isOwn(one) && !chosen.includes(one)))
+    .map(collectionOf)
+    .join(' and ');
+  const head =
+    more === '' ? [] : [`"${owner}" has more ${more}: apply this without --prune, which would delete them.`];
+  return manifestText(
+    { ...manifest, spec },
+    { head, remarks: [...services.flatMap(remarksOf), ...jobs.flatMap(remarksOf)] },
+  );
+}
+
+function written({ kind, metadata: { name, labels }, spec }: Workload): object {
+  const { path, ...fields } = inOrder({
+    name,
+    labels,
+    ...(kind === 'Job' ? askedInJob(spec) : askedIn(spec)),
+  });
+  const isRoot = path === '/' && hasOwnFiles(fields);
+  return briefService(inOrder({ ...fields, ...(!isRoot && { path }) }));
+}
+
+function remarksOf({ kind, metadata: { name }, spec }: Workload, index: number): readonly Remark[] {
+  const path = ['spec', collectionOf(kind), index];
+  const remarks: Remark[] = [];
+  if (kind === 'Service' && spec.stopped === true) {
+    remarks.push({ path, text: `It is stopped, which no manifest says: orion start ${name}` });
+  }
+  if (spec.source !== undefined) {
+    const { git } = spec.source;
+    const origin = git === undefined ? 'the folder with its files' : `${git.url}#${git.commit}`;
+    remarks.push({
+      path: [...path, 'source'],
+      text: `These files are in the cluster. To send others, write ${origin} here.`,
+    });
+  }
+  return remarks;
+}

@@ -1,0 +1,127 @@
+// What the commands share that begin a rollout and can follow it: `apply`, `edit`, `scale`, `restart`, `rollout
+// undo|status`.
+//
+// W1. What is said on the way is talk, and goes to standard error: standard output holds what the command answered.
+// W2. Ctrl-C ends the watching, never the rollout, and says how to go on watching. A second one ends the process.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { unreachable } from '../../../lib/assert.ts';
+import { messageOf } from '../../../lib/errors.ts';
+import type { Rollout } from '../../../model/services/rollout.ts';
+import { parseDuration } from '../../../lib/duration.ts';
+import { paintFor } from '../../output/colour.ts';
+import { exitFailed, exitInterrupted } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { LiveLines } from '../../output/live-lines.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { objectName } from '../../kinds.ts';
+import { type FollowOutcome, followRollouts, lookAtRollouts } from './rollout-follow.ts';
+
+/** How long a command that is not followed looks whether its services run, in milliseconds. */
+const lookMs = 5_000;
+import { printable } from '../../../views/text.ts';
+
+export abstract class FollowCommand extends OutputCommand {
+  wait = Option.Boolean('--wait', {
+    description: 'Follow the rollout to its end (default on a terminal; --no-wait disables it)',
+  });
+  timeout = Option.String('--timeout', '5m', { description: 'How long to follow it: 30s, 5m, 1h' });
+
+  /** Whether the rollout is to be followed: as was said, else where somebody watches. */
+  protected get follows(): boolean {
+    const { stdout, stderr } = this.context;
+    return this.wait ?? (isTerminal(stdout) && isTerminal(stderr));
+  }
+
+  /** What to think about once more, on standard error. */
+  protected warn(warnings: readonly string[]): void {
+    const { stderr, env } = this.context;
+    for (const warning of warnings)
+      this.say(`${paintFor(stderr, env)('warning:', 'warning')} ${printable(warning)}`);
+  }
+
+  /** How long it is followed, in milliseconds. Throws `USAGE`; to be called before anything is done. */
+  protected patienceMs(): number {
+    return parseDuration(this.timeout, '--timeout');
+  }
+
+  /**
+   * Follows the rollouts of the services `names`, says how they end, and sets the exit code: 1 for one that failed or took
+   * too long, 130 for Ctrl-C. Answers with what was seen last.
+   */
+  protected async follow(client: OrionClient, names: readonly string[]): Promise<FollowOutcome> {
+    const patienceMs = this.patienceMs();
+    // W2
+    return interruptible(async (stop) => {
+      const timer = setTimeout(() => stop.abort('late'), patienceMs);
+      try {
+        const { stderr, env } = this.context;
+        const lines = new LiveLines(stderr, paintFor(stderr, env));
+        const outcome = await followRollouts(client, names, { lines, signal: stop.signal });
+        this.#conclude(outcome, stop.signal.reason === 'interrupted');
+        return outcome;
+      } finally {
+        clearTimeout(timer);
+      }
+    });
+  }
+
+  /**
+   * Where nobody follows the rollouts of the services `names`, as in a script: looks for `lookMs` whether they run, and says what
+   * does not. The exit code stays as it is.
+   */
+  protected async warnUnlessRunning(client: OrionClient, names: readonly string[]): Promise<void> {
+    try {
+      const say = (text: string): void => this.say(text);
+      const { rollouts } = await lookAtRollouts(client, names, { forMs: lookMs, say });
+      for (const name of names) {
+        const rollout = rollouts.get(name);
+        if (rollout?.state === 'complete') continue;
+        const how =
+          rollout === undefined ? '' : ` (${rollout.ready} of ${rollout.desired}): ${rollout.message}`;
+        this.say(`warning: ${objectName('service', name)} does not run as asked yet${how}\n${moreOf(name)}`);
+      }
+    } catch (error) {
+      this.say(`warning: nobody could say whether it runs: ${messageOf(error)}`);
+    }
+  }
+
+  #conclude({ end, rollouts }: FollowOutcome, interrupted: boolean): void {
+    const open = [...rollouts].filter(([, rollout]) => rollout?.state !== 'complete');
+    const names = open.map(([name]) => name).join(' ');
+    const { stderr, env } = this.context;
+    const error = paintFor(stderr, env)('error:', 'bad');
+    const goesOn = `the rollout goes on. Follow it: orion rollout status ${names}`;
+    switch (end) {
+      case 'complete':
+        return;
+      case 'failed':
+        this.exitCode = exitFailed;
+        return this.say(`${error} not rolled out: ${names}\n${remedies(open)}`);
+      case 'stopped':
+        this.exitCode = interrupted ? exitInterrupted : exitFailed;
+        return this.say(
+          interrupted ? `detached; ${goesOn}` : `${error} not done within ${this.timeout}; ${goesOn}`,
+        );
+      default:
+        return unreachable(end);
+    }
+  }
+}
+
+const moreOf = (name: string): string =>
+  `  how far it is: orion rollout status ${name}; what it wrote: orion logs ${name}; why: orion why ${name}`;
+
+/** What people can do about services that failed; those of before go on running. */
+function remedies(failed: readonly (readonly [string, Rollout | undefined])[]): string {
+  return failed
+    .flatMap(([name, rollout]) => [
+      `  what it wrote: orion logs ${name}; why: orion why ${name}`,
+      ...(rollout !== undefined && rollout.revision > 1 && rollout.reverted === undefined
+        ? [`  back: orion rollout undo ${name}`]
+        : []),
+    ])
+    .join('\n');
+}

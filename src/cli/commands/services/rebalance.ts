@@ -1,0 +1,77 @@
+// `orion rebalance`: moves one replica at a time until nodes are even.
+//
+// R1. Each move is planned anew on what there is then, so that other changes meanwhile do no harm.
+// R2. A move is over when the replaced replica is gone. If its replacement fails or goes, nothing more moves.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { assertReplacement, isReplacement } from '../../../views/explain/move-progress.ts';
+import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
+import { exitInterrupted } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
+import { objectName } from '../../kinds.ts';
+import { observe } from '../inspect/observe.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+export class RebalanceCommand extends OutputCommand {
+  static override paths = [['rebalance']];
+  static override usage = {
+    category: 'Services',
+    description: 'Distribute replicas evenly over nodes.',
+    details:
+      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the move under way. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are.',
+    examples: [
+      ['What would move?', '$0 rebalance --dry-run'],
+      ['After a node has come back', '$0 rebalance'],
+    ] as [string, string][],
+  };
+
+  dryRun = Option.Boolean('--dry-run', false, { description: 'Show the moves, and move nothing' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const moves = this.dryRun
+      ? (await client.planRebalance()).moves
+      : await interruptible(({ signal }) => this.#moveAll(client, signal));
+    const note = this.dryRun ? ' (dry run)' : '';
+    await this.show(
+      format,
+      { moves },
+      {
+        table: () =>
+          moves.length === 0
+            ? `nodes are even${note}\n`
+            : moves.map((one) => `${moveText(one)}${note}\n`).join(''),
+        names: () => moves.map(({ assignment }) => objectName('assignment', assignment)),
+      },
+    );
+  }
+
+  async #moveAll(client: OrionClient, signal: AbortSignal): Promise<readonly PlannedMove[]> {
+    const done: PlannedMove[] = [];
+    while (!signal.aborted) {
+      const [next] = (await client.planRebalance()).moves; // R1
+      if (next === undefined) return done;
+      this.say(`${moveText(next)} ...`);
+      await client.move(next.service, next.index, next.to);
+      await this.#untilMoved(client, next, signal);
+      done.push(next);
+    }
+    this.exitCode = exitInterrupted;
+    return done;
+  }
+
+  /** R2. */
+  async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
+    const say = (text: string): void => this.say(text);
+    for await (const objects of observe(client, ['Assignment'], { signal, say })) {
+      const replacement = objects.of('Assignment').find((one) => isReplacement(move, one));
+      assertReplacement(move, replacement);
+      if (objects.get('Assignment', move.assignment) === undefined) return;
+    }
+  }
+}
+
+const moveText = ({ service, index, from, to }: PlannedMove): string =>
+  `${objectName('service', service)}: replica ${index} from ${from} to ${to}`;

@@ -1,0 +1,32 @@
+// `orion restart NAME`: every replica of a service anew, one after the other.
+
+import { Option } from 'clipanion';
+import { FollowCommand } from './follow-command.ts';
+import { objectName } from '../../kinds.ts';
+
+export class RestartCommand extends FollowCommand {
+  static override paths = [['restart']];
+  static override usage = {
+    category: 'Services',
+    description: 'Replace every replica of a service, one at a time.',
+    details:
+      'An old replica stops when its successor runs. A container runs the same image again, even if its tag has moved.',
+    examples: [['And wait until it is done', '$0 restart hello --wait']] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+  pull = Option.Boolean('--pull', false, { description: "Pull the image's tag again and run that version" });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    this.patienceMs();
+    const client = this.client();
+    const service = await client.restart(this.name, { pull: this.pull });
+    const name = objectName('service', this.name);
+    await this.show(format, service, {
+      table: ({ status }) => `${name} restarts as revision ${status.revision}\n`,
+      names: () => [name],
+    });
+    if (this.follows) await this.follow(client, [this.name]);
+  }
+}

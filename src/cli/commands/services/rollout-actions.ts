@@ -1,0 +1,85 @@
+// `orion rollout promote|pause|resume|abort NAME`: what a user wants of the rollout under way.
+
+import { Option } from 'clipanion';
+import type { RolloutAction } from '../../../model/command.ts';
+import type { Service } from '../../../model/objects.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+abstract class RolloutActionCommand extends OutputCommand {
+  name = Option.String({ name: 'NAME' });
+
+  protected abstract readonly action: RolloutAction;
+
+  /** What happens now, in a few words. */
+  protected abstract outcomeOf(service: Service): string;
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const service = await this.client().rollout(this.name, this.action);
+    const name = objectName('service', this.name);
+    await this.show(format, service, {
+      table: (one) => `${name} ${this.outcomeOf(one)}\n`,
+      names: () => [name],
+    });
+  }
+}
+
+export class RolloutPromoteCommand extends RolloutActionCommand {
+  static override paths = [['rollout', 'promote']];
+  static override usage = {
+    category: 'Services',
+    description: 'Continue a rollout without waiting for its canary.',
+    details: 'All other replicas get the new revision, too. `rollout status` follows them.',
+    examples: [['The canary works', '$0 rollout promote hello']] as [string, string][],
+  };
+
+  protected override readonly action = 'promote';
+
+  protected override outcomeOf = ({ status }: Service): string =>
+    `continues with revision ${status.revision}`;
+}
+
+export class RolloutPauseCommand extends RolloutActionCommand {
+  static override paths = [['rollout', 'pause']];
+  static override usage = {
+    category: 'Services',
+    description: 'Pause a rollout: no further replica is replaced.',
+    details:
+      'Missing replicas are still started. The pause ends with `rollout resume`, or with the next revision.',
+    examples: [['To look at what runs', '$0 rollout pause hello']] as [string, string][],
+  };
+
+  protected override readonly action = 'pause';
+
+  protected override outcomeOf = ({ status }: Service): string => `pauses at revision ${status.revision}`;
+}
+
+export class RolloutResumeCommand extends RolloutActionCommand {
+  static override paths = [['rollout', 'resume']];
+  static override usage = {
+    category: 'Services',
+    description: 'Continue a paused rollout.',
+    examples: [['And follow it', '$0 rollout resume hello && $0 rollout status hello']] as [string, string][],
+  };
+
+  protected override readonly action = 'resume';
+
+  protected override outcomeOf = ({ status }: Service): string =>
+    `continues with revision ${status.revision}`;
+}
+
+export class RolloutAbortCommand extends RolloutActionCommand {
+  static override paths = [['rollout', 'abort']];
+  static override usage = {
+    category: 'Services',
+    description: 'Abort a rollout: return to the last complete revision.',
+    details:
+      'Replicas that still run that revision continue; only the others are replaced. `rollout undo` returns to an earlier revision after a complete rollout.',
+    examples: [['Back to what worked', '$0 rollout abort hello']] as [string, string][],
+  };
+
+  protected override readonly action = 'abort';
+
+  protected override outcomeOf = ({ status }: Service): string => `goes back, as revision ${status.revision}`;
+}

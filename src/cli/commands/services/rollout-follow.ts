@@ -1,0 +1,170 @@
+// Rollouts, followed to their end: what is said on the way, and how it ends.
+// Owns: one look after the other at services and their assignments. Does not own: what a rollout is (src/model/services/rollout.ts).
+//
+// F1. It ends when every rollout has ended: complete, or failed, or its service gone. One that failed is told at once, with
+//     the last lines that the replica wrote, while the others are followed on.
+// F2. Whoever stops watching stops nothing: a rollout goes on without us.
+// F3. The first service with ports makes the agents start their proxies, which may take longer than its replicas. Its rollout ends when
+//     they listen, so that the next line of a script reaches it.
+
+import type { Assignment, Node } from '../../../model/objects.ts';
+import { type FailedReplica, type Rollout, rolloutOf } from '../../../model/services/rollout.ts';
+import type { Tone } from '../../output/colour.ts';
+import { objectName } from '../../kinds.ts';
+import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
+import { printable } from '../../../views/text.ts';
+import { observe, type Objects, type ObjectSource, objectsNow } from '../inspect/observe.ts';
+
+type FollowEnd = 'complete' | 'failed' | 'stopped';
+
+export interface FollowOutcome {
+  /** `stopped`: by the signal. */
+  readonly end: FollowEnd;
+  /** As last seen; undefined for a service that is gone. */
+  readonly rollouts: ReadonlyMap<string, Rollout | undefined>;
+}
+
+/** Where a rollout is told: its state as it changes, and what is worth a line of its own. */
+type RolloutTeller = Pick<LiveLines, 'show' | 'note'>;
+
+/** As {@link followRollouts}, for `forMs` at most, or until `ended`; only failures are said. */
+export async function lookAtRollouts(
+  client: ObjectSource,
+  names: readonly string[],
+  options: {
+    readonly forMs: number;
+    readonly ended?: Promise<unknown>;
+    readonly say: (text: string) => void;
+  },
+): Promise<FollowOutcome> {
+  const { forMs, ended, say } = options;
+  const stop = new AbortController();
+  const timer = setTimeout(() => stop.abort(), forMs);
+  void ended?.then(() => stop.abort());
+  const lines: RolloutTeller = {
+    show: () => undefined,
+    note: (text) => {
+      if (!stop.signal.aborted) say(text.split('\n').map(printable).join('\n'));
+    },
+  };
+  try {
+    return await followRollouts(client, names, { lines, signal: stop.signal });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Follows the rollouts of the services `names` until all have ended, or `signal` is aborted. Throws what the client throws. */
+export async function followRollouts(
+  client: ObjectSource,
+  names: readonly string[],
+  options: { readonly lines: RolloutTeller; readonly signal: AbortSignal },
+): Promise<FollowOutcome> {
+  const { lines, signal } = options;
+  const say = (text: string): void => lines.note(text);
+  const told = new Set<string>();
+  const failed = new Set<string>();
+  /** Services of which a failed replica was told. */
+  const explained = new Set<string>();
+  let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
+  for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
+    rollouts = heldForProxies(rolloutsIn(objects, names), objects);
+    for (const [name, rollout] of rollouts) {
+      if (rollout === undefined || rollout.state === 'failed') failed.add(name);
+      else if (rollout.state === 'complete') failed.delete(name);
+      for (const replica of rollout?.failed ?? []) {
+        if (told.has(replica.assignment)) continue;
+        told.add(replica.assignment);
+        explained.add(name);
+        lines.note(failureText(name, replica));
+      }
+      if (rollout?.reverted === undefined || told.has(`${name} ${rollout.revision}`)) continue;
+      told.add(`${name} ${rollout.revision}`);
+      lines.note(revertText(name, rollout, !explained.has(name)));
+    }
+    lines.show([...rollouts].map(([name, rollout]) => lineOf(name, rollout)));
+    const hasEnded = [...rollouts].every(([name, one]) => failed.has(name) || one?.state === 'complete');
+    if (hasEnded) return { end: failed.size > 0 ? 'failed' : 'complete', rollouts }; // F1
+  }
+  return { end: 'stopped', rollouts };
+}
+
+/** In which colour a rollout stands. */
+export const rolloutTones: Readonly<Record<Rollout['state'], Tone | undefined>> = {
+  waiting: undefined,
+  progressing: undefined,
+  complete: 'good',
+  failed: 'bad',
+};
+
+/** The rollout of each service in `names` as it is now; undefined for one that is not there. */
+export async function rolloutsNow(
+  client: ObjectSource,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, Rollout | undefined>> {
+  return rolloutsIn(await objectsNow(client, ['Service', 'Assignment']), names);
+}
+
+function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<string, Rollout | undefined> {
+  const replicas = new Map<string, Assignment[]>();
+  for (const one of objects.of('Assignment')) {
+    const { service } = one.spec;
+    const others = replicas.get(service);
+    if (others === undefined) replicas.set(service, [one]);
+    else others.push(one);
+  }
+  return new Map(
+    names.map((name) => {
+      const service = objects.get('Service', name);
+      return [name, service === undefined ? undefined : rolloutOf(service, replicas.get(name) ?? [])];
+    }),
+  );
+}
+
+/** F3. */
+function heldForProxies(
+  rollouts: ReadonlyMap<string, Rollout | undefined>,
+  objects: Objects,
+): ReadonlyMap<string, Rollout | undefined> {
+  const starting = objects.of('Node').find(isProxyStarting);
+  if (starting === undefined) return rollouts;
+  const message = `the proxy of ${starting.metadata.name} does not listen yet`;
+  return new Map(
+    [...rollouts].map(([name, rollout]) => {
+      const isHeld = rollout?.state === 'complete' && objects.get('Service', name)?.spec.ports.length !== 0;
+      return [name, isHeld ? { ...rollout, state: 'progressing', message } : rollout];
+    }),
+  );
+}
+
+const isProxyStarting = ({ status: { state, capabilities, proxy } }: Node): boolean =>
+  state === 'ready' &&
+  capabilities?.includes('network') === true &&
+  proxy?.port === undefined &&
+  proxy?.problems === undefined;
+
+function lineOf(name: string, rollout: Rollout | undefined): LiveLine {
+  const key = objectName('service', name);
+  if (rollout === undefined) return { key, text: `${key} is gone`, tone: 'bad' };
+  const { revision, state, desired, updated, ready, old, message } = rollout;
+  const figures = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
+  return {
+    key,
+    text: `${key} revision ${revision}: ${state}: ${figures}: ${message}`,
+    tone: rolloutTones[state],
+  };
+}
+
+/** Why a replica failed; the lines that it wrote last stand indented below. */
+function failureText(service: string, { index, node, reason, exitCode, message }: FailedReplica): string {
+  const [how = '', ...wrote] = message.split('\n');
+  const code = exitCode === null || how.includes(String(exitCode)) ? '' : `, exit code ${exitCode}`;
+  const first = `${objectName('service', service)}: replica ${index} failed on ${node}: ${reason}${code}`;
+  return [`${first}${how === '' ? '' : `: ${how}`}`, ...wrote.map((line) => `    ${line}`)].join('\n');
+}
+
+/** That a failed rollout went back, and, `inFull`, with the lines that a replica wrote last. */
+function revertText(service: string, { message, reverted = '' }: Rollout, inFull: boolean): string {
+  const wrote = inFull ? reverted.split('\n').slice(1) : [];
+  return [`${objectName('service', service)}: ${message}`, ...wrote.map((line) => `    ${line}`)].join('\n');
+}

@@ -1,0 +1,61 @@
+// `orion rollout history NAME`: which revisions of a service are kept, who made them, and what became of them.
+
+import { isDeepStrictEqual } from 'node:util';
+import { Option } from 'clipanion';
+import type { RevisionView } from '../../../protocol/api/api.ts';
+import { imageText } from '../../../model/services/image-pin.ts';
+import type { Tone } from '../../output/colour.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+import { ageOf } from '../../../views/text.ts';
+
+export class RolloutHistoryCommand extends OutputCommand {
+  static override paths = [['rollout', 'history']];
+  static override usage = {
+    category: 'Services',
+    description: 'List the last revisions of a service, newest first.',
+    details:
+      'CHANGED names the fields that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs.',
+    examples: [['What happened to hello', '$0 rollout history hello']] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const history = await this.client().revisions(this.name);
+    await this.show(format, history, {
+      table: ({ items }, style) => renderTable(columns(items, Date.now()), items, style),
+      names: ({ items }) => items.map(({ revision }) => String(revision)),
+    });
+  }
+}
+
+const tones: Readonly<Partial<Record<RevisionView['result'], Tone>>> = { complete: 'good', failed: 'bad' };
+
+const imageColumn: Column<RevisionView> = {
+  title: 'IMAGE',
+  cell: ({ image }) => (image === undefined ? '' : imageText(image)),
+};
+
+function columns(items: readonly RevisionView[], nowMs: number): readonly Column<RevisionView>[] {
+  const before = new Map(items.map((one, index) => [one, items[index + 1]]));
+  return [
+    { title: 'REVISION', cell: (one) => String(one.revision) },
+    { title: 'RESULT', cell: (one) => one.result, tone: (one) => tones[one.result] },
+    { title: 'AGE', cell: (one) => ageOf(one.time, nowMs), leaves: 1 },
+    { title: 'BY', cell: (one) => one.actor, leaves: 2 },
+    ...(items.some(({ image }) => image !== undefined) ? [imageColumn] : []),
+    { title: 'CHANGED', cell: (one) => changedKeys(one, before.get(one)), isCut: true },
+  ];
+}
+
+/** Keys of the spec that differ; empty for the oldest that is kept, and for a restart. */
+function changedKeys(after: RevisionView, before: RevisionView | undefined): string {
+  if (before === undefined) return '';
+  const was = new Map<string, unknown>(Object.entries(before.spec));
+  const is = new Map<string, unknown>(Object.entries(after.spec));
+  return [...new Set([...was.keys(), ...is.keys()])]
+    .filter((key) => !isDeepStrictEqual(was.get(key), is.get(key)))
+    .join(',');
+}

@@ -1,0 +1,41 @@
+// `orion rollout undo NAME [--to-revision N]`: what a service was before, as a new revision.
+
+import { Option } from 'clipanion';
+import { parseCount } from '../../arguments.ts';
+import { FollowCommand } from './follow-command.ts';
+import { objectName } from '../../kinds.ts';
+
+export class RolloutUndoCommand extends FollowCommand {
+  static override paths = [['rollout', 'undo']];
+  static override usage = {
+    category: 'Services',
+    description: 'Return a service to an earlier revision.',
+    details:
+      'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions.',
+    examples: [
+      ['To the revision before', '$0 rollout undo hello'],
+      ['To a certain one', '$0 rollout undo hello --to-revision 3'],
+    ] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+  toRevision = Option.String('--to-revision', {
+    description: 'Number of the revision (default: the previous one)',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    this.patienceMs();
+    const revision =
+      this.toRevision === undefined ? undefined : parseCount(this.toRevision, '--to-revision', 1);
+    const client = this.client();
+    const service = await client.undo(this.name, { revision });
+    const name = objectName('service', this.name);
+    const goal = revision === undefined ? 'the revision before' : `revision ${revision}`;
+    await this.show(format, service, {
+      table: ({ status }) => `${name} rolls back to ${goal}, as revision ${status.revision}\n`,
+      names: () => [name],
+    });
+    if (this.follows) await this.follow(client, [this.name]);
+  }
+}

@@ -1,0 +1,214 @@
+// `orion start NAME|FILE|DIR|IMAGE`: runs a stopped service again, or something new without a manifest.
+
+import { existsSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
+import type { Job, Service } from '../../../model/objects.ts';
+import { imageProgram } from '../../project/detect/images.ts';
+import { startedJob } from '../../project/detect/job.ts';
+import { hasSameOrigin } from '../../project/detect/origin.ts';
+import { programAt } from '../../project/detect/paths.ts';
+import type { Program } from '../../project/detect/program.ts';
+import { type PublishedPort, startedService } from '../../project/detect/service.ts';
+import { urlOf } from '../../project/detect/url.ts';
+import { applyFiles, applyViews, warningsOf } from './apply.ts';
+import { parseCount, parseVariables } from '../../arguments.ts';
+import { FollowCommand } from './follow-command.ts';
+import { nameOfKind, objectName } from '../../kinds.ts';
+import { ManifestFiles } from '../../project/manifest-file.ts';
+import { findObject, objectsNow } from '../inspect/observe.ts';
+import { serviceNameIn, writeServices } from './service-writes.ts';
+
+export class StartCommand extends FollowCommand {
+  static override paths = [['start']];
+  static override usage = {
+    category: 'Services',
+    description: 'Run a stopped service again, or a program, folder or image without a manifest.',
+    details:
+      'NAME is a service if there is one of that name, otherwise a file or folder, otherwise a container image. The files of a folder are sent to the nodes, where its packages are installed. Started again, a path brings the changed files; replicas, variables and ports stay as they are. A service that came from another folder or image is replaced only if `--name` names it. `orion export` prints the manifest.',
+    examples: [
+      ['An app, at port 3000 of every node', '$0 start app.js --port 3000'],
+      ['The project in this folder, twice', '$0 start . --replicas 2'],
+      ['An image whose program listens on port 80', '$0 start nginx:alpine --port 8080:80'],
+      ['Anything else', "$0 start ./api --command 'python3 api.py' --port 8000"],
+      ['A job, each night at three', '$0 start backup.js --every "0 3 * * *"'],
+      ['A service that was stopped', '$0 start hello'],
+    ] as [string, string][],
+  };
+
+  names = Option.Rest({ name: 'NAME|FILE|DIR|IMAGE', required: 1 });
+  name = Option.String('--name', {
+    description: 'Name of the service (default: from the file, folder or image)',
+  });
+  port = Option.String('--port', {
+    description:
+      'Port of every node that leads to it; with :PORT, the one on which the program always listens',
+  });
+  replicas = Option.String('--replicas', { description: 'How many copies run (default: 1)' });
+  env = Option.Array('-e,--env', { description: 'Variable, as KEY=value; may be repeated' });
+  command = Option.String('--command', { description: 'Command that runs in the folder' });
+  build = Option.String('--build', { description: 'Shell command that prepares the files on each node' });
+  every = Option.Array('--every', {
+    description: 'Run it as a job on this cron schedule, as "0 3 * * *" or @hourly; may be repeated',
+  });
+  timeZone = Option.String('--time-zone', {
+    description: 'Time zone of --every (default: that of this machine)',
+  });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    this.patienceMs();
+    const client = this.client();
+    const [first = ''] = this.names;
+    if (this.every !== undefined) return this.#startJob(client, first, this.every);
+    if (this.timeZone !== undefined)
+      throw new OrionError('USAGE', '--time-zone needs a schedule: add --every');
+    const wishes = this.#wishes();
+    const service = await findObject(client, 'services', serviceNameIn(first) ?? '');
+    if (service === undefined && this.names.length === 1) return this.#startNew(client, first);
+    if (wishes.length > 0) {
+      const message = `${objectName('service', first)} is there already, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
+      throw new OrionError('USAGE', message);
+    }
+    const services = await writeServices(client, this.names, async (name) => client.start(name));
+    const names = services.map(({ metadata }) => metadata.name);
+    const wasRunning = service?.spec.stopped !== true && names.length === 1;
+    const outcome = wasRunning
+      ? `was not stopped: orion restart ${names[0] ?? ''} replaces its replicas`
+      : 'started';
+    await this.show(format, services, {
+      table: () => names.map((name) => `${objectName('service', name)} ${outcome}\n`).join(''),
+      names: () => names.map((name) => objectName('service', name)),
+    });
+    if (this.follows) await this.follow(client, names);
+  }
+
+  /** Options that only something new takes. */
+  #wishes(): readonly string[] {
+    const { name, port, replicas, env, command, build } = this;
+    const given = { name, port, replicas, env, command, build };
+    return Object.entries(given).flatMap(([option, value]) => (value === undefined ? [] : [`--${option}`]));
+  }
+
+  async #startNew(client: OrionClient, given: string): Promise<void> {
+    const isJob =
+      !existsSync(given) &&
+      this.name === undefined &&
+      (await findObject(client, 'jobs', nameOfKind('Job', given) ?? given));
+    if (isJob) throw new OrionError('USAGE', `${given} is a job: orion run ${given} starts a run`);
+    const program = this.#programOf(given);
+    const name = this.#nameOf(program);
+    const publish = this.port === undefined ? undefined : publishedPort(this.port);
+    const replicas = this.replicas === undefined ? undefined : parseCount(this.replicas, '--replicas');
+    const env = parseVariables(this.env ?? []);
+    const existing = await findObject(client, 'services', name);
+    await this.#assertStartable(given, program, existing);
+    const { manifest, notes } = startedService(program, { name, publish, replicas, env }, existing);
+    this.say(`${objectName('service', name)} runs ${program.said}`);
+    for (const note of notes) this.say(`note: ${note}`);
+    const files = await this.#filesOf(manifest);
+    const answer = await applyFiles(client, files, { dryRun: false, prune: false });
+    if (existing?.spec.stopped === true) await client.start(name);
+    const format = this.outputFormat();
+    await this.show(format, answer, applyViews);
+    this.warn(warningsOf(answer, files).filter((warning) => !warning.includes('stays so')));
+    if (this.wait === false) return;
+    await this.follow(client, [name]);
+    if (this.exitCode !== 0) return;
+    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
+    const service = objects.get('Service', name);
+    const url =
+      service && urlOf(service, { nodes: objects.of('Node'), assignments: objects.of('Assignment') });
+    if (url === undefined) return;
+    if (format === 'table' || format === 'wide') this.print(`${url}\n`);
+  }
+
+  async #startJob(client: OrionClient, given: string, schedule: readonly string[]): Promise<void> {
+    if (this.names.length > 1)
+      throw new OrionError('USAGE', 'give one program, and put the schedule in quotes: --every "0 3 * * *"');
+    if (this.port !== undefined || this.replicas !== undefined) {
+      throw new OrionError('USAGE', '--every makes a job, which has no --port and no --replicas');
+    }
+    const program = this.#programOf(given);
+    const name = this.#nameOf(program);
+    const existing = await findObject(client, 'jobs', name);
+    const wishes = { name, schedule, timeZone: this.timeZone, env: parseVariables(this.env ?? []) };
+    const { manifest, timeZone } = startedJob(program, wishes, existing);
+    await this.#assertStartable(given, program, existing);
+    this.say(`${objectName('job', name)} runs ${program.said} at ${schedule.join('; ')} (${timeZone})`);
+    for (const note of program.notes) this.say(`note: ${note}`);
+    const files = await this.#filesOf(manifest);
+    const answer = await applyFiles(client, files, { dryRun: false, prune: false });
+    await this.show(this.outputFormat(), answer, applyViews);
+    this.warn(warningsOf(answer, files));
+    this.say(`to try it now: orion run ${name} -f`);
+  }
+
+  /** Throws `CONFLICT` if `program` may not replace `existing`, or no node could run it. */
+  async #assertStartable(
+    given: string,
+    program: Program,
+    existing: Service | Job | undefined,
+  ): Promise<void> {
+    if (existing !== undefined) {
+      const { name, owner = name } = existing.metadata;
+      if (owner !== name) {
+        const message = `${objectName(existing.kind, name)} belongs to the manifest "${owner}": apply that, or choose another name with --name`;
+        throw new OrionError('CONFLICT', message);
+      }
+      if (this.name === undefined && !hasSameOrigin(existing, program)) {
+        const message = `${objectName(existing.kind, name)} exists, and was not started from "${given}": choose another name with --name, or replace it with --name ${name}`;
+        throw new OrionError('CONFLICT', message);
+      }
+    }
+    if (program.fields['image'] !== undefined) await assertContainers(this.client(), given);
+  }
+
+  #filesOf(manifest: object): Promise<ManifestFiles> {
+    return ManifestFiles.read(['-'], { ...this.context, stdin: Readable.from([JSON.stringify(manifest)]) });
+  }
+
+  /** Throws `USAGE`. */
+  #nameOf(program: Program): string {
+    const name = this.name ?? program.name;
+    if (!namePattern.test(name)) throw new OrionError('USAGE', `--name "${name}": ${nameRule}`);
+    return name;
+  }
+
+  /** Throws `USAGE`. */
+  #programOf(given: string): Program {
+    const { command, build } = this;
+    const program = programAt(given, { command, build }, process.cwd()) ?? imageProgram(given);
+    if (program === undefined) {
+      throw new OrionError(
+        'USAGE',
+        `there is no service, file or folder "${given}": orion get services lists services`,
+      );
+    }
+    return program;
+  }
+}
+
+/** A word with a mistake in it looks like the name of an image: nothing is created where none could run. */
+async function assertContainers(client: OrionClient, given: string): Promise<void> {
+  const { items } = await client.listAll('nodes');
+  if (items.length === 0 || items.some(({ status }) => status.runtimes.includes('container'))) return;
+  const message = `no node runs containers, and there is no service or file "${given}": install podman or docker on a node to run this image`;
+  throw new OrionError('CONFLICT', message);
+}
+
+/** `3000` or `8080:80`. Throws `USAGE`. */
+function publishedPort(text: string): PublishedPort {
+  const [, outer, inner] = /^(\d{1,5})(?::(\d{1,5}))?$/.exec(text) ?? [];
+  const ports = [outer, inner].flatMap((one) => (one === undefined ? [] : [Number(one)]));
+  if (outer === undefined || !ports.every((one) => one >= 1 && one <= 65_535)) {
+    throw new OrionError(
+      'USAGE',
+      `--port "${text}" is no port: write 3000, or 8080:80 for a program that listens on port 80`,
+    );
+  }
+  return { outer: Number(outer), inner: inner === undefined ? undefined : Number(inner) };
+}

@@ -1,0 +1,56 @@
+// `orion unbind SERVICE [--to NODE]`: lets a service or job leave the node that has its data.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import type { Binding } from '../../../model/services/data-schema.ts';
+import { nameOfKind, objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+export class UnbindCommand extends OutputCommand {
+  static override paths = [['unbind']];
+  static override usage = {
+    category: 'Services',
+    description: 'Let a service or job leave the node that has its data.',
+    details:
+      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while its node can take it, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those.',
+    examples: [
+      ['The data was copied to pi-2', '$0 unbind db --to pi-2'],
+      ['Its node is gone for good: start without the data', '$0 unbind db'],
+      ['A job', '$0 unbind job/backup --to pi-2'],
+    ] as [string, string][],
+  };
+
+  name = Option.String({ name: 'SERVICE' });
+  to = Option.String('--to', { description: 'Bind it to this node, and move it there now' });
+  replica = Option.String('--replica', { description: 'Only the replica with this index' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const options = { node: this.to, index: indexOf(this.replica) };
+    const job = nameOfKind('Job', this.name);
+    const client = this.client();
+    const object = await (job === undefined
+      ? client.unbind(nameOfKind('Service', this.name) ?? this.name, options)
+      : client.unbindJob(job, options));
+    const name = objectName(object.kind, object.metadata.name);
+    const changed = (object.status.bindings ?? []).filter(
+      ({ index, node, released }) =>
+        (options.index ?? index) === index && (this.to === undefined ? released === true : node === this.to),
+    );
+    await this.show(format, object, {
+      table: () => changed.map((binding) => `${name}: ${outcome(binding)}\n`).join(''),
+      names: () => [name],
+    });
+  }
+}
+
+const outcome = ({ index, node, released }: Binding): string =>
+  released === true
+    ? `replica ${index} may start on any node; its data stays on ${node}`
+    : `replica ${index} is bound to ${node}, and starts with the data that is there`;
+
+function indexOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d{1,6}$/.test(text)) return Number(text);
+  throw new OrionError('USAGE', `--replica takes an index such as 0, not "${text}"`);
+}

@@ -1,0 +1,74 @@
+// The cluster that a command speaks to, and what is learned of it on the way.
+//
+// A1. A context's list of peers is brought up to date by whoever uses it: what the cluster says its peers are, and the
+//     one that answered. That a file cannot be written fails no command.
+
+import type { OrionClient } from '../../client/index.ts';
+import { isOrionError, messageOf } from '../../lib/errors.ts';
+import { unknownAuthority } from '../../model/security/security.ts';
+import { readContexts, writeContexts } from './context-file.ts';
+import { claimIn, replaceToken } from './credentials.ts';
+import { findPeers, type Found, type Wanted } from './find-peers.ts';
+import { openClient } from './open-client.ts';
+
+export class ClusterAccess {
+  readonly #env: Wanted['env'];
+  readonly #found: Found;
+  readonly client: OrionClient;
+
+  /** Throws what {@link findPeers} throws. */
+  constructor(wanted: Wanted) {
+    this.#env = wanted.env;
+    this.#found = findPeers(wanted);
+    this.client = openClient(this.#found.peers, this.#found.credentials);
+  }
+
+  /** The context that the cluster was found by. */
+  get context(): string | undefined {
+    return this.#found.context;
+  }
+
+  /** The user can go on once the cluster is locked. */
+  get hasToken(): boolean {
+    return this.#found.credentials.token !== undefined;
+  }
+
+  /** The name in the token in use. */
+  get tokenName(): string | undefined {
+    return claimIn(this.#found.credentials.token, 'sub');
+  }
+
+  /** Stores the successor of the token in use. Returns the contexts that have it now. Throws CONFIG_INVALID. */
+  replaceToken(after: string): readonly string[] {
+    const { token: before } = this.#found.credentials;
+    return before === undefined ? [] : replaceToken({ before, after }, this.#env);
+  }
+
+  /** What to do if no peer of a context, or of an `orion dev`, answers. */
+  advise(error: unknown): string | undefined {
+    const { context, devFolder } = this.#found;
+    if (!isOrionError(error, 'UNREACHABLE')) return undefined;
+    if (messageOf(error).includes(unknownAuthority))
+      return 'The token is for another cluster, or `orion cert rotate --finish` has ended it: log in with a new one (orion login URL)';
+    if (devFolder !== undefined)
+      return `This is the cluster of orion dev in ${devFolder}: start it again, or name another one with --context`;
+    if (context === undefined) return undefined;
+    return `If all peers have new addresses, name one of them: orion context add ${context} http://ADDRESS:6060 --replace`;
+  }
+
+  /** After the command: A1. Answers what went wrong, in a sentence. */
+  refresh(): string | undefined {
+    const { context } = this.#found;
+    const told = this.client.clusterPeers;
+    if (context === undefined || told.length === 0) return undefined;
+    try {
+      const contexts = readContexts(this.#env);
+      const known = contexts.peers.get(context);
+      if (known === undefined || known.toSorted().join(' ') === told.toSorted().join(' ')) return undefined;
+      writeContexts(this.#env, { ...contexts, peers: new Map([...contexts.peers, [context, told]]) });
+      return undefined;
+    } catch (error) {
+      return `the peers of context ${context} were not brought up to date: ${messageOf(error)}`;
+    }
+  }
+}

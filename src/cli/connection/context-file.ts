@@ -1,0 +1,59 @@
+// Where the user's contexts lie, and how they are read and written.
+//
+// C1. The file is its owner's alone (mode 0600), and is written beside and renamed: nobody sees half of it. Where it is a link, as in
+//     a repository of dotfiles, the file behind it is replaced.
+
+import { readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type Contexts, noContexts, parseContexts, withContexts } from '../../platform/config/contexts.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** By the XDG Base Directory Specification. */
+export function contextFileOf(env: Environment): string {
+  const given = env['XDG_CONFIG_HOME'] ?? '';
+  const folder = given === '' ? join(env['HOME'] ?? homedir(), '.config') : given;
+  return join(folder, 'orion', 'config.toml');
+}
+
+/** None when there is no such file. Throws CONFIG_INVALID. */
+export function readContexts(env: Environment): Contexts {
+  const file = contextFileOf(env);
+  const text = textOf(file);
+  return text === undefined ? noContexts : parseContexts(text, file);
+}
+
+/** Undefined when there is no such file. Throws CONFIG_INVALID. */
+function textOf(file: string): string | undefined {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(file);
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
+    throw new OrionError('CONFIG_INVALID', `cannot read the contexts: ${messageOf(error)}`, { cause: error });
+  }
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'text') return withLineFeeds(decoded.text);
+  throw new OrionError('CONFIG_INVALID', `${file}: ${decoded.why}`);
+}
+
+// C1. Throws CONFIG_INVALID when the file cannot be read or written.
+export function writeContexts(env: Environment, contexts: Contexts): void {
+  const file = contextFileOf(env);
+  const text = textOf(file);
+  try {
+    makeDirectories(dirname(file), 0o700);
+    const target = text === undefined ? file : realpathSync(file);
+    const beside = `${target}.${process.pid}.new`;
+    writeFileSync(beside, withContexts(text ?? '', contexts), { mode: 0o600 });
+    renameSync(beside, target);
+  } catch (error) {
+    throw new OrionError('CONFIG_INVALID', `cannot write the contexts: ${messageOf(error)}`, {
+      cause: error,
+    });
+  }
+}

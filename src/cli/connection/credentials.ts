@@ -1,0 +1,96 @@
+// The user's credentials for locked clusters: a token, and the authority whose peers are believed. By context, in a file of their own, which
+// only its owner reads: config.toml may be shown to others, and stand in a repository of dotfiles.
+//
+// ORION_TOKEN and ORION_CA take precedence, for scripts. A token names the authority of its cluster, so that it is enough alone.
+
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { makeDirectories } from '../../platform/fs/directories.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { contextFileOf, type Environment } from './context-file.ts';
+import { textOfFile } from '../project/input-text.ts';
+
+export interface UserCredentials {
+  readonly token?: string;
+  /** The certificate of the cluster's authority as PEM, or its SHA-256 in hex. */
+  readonly ca?: string;
+}
+
+type ByContext = Readonly<Record<string, UserCredentials>>;
+
+/** Throws CONFIG_INVALID or USAGE. */
+export function credentialsFor(context: string | undefined, env: Environment): UserCredentials {
+  const kept = context === undefined ? undefined : readAll(env)[context];
+  const token = env['ORION_TOKEN'] || kept?.token; // set to nothing is not set
+  const ca = caOf(env['ORION_CA'] ?? '') ?? kept?.ca ?? authorityIn(token);
+  return { ...(token !== undefined && { token }), ...(ca !== undefined && { ca }) };
+}
+
+/** Undefined: forgets them. Throws CONFIG_INVALID. */
+export function keepCredentials(
+  context: string,
+  credentials: UserCredentials | undefined,
+  env: Environment,
+): void {
+  const { [context]: before, ...others } = readAll(env);
+  if (before === undefined && credentials === undefined) return;
+  const file = fileOf(env);
+  const all: ByContext = credentials === undefined ? others : { ...others, [context]: credentials };
+  try {
+    makeDirectories(dirname(file), 0o700);
+    const beside = `${file}.${process.pid}.new`;
+    writeFileSync(beside, `${JSON.stringify(all, undefined, 2)}\n`, { mode: 0o600 });
+    renameSync(beside, file);
+  } catch (error) {
+    throw new OrionError('CONFIG_INVALID', `cannot write ${file}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Replaces a token, and the CA stored with it, in every context that has it. Returns their names. Throws CONFIG_INVALID. */
+export function replaceToken(
+  { before, after }: { readonly before: string; readonly after: string },
+  env: Environment,
+): readonly string[] {
+  const contexts = Object.entries(readAll(env)).flatMap(([name, { token }]) =>
+    token === before ? [name] : [],
+  );
+  for (const context of contexts) keepCredentials(context, { token: after }, env);
+  return contexts;
+}
+
+/** SHA-256 of the authority that `token` names. */
+export const authorityIn = (token: string | undefined): string | undefined => claimIn(token, 'ca');
+
+/** Reads a claim without verifying the token. */
+export function claimIn(token: string | undefined, claim: 'ca' | 'sub'): string | undefined {
+  try {
+    const claims: unknown = JSON.parse(Buffer.from(token?.split('.')[1] ?? '', 'base64url').toString());
+    const value = (claims as Readonly<Record<string, unknown>>)[claim];
+    return typeof value === 'string' ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const fileOf = (env: Environment): string => join(dirname(contextFileOf(env)), 'credentials.json');
+
+function readAll(env: Environment): ByContext {
+  const file = fileOf(env);
+  if (!existsSync(file)) return {};
+  try {
+    return JSON.parse(readFileSync(file, 'utf8')) as ByContext;
+  } catch (error) {
+    const remedy = 'delete it, and log in again with `orion login URL`';
+    throw new OrionError('CONFIG_INVALID', `cannot read ${file}: ${messageOf(error)}; ${remedy}`, {
+      cause: error,
+    });
+  }
+}
+
+/** ORION_CA: a file, the certificate itself, or its SHA-256. */
+function caOf(given: string): string | undefined {
+  if (given === '') return undefined;
+  const fingerprint = given.replaceAll(':', '').toLowerCase();
+  if (/^[0-9a-f]{64}$/.test(fingerprint)) return fingerprint;
+  return given.includes('-----BEGIN') ? given : textOfFile(given).text;
+}

@@ -1,0 +1,190 @@
+// `orion dev`: a whole cluster on this machine, real processes and all, to be tried out and broken.
+
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { Option } from 'clipanion';
+import { OrionError } from '../../lib/errors.ts';
+import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
+import { parseCount } from '../arguments.ts';
+import type { Child } from './child.ts';
+import { DevCluster } from './dev-cluster.ts';
+import { openDevFolder } from './directory.ts';
+import { redeploy, type Versions } from './redeploying.ts';
+import { renderSummary } from './summary.ts';
+import { defaultDevFolder } from '../connection/find-peers.ts';
+import { ManifestFiles } from '../project/manifest-file.ts';
+import { OrionCommand } from '../orion-command.ts';
+import { describeError } from '../output/report.ts';
+import { lookAtRollouts } from '../commands/services/rollout-follow.ts';
+
+/** How long the replicas of `--apply` may take before they are shown as they are, in milliseconds. */
+const replicasMs = 30_000;
+/** What `--watch` applies without `--apply`. */
+const defaultManifest = 'orion.yaml';
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+interface Watched {
+  readonly files: ManifestFiles;
+  /** Of all that was read for them. */
+  readonly applied: Versions;
+}
+
+export class DevCommand extends OrionCommand {
+  static override paths = [['dev']];
+  static override usage = {
+    category: 'This machine',
+    description: 'Run a whole cluster on this machine, with a process for each peer and agent.',
+    details:
+      'Ctrl-C stops everything, including services; a second Ctrl-C does not wait for them. The next start in the same folder continues with its data. ' +
+      'If you kill a process, the command prints how to start it again.',
+    examples: [
+      ['A cluster that runs a service', '$0 dev --apply examples/hello/orion.yaml'],
+      ['The orion.yaml of this folder, deployed again after each change', '$0 dev --watch'],
+    ] as [string, string][],
+  };
+
+  peerCount = Option.String('--peer-count', { description: 'Peers: 1, 3 or 5 (default: 3)' });
+  agentCount = Option.String('--agent-count', '1', { description: 'Agents, each one node' });
+  folder = Option.String('--dir', defaultDevFolder, { description: 'Where the cluster keeps its data' });
+  applyPath = Option.String('--apply', { description: 'A manifest to apply once the cluster is ready' });
+
+  watch = Option.Boolean('--watch', false, {
+    description:
+      'Apply the manifest (default: orion.yaml) again when it, or the source of a service, changes',
+  });
+
+  protected override async run(): Promise<void> {
+    const peerCount = this.peerCount === undefined ? undefined : parseCount(this.peerCount, '--peer-count');
+    const agentCount = parseCount(this.agentCount, '--agent-count');
+    const path = this.applyPath ?? (this.watch ? defaultManifest : undefined);
+    if (this.applyPath === undefined && path !== undefined && !existsSync(path)) {
+      throw new OrionError('USAGE', `there is no ${path} here: orion init writes one, --apply names another`);
+    }
+    const files = path === undefined ? undefined : await ManifestFiles.read([path], this.context);
+    files?.release(); // It is read again once the cluster runs; errors come before.
+    const cluster = new DevCluster({
+      folder: await openDevFolder(this.folder, peerCount),
+      agentCount,
+      mainFile: this.context.programs.mainFile,
+      onLost: (child, how) => this.#tellLost(child, how),
+    });
+    const interrupted = this.#interrupted(cluster);
+    try {
+      this.say(`starting in ${this.folder}: peers: ${cluster.peers.length}, agents: ${agentCount}`);
+      cluster.start();
+      await Promise.race([interrupted, this.#bringUp(cluster, files, interrupted)]);
+      await interrupted;
+      this.say('stopping services, agents and peers');
+    } finally {
+      await cluster.stop();
+    }
+    this.say(`stopped; the data stays in ${this.folder}`);
+  }
+
+  async #bringUp(
+    cluster: DevCluster,
+    files: ManifestFiles | undefined,
+    interrupted: Promise<void>,
+  ): Promise<void> {
+    await cluster.untilReady();
+    const applied = this.watch ? await files?.versions() : undefined;
+    const current = await files?.again();
+    if (current !== undefined) {
+      await this.#apply(cluster, current);
+      await this.#untilServicesRun(cluster, current.serviceNames, interrupted);
+    }
+    this.print(await renderSummary(cluster, this.tableStyle('table')));
+    if (current !== undefined && applied !== undefined) {
+      this.say('watching for changes');
+      await this.#watch(cluster, { files: current, applied, interrupted });
+    }
+  }
+
+  async #apply(cluster: DevCluster, files: ManifestFiles): Promise<void> {
+    const answer = await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+    this.print(`${renderChanges(answer)}\n`);
+    for (const warning of warningsOf(answer, files)) this.say(`warning: ${warning}`);
+  }
+
+  /** Resolves once it is interrupted. */
+  async #watch(
+    cluster: DevCluster,
+    { files, applied, interrupted }: Watched & { readonly interrupted: Promise<void> },
+  ): Promise<void> {
+    const stop = new AbortController();
+    void interrupted.then(() => stop.abort());
+    let current = files;
+    /** Ends the look at what was applied before. */
+    let look = new AbortController();
+    const apply = async (changed: string): Promise<void> => {
+      look.abort();
+      look = new AbortController();
+      const ended = Promise.race([interrupted, once(look.signal, 'abort')]);
+      this.say(`changed: ${changed}`);
+      try {
+        current = await current.again();
+        await this.#apply(cluster, current);
+        void this.#tellRunning(cluster, current.serviceNames, ended);
+      } catch (error) {
+        if (!stop.signal.aborted) this.say(describeError(error));
+      }
+    };
+    await redeploy({ versions: () => current.versions(), applied, apply, signal: stop.signal });
+  }
+
+  /** Never rejects: the cluster may be stopped meanwhile. */
+  async #tellRunning(cluster: DevCluster, names: readonly string[], ended: Promise<unknown>): Promise<void> {
+    try {
+      if (await this.#untilServicesRun(cluster, names, ended)) this.say('everything runs as asked');
+    } catch (error) {
+      this.say(describeError(error));
+    }
+  }
+
+  /** Says at once what fails, and in the end what does not run. True: everything does. */
+  async #untilServicesRun(
+    cluster: DevCluster,
+    names: readonly string[],
+    ended: Promise<unknown>,
+  ): Promise<boolean> {
+    let isOver = false;
+    void ended.then(() => {
+      isOver = true;
+    });
+    const { rollouts } = await lookAtRollouts(cluster.client, names, {
+      forMs: replicasMs,
+      ended,
+      say: (text) => this.say(text),
+    });
+    if (isOver) return false;
+    const open = names.filter((name) => rollouts.get(name)?.state !== 'complete');
+    for (const name of open) {
+      const message = rollouts.get(name)?.message ?? 'it is gone';
+      this.say(
+        `service/${name} does not run as asked: ${message}\n  more: orion logs ${name}; orion why ${name}`,
+      );
+    }
+    return open.length === 0;
+  }
+
+  /** Resolves with the first signal; the second one ends the children without waiting. */
+  #interrupted(cluster: DevCluster): Promise<void> {
+    return new Promise((resolve) => {
+      let count = 0;
+      // Waiting for a signal alone keeps no process alive, and everything else may have been killed.
+      const awake = setInterval(() => undefined, 60_000);
+      const onSignal = (): void => {
+        count += 1;
+        clearInterval(awake);
+        if (count === 1) return resolve();
+        this.say('not waiting any longer; services may live on');
+        cluster.kill();
+      };
+      for (const signal of signals) process.on(signal, onSignal);
+    });
+  }
+
+  #tellLost(child: Child, how: string): void {
+    this.print(`\n${child.id} (pid ${child.pid}) ended: ${how}. Start it again:\n  ${child.command()}\n`);
+  }
+}

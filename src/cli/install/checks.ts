@@ -1,0 +1,170 @@
+// The checks of `orion doctor` for every machine, with or without systemd.
+
+import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import * as fs from 'node:fs';
+import { isIP } from 'node:net';
+import { dirname, join } from 'node:path';
+import { apiAddress, isLoopback } from '../../lib/address.ts';
+import { buildOf } from '../../platform/build.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { version } from '../../model/version.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { agentFolder, peerFolder } from './machine.ts';
+import { type Check, type Examined, type Finding, good, runChecks } from './finding.ts';
+import { ownPlace } from './own-name.ts';
+import { folderOfServices } from './services.ts';
+import { daemonsOf, startedUnits } from './units.ts';
+
+/** A write to a log takes as long as its disk takes to be sure of it, in milliseconds. */
+const slowMs = 20;
+const tooSlowMs = 200;
+/** Agents and peers measure time by themselves, but people compare logs, and tokens end at a time. In milliseconds. */
+const clockMs = 5_000;
+const roomBytes = 1024 ** 3;
+const dayMs = 86_400_000;
+
+const versions: Check<Examined> = () => good(`orion ${buildOf(version)}, node ${process.versions.node}`);
+
+const services: Check<Examined> = ({ box, folder, system }) => {
+  if (box === undefined)
+    return good('nothing is set up here yet: `orion cluster init` or `orion cluster join`');
+  if (folderOfServices(system) !== folder) {
+    return good(`${box.name} in cluster ${box.cluster} runs in a terminal, and not as a service`);
+  }
+  const units = startedUnits(daemonsOf(box, folder));
+  const ended = units.filter((unit) => {
+    try {
+      system.run('systemctl', 'is-active', unit);
+      return false;
+    } catch {
+      return true;
+    }
+  });
+  if (ended.length === 0) return good(`${box.name} in cluster ${box.cluster}: ${units.join(', ')}`);
+  const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it ended`;
+  return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
+};
+
+/** Before the box is set up, its ports must be free; later its peer answers there. */
+const ports: Check<Examined> = async ({ box, neighbours }) => {
+  if (box === undefined) {
+    try {
+      const { api, raft } = await ownPlace(undefined);
+      return good(`${api.port} and ${raft.port} at ${api.host} are free`);
+    } catch (error) {
+      return { state: 'wrong', found: messageOf(error), remedy: 'see `orion cluster init --help`' };
+    }
+  }
+  const silent = neighbours.filter(({ problem, aheadMs }) => aheadMs === undefined && problem !== '');
+  if (silent.length === 0) return good(`${neighbours.length} of ${neighbours.length} peers answer`);
+  const found = silent.map(({ url, problem }) => `${url} does not answer (${problem})`).join('; ');
+  const remedy = 'start these machines, and let TCP ports 6060 and 7060 through their firewalls';
+  return { state: silent.length === neighbours.length ? 'wrong' : 'warning', found, remedy };
+};
+
+const clock: Check<Examined> = ({ neighbours }) => {
+  const [worst] = neighbours
+    .flatMap(({ url, aheadMs }) => (aheadMs === undefined ? [] : [{ url, offMs: Math.abs(aheadMs) }]))
+    .toSorted((a, b) => b.offMs - a.offMs);
+  const now = new Date().toISOString().slice(0, 16);
+  if (worst === undefined || worst.offMs <= clockMs) return good(`${now} UTC, as others have it`);
+  const found = `${now} UTC: ${Math.round(worst.offMs / 1_000)} s away from ${worst.url}`;
+  return { state: 'warning', found, remedy: '`timedatectl set-ntp true`, here or there' };
+};
+
+const disk: Check<Examined> = ({ folder }) => {
+  const place = existing(folder);
+  const { bavail, bsize } = fs.statfsSync(place);
+  const free = `${((bavail * bsize) / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
+  const ms = syncedWriteMs(place);
+  const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
+  if (bavail * bsize < roomBytes)
+    return { state: 'warning', found, remedy: 'make room: a full disk stops writes' };
+  if (ms < slowMs) return good(found);
+  const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';
+  return { state: ms < tooSlowMs ? 'warning' : 'wrong', found, remedy };
+};
+
+/** Median of a few. */
+function syncedWriteMs(folder: string): number {
+  const path = join(folder, `.orion-doctor-${process.pid}`);
+  const file = fs.openSync(path, 'wx', 0o600);
+  try {
+    const times = Array.from({ length: 15 }, () => {
+      const startMs = performance.now();
+      fs.writeSync(file, Buffer.alloc(4_096));
+      fs.fdatasyncSync(file);
+      return performance.now() - startMs;
+    });
+    return times.toSorted((a, b) => a - b)[7] ?? 0;
+  } finally {
+    fs.closeSync(file);
+    fs.rmSync(path);
+  }
+}
+
+const existing = (path: string): string => (fs.existsSync(path) ? path : existing(dirname(path)));
+
+const permissions: Check<Examined> = ({ box, folder }) => {
+  if (box === undefined) return good('no keys and no data yet');
+  const folders = box.role === 'agent' ? [agentFolder(folder)] : [peerFolder(folder), agentFolder(folder)];
+  for (const own of folders) {
+    const { uid } = fs.statSync(own);
+    const keys = fs.statSync(join(own, 'credentials.json'));
+    if ((keys.mode & 0o077) !== 0) {
+      const found = `other users can read the keys in ${own}`;
+      return { state: 'wrong', found, remedy: `\`chmod 600 ${own}/credentials.json\`` };
+    }
+    if (uid === 0) continue; // A root agent gives some entries to services.
+    const strange = fs.readdirSync(own).find((name) => fs.lstatSync(join(own, name)).uid !== uid);
+    if (strange === undefined) continue;
+    const remedy = `\`chown -R --reference=${own} ${own}\``;
+    return {
+      state: 'wrong',
+      found: `${join(own, strange)} belongs to another user than ${own}`,
+      remedy,
+    };
+  }
+  return good('only their owners can read the keys');
+};
+
+const certificates: Check<Examined> = ({ box, folder }) => {
+  if (box === undefined) return good('none yet');
+  const { certificates: [own = ''] = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
+  const endMs = Date.parse(new X509Certificate(own).validTo);
+  const found = `that of this machine ends on ${new Date(endMs).toISOString().slice(0, 10)}`;
+  if (endMs - Date.now() > 30 * dayMs) return good(found);
+  const remedy = 'it is renewed as soon as the agent reaches a peer: see the other lines';
+  return { state: 'warning', found, remedy };
+};
+
+const names: Check<Examined> = async ({ neighbours }) => {
+  const hosts = [...new Set(neighbours.map(({ url }) => apiAddress(url)?.host ?? ''))].filter(
+    (host) => isIP(host) === 0,
+  );
+  for (const host of hosts) {
+    const remedy = `give ${host} its address in the network, in /etc/hosts or at the name server`;
+    try {
+      const { address } = await lookup(host);
+      if (isLoopback(address)) return { state: 'wrong', found: `${host} leads to ${address}`, remedy };
+    } catch (error) {
+      return { state: 'wrong', found: `${host} is not found: ${messageOf(error)}`, remedy };
+    }
+  }
+  return good(hosts.length === 0 ? 'peers are known by their addresses' : `${hosts.join(', ')} are found`);
+};
+
+const checks: Readonly<Record<string, Check<Examined>>> = {
+  version: versions,
+  services,
+  ports,
+  clock,
+  disk,
+  permissions,
+  certificates,
+  names,
+};
+
+export const examine = (examined: Examined): Promise<readonly Finding[]> =>
+  runChecks(checks, examined, `make sure that this user can read and write ${examined.folder}`);

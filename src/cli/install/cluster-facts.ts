@@ -1,0 +1,61 @@
+// What `orion doctor` asks the cluster, with the credentials of this machine's peer.
+
+import { OrionClient } from '../../client/client.ts';
+import type { ApiEndpoint } from '../../lib/endpoint.ts';
+import { isOrionError } from '../../lib/errors.ts';
+import type { Http, HttpRequest } from '../../lib/http.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { type Box, peerFolder } from './machine.ts';
+
+export interface ClusterFacts {
+  /** Of this machine's peer, agent and proxy, as far as they run. Null: a release that does not report its build. */
+  readonly builds: Readonly<Record<string, string | null>>;
+  /** As this machine's agent reported them. */
+  readonly proxyProblems: readonly string[];
+  readonly openToDevelopers: readonly OpenObject[];
+}
+
+/** Undefined on a machine without a peer, or if the cluster does not respond, which other checks report. */
+export async function askCluster(box: Box, folder: string): Promise<ClusterFacts | undefined> {
+  if (box.role === 'agent') return undefined;
+  try {
+    const client = clientOfPeer(box, folder);
+    const [stats, { status }, services, jobs, settings] = await Promise.all([
+      client.stats(),
+      client.get('nodes', box.name),
+      client.listAll('services'),
+      client.listAll('jobs'),
+      client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
+    ]);
+    const peer = stats.cluster.peers.find(({ id }) => id === box.name);
+    const node = stats.nodes[box.name];
+    return {
+      builds: {
+        ...(peer !== undefined && { peer: peer.version }),
+        ...(node !== undefined && { agent: node.version ?? null }),
+        ...(node?.proxy !== undefined && { proxy: node.proxy }),
+      },
+      proxyProblems: status.proxy?.problems ?? [],
+      openToDevelopers: openToDevelopers([...services.items, ...jobs.items], settings.items[0]?.spec.data),
+    };
+  } catch (error) {
+    if (isOrionError(error)) return undefined;
+    throw error;
+  }
+}
+
+/** A peer may name the caller on whose behalf it sends a request. */
+function clientOfPeer({ peers }: Box, folder: string): OrionClient {
+  const { current: security } = new CredentialFile(peerFolder(folder));
+  const asDoctor = ({ target }: ApiEndpoint, request: HttpRequest): [ApiEndpoint, HttpRequest] => [
+    { target, security },
+    { ...request, headers: { ...request.headers, 'orion-caller': 'admin doctor' } },
+  ];
+  const http: Http = {
+    text: (endpoint, request) => nodeHttp.text(...asDoctor(endpoint, request)),
+    stream: (endpoint, request) => nodeHttp.stream(...asDoctor(endpoint, request)),
+  };
+  return new OrionClient({ peers }, http);
+}

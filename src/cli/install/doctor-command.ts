@@ -1,0 +1,83 @@
+// `orion doctor`: finds the faults of this machine, and prints a hint for each.
+
+import { exitFailed } from '../exit.ts';
+import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
+import { type Column, renderTable, type TableStyle } from '../output/table.ts';
+import { findProxies } from '../../platform/process/proxy-processes.ts';
+import { type Box, isSetUpByHand, readBox } from './machine.ts';
+import { examine } from './checks.ts';
+import { askCluster } from './cluster-facts.ts';
+import { type Finding, wrong } from './finding.ts';
+import { examineInstallation } from './installed-checks.ts';
+import { MachineCommand } from './machine-command.ts';
+import { askNeighbours } from './neighbours.ts';
+import { agentProcess } from './processes.ts';
+import { folderOfServices } from './services.ts';
+import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
+
+const columns: readonly Column<Finding>[] = [
+  { title: 'CHECK', cell: ({ check }) => check },
+  {
+    title: 'STATE',
+    cell: ({ state }) => state,
+    tone: ({ state }) => (state === 'wrong' ? 'bad' : state),
+  },
+  { title: 'FOUND', cell: ({ found }) => found },
+];
+
+export class DoctorCommand extends MachineCommand {
+  static override paths = [['doctor']];
+  static override usage = {
+    category: 'This machine',
+    description: 'Check this machine, before and after it joins a cluster.',
+    details:
+      'Checks services, ports, clock, disk, certificates and names. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.',
+  };
+
+  output = outputOption();
+
+  protected override async run(): Promise<void> {
+    const format = parseOutputFormat(this.output);
+    if (this.hasRunAsRoot()) return;
+    const { folder } = this;
+    const isByHand = isSetUpByHand(folder) && folderOfServices(this.system) === folder;
+    const box = isByHand ? undefined : readBox(folder);
+    const neighbours = box === undefined ? [] : await askNeighbours(box, folder);
+    const findings = [
+      ...(isByHand ? [] : await examine({ box, folder, neighbours, system: this.system })),
+      ...(await this.#examineUnits(box)),
+    ];
+    const views = {
+      table: (all: readonly Finding[], style: TableStyle) =>
+        renderTable(columns, all, style) + remediesIn(all),
+      names: (all: readonly Finding[]) => all.map(({ check }) => check),
+    };
+    this.print(await rendered(format, findings, views, this.tableStyle(format)));
+    if (findings.some(({ state }) => state === 'wrong')) this.exitCode = exitFailed;
+  }
+
+  async #examineUnits(box: Box | undefined): Promise<readonly Finding[]> {
+    const { folder, system } = this;
+    if (!system.isRoot || folderOfServices(system) !== folder) return [];
+    const daemons = installedDaemons(system);
+    const program = programOfUnit(agentUnit, system);
+    const agent = daemons.agent && agentProcess(daemons.agent.dataDir);
+    if (agent === undefined || program === undefined) {
+      return [
+        {
+          check: 'agent',
+          ...wrong('it is not running, so further checks are skipped', 'see `journalctl -u orion-agent`'),
+        },
+      ];
+    }
+    const cluster = box && (await askCluster(box, folder));
+    return examineInstallation({ system, daemons, program, agent, proxies: findProxies(), cluster });
+  }
+}
+
+function remediesIn(findings: readonly Finding[]): string {
+  const lines = findings.flatMap(({ check, remedy }) =>
+    remedy === undefined ? [] : [`${check}: ${remedy}\n`],
+  );
+  return lines.length === 0 ? '' : `\n${lines.join('')}`;
+}

@@ -1,0 +1,57 @@
+// `orion cluster init`: a new cluster that begins with this box.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../lib/errors.ts';
+import { namePattern, nameRule } from '../../model/names.ts';
+import { BoxCommand } from './installed-command.ts';
+import { finishBox, readBox } from './machine.ts';
+import { ownName, ownPlace } from './own-name.ts';
+import { discard, foundBox, removeUnfinished } from './set-up.ts';
+
+export class ClusterInitCommand extends BoxCommand {
+  static override paths = [['cluster', 'init']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Create a cluster that begins with this machine.',
+    details:
+      'The cluster is locked: strangers cannot talk to it. The command starts a peer and an agent, gives you access, and prints the recovery key and the line for the next machine.',
+    examples: [
+      ['The first of three boxes', '$0 cluster init'],
+      ['Without systemd', '$0 cluster init --foreground'],
+    ] as [string, string][],
+  };
+
+  name = Option.String('--name', { description: 'Name of the cluster (default: home)' });
+
+  protected override async run(): Promise<void> {
+    const { name: cluster = 'home' } = this;
+    if (!namePattern.test(cluster)) throw new OrionError('USAGE', `--name ${cluster}: ${nameRule}`);
+    if (this.hasRunAsRoot()) return;
+    const { folder } = this;
+    const existing = readBox(folder);
+    if (existing !== undefined) return this.continueBox(existing, folder, this.name);
+    const name = ownName(this.id);
+    const site = { folder, runner: this.runner(folder) };
+    await removeUnfinished(site);
+    const place = await ownPlace(this.address);
+    this.say(`starting cluster ${cluster} on this machine, ${name} (${place.api.host})`);
+    const { box, recoveryKey, invitation } = await foundBox(site, { cluster, name, place });
+    try {
+      await this.openAccess(site, box);
+    } catch (error) {
+      await discard(site);
+      throw error;
+    }
+    this.print(
+      [
+        `Cluster ${cluster} runs. Its recovery key restores it from a backup if all machines are lost. Keep it on paper:`,
+        `  ${recoveryKey}`,
+        'On the next machine, within 15 minutes:',
+        `  orion cluster join ${invitation}`,
+        '',
+      ].join('\n\n'),
+    );
+    finishBox(folder);
+    await this.stay();
+  }
+}

@@ -1,0 +1,93 @@
+// What `orion cluster init` and `orion cluster join` share: the folder of the box, its runner, and access for the caller.
+
+import { Option } from 'clipanion';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import type { Box } from './machine.ts';
+import { MachineCommand } from './machine-command.ts';
+import { isPeerHere } from './neighbours.ts';
+import type { Runner } from './runner.ts';
+import { assertUsable, Services } from './services.ts';
+import { authoritiesOf, firstToken, isAccepted, type Site, untilReady } from './set-up.ts';
+import { Terminal } from './terminal.ts';
+import { addContext, callerOf, tokensOf } from './user.ts';
+
+export abstract class BoxCommand extends MachineCommand {
+  address = Option.String('--address', {
+    description:
+      'IP address or name of this machine, as others reach it; also HOST:PORT (default port: 6060)',
+  });
+  id = Option.String('--id', { description: 'Name of this box (default: the name of the machine)' });
+  foreground = Option.Boolean('--foreground', false, {
+    description: 'Run peer and agent in this terminal instead of as services',
+  });
+
+  #terminal: Terminal | undefined;
+
+  protected override advise(error: unknown): string | undefined {
+    if (!isOrionError(error, 'UNREACHABLE')) return undefined;
+    return 'Are the other machines on, and do their firewalls let TCP ports 6060 and 7060 through? Then repeat the command.';
+  }
+
+  protected override get isAboutServices(): boolean {
+    return !this.foreground && this.system.hasSystemd;
+  }
+
+  protected runner(folder: string): Runner {
+    const { mainFile } = this.context.programs;
+    if (this.isAboutServices) {
+      assertUsable(folder);
+      return new Services({ folder, mainFile, system: this.system });
+    }
+    this.#terminal = new Terminal({ folder, mainFile, say: (text) => this.say(text) });
+    return this.#terminal;
+  }
+
+  /** For a command that means another cluster than that of `box`. */
+  protected belongsTo({ cluster }: Box): OrionError {
+    const remedy = '`orion uninstall --data` removes it from there';
+    return new OrionError('CONFLICT', `this machine belongs to cluster ${cluster} already: ${remedy}`);
+  }
+
+  /** For a command that is repeated. Throws CONFLICT if it means another cluster than that of `box`. */
+  protected async continueBox(box: Box, folder: string, cluster = box.cluster): Promise<void> {
+    if (cluster !== box.cluster) throw this.belongsTo(box);
+    if (!this.isAboutServices && (await isPeerHere(box, folder))) {
+      throw new OrionError(
+        'CONFLICT',
+        `${box.name} in cluster ${box.cluster} runs already: \`orion doctor\` looks at it`,
+      );
+    }
+    const site = { folder, runner: this.runner(folder) };
+    this.say(`this machine belongs to cluster ${box.cluster} already, as ${box.name}: starting what it runs`);
+    await site.runner.start(box);
+    if (box.role !== 'agent') {
+      await untilReady(site, box);
+      await this.openAccess(site, box);
+    }
+    await this.stay();
+  }
+
+  /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */
+  protected async openAccess(site: Site, box: Box): Promise<void> {
+    const caller = callerOf(this.context.env, this.system);
+    for (const known of tokensOf(caller, authoritiesOf(site.folder))) {
+      if (await isAccepted(site, box, known)) return;
+    }
+    const token = await firstToken(site, box, caller.name);
+    try {
+      const name = addContext(caller, { cluster: box.cluster, peers: box.peers, token });
+      this.say(`commands of ${caller.name} on this machine use context ${name} from now on`);
+    } catch (error) {
+      this.say(`warning: ${messageOf(error)}; \`orion login ${box.peers[0] ?? ''}\` gives you access`);
+    }
+  }
+
+  /** In the terminal: goes on until somebody ends it. */
+  protected async stay(): Promise<void> {
+    if (this.#terminal === undefined) return;
+    this.say(
+      'Ctrl-C stops the peer and the agent on this box; services continue. The same command starts them again.',
+    );
+    await this.#terminal.untilInterrupted();
+  }
+}

@@ -1,0 +1,53 @@
+// `orion cluster join`: this machine becomes a box of a cluster that runs.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../lib/errors.ts';
+import { parseInvitation } from '../../platform/pki/invitation.ts';
+import { BoxCommand } from './installed-command.ts';
+import { readBox } from './machine.ts';
+import { ownName, ownPlace } from './own-name.ts';
+import { authoritiesOf, joinBox, removeUnfinished } from './set-up.ts';
+
+export class ClusterJoinCommand extends BoxCommand {
+  static override paths = [['cluster', 'join']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Let this machine join a cluster.',
+    details:
+      'TOKEN comes from `orion cluster init`, the machine that joined before, or `orion cluster invite`. With a token of `orion cluster invite --agent`, this machine only runs services.',
+    examples: [['With the line that the machine before printed', '$0 cluster join TOKEN']] as [
+      string,
+      string,
+    ][],
+  };
+
+  token = Option.String({ name: 'TOKEN' });
+
+  protected override async run(): Promise<void> {
+    const { role, authority } = parseInvitation(this.token);
+    if (this.hasRunAsRoot()) return;
+    const { folder } = this;
+    const existing = readBox(folder);
+    if (existing !== undefined) {
+      if (authoritiesOf(folder).includes(authority)) return this.continueBox(existing, folder);
+      throw this.belongsTo(existing);
+    }
+    const name = ownName(this.id);
+    if (role === 'agent' && this.address !== undefined) {
+      throw new OrionError(
+        'USAGE',
+        'this token is for a machine that only runs services: leave --address out',
+      );
+    }
+    const site = { folder, runner: this.runner(folder) };
+    await removeUnfinished(site);
+    const place = role === 'agent' ? undefined : await ownPlace(this.address);
+    const { box, invitation } = await joinBox(site, { token: this.token, name, place });
+    this.say(`this machine joined cluster ${box.cluster} as ${name}`);
+    if (place !== undefined) await this.openAccess(site, box);
+    if (invitation !== undefined) {
+      this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
+    }
+    await this.stay();
+  }
+}

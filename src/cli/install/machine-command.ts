@@ -1,0 +1,45 @@
+// What commands about this machine share: where its box is, and how they become root.
+
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { Option } from 'clipanion';
+import { OrionCommand } from '../orion-command.ts';
+import { folderLeftBehind, folderOfServices } from './services.ts';
+import { type System, thisSystem } from './system.ts';
+import { defaultFolder } from './units.ts';
+
+export abstract class MachineCommand extends OrionCommand {
+  dataDir = Option.String('--data-dir', {
+    description: `Where this machine keeps its data (default: ${defaultFolder}, or in your home without root)`,
+  });
+
+  protected readonly system: System = thisSystem;
+
+  /** Of the box that is here, or would be made. */
+  protected get folder(): string {
+    const services = this.isAboutServices
+      ? (folderOfServices(this.system) ?? folderLeftBehind(this.system))
+      : undefined;
+    return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultFolder : this.userFolder));
+  }
+
+  /** Where a user who is not root runs a box in a terminal. */
+  protected get userFolder(): string {
+    const { env } = this.context;
+    return join(env['XDG_DATA_HOME'] || join(env['HOME'] ?? homedir(), '.local', 'share'), 'orion');
+  }
+
+  /** Whether this is about the services of the machine, if it has some, and not about what runs in a terminal of this user. */
+  protected get isAboutServices(): boolean {
+    return this.dataDir === undefined && folderOfServices(this.system) !== undefined;
+  }
+
+  /** Services need root: runs the same command again as that. False if it goes on here. */
+  protected hasRunAsRoot(): boolean {
+    if (!this.isAboutServices || this.system.isRoot) return false;
+    this.say('This needs root, so sudo may ask for your password.');
+    const line = [process.execPath, this.context.programs.mainFile, ...process.argv.slice(2)];
+    this.exitCode = this.system.asRoot(line);
+    return true;
+  }
+}

@@ -1,0 +1,143 @@
+// What makes a machine a box of a cluster: two files that describe it, and the data of its peer and its agent, in one folder.
+//
+//   cluster.toml   of its peer (src/platform/config/cluster.ts); a box that runs an agent alone has none
+//   orion.env      its name, its cluster, and where peers are: variables for the units of systemd, too
+//   peer/ agent/   data
+//   service-home/  of the user that runs services (accounts.ts)
+//   logs/          of both, where they run in a terminal
+//
+// B1. `unfinished` stands beside the data while a box is made. What is found beside it was begun and not finished, by a command that died:
+//     the next one removes it. Folders that this program has not begun are never touched.
+
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatAddress, type Address } from '../../lib/address.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+
+/** `founder`: it made the cluster. `member`: its peer joined. `agent`: it has no peer. */
+const roles = ['founder', 'member', 'agent'] as const;
+
+export interface Box {
+  readonly role: (typeof roles)[number];
+  /** Of its peer and its node. */
+  readonly name: string;
+  readonly cluster: string;
+  /** URLs of peers, its own first. */
+  readonly peers: readonly string[];
+}
+
+/** Where its peer is reached. */
+export interface Place {
+  readonly api: Address;
+  readonly raft: Address;
+}
+
+export const urlOf = (api: Address): string => `https://${formatAddress(api)}`;
+
+export const clusterFile = (folder: string): string => join(folder, 'cluster.toml');
+export const variablesFile = (folder: string): string => join(folder, 'orion.env');
+export const peerFolder = (folder: string): string => join(folder, 'peer');
+export const agentFolder = (folder: string): string => join(folder, 'agent');
+/** Not `home`: a data directory such as /mnt/ssd may have one already, and `clearBox` removes this one. */
+export const homeFolder = (folder: string): string => join(folder, 'service-home');
+export const logFolder = (folder: string): string => join(folder, 'logs');
+const beginningFile = (folder: string): string => join(folder, 'unfinished');
+
+/** Arguments of `orion` for its peer, as the unit has them. */
+export function peerArguments({ role, name, peers }: Box, folder: string): readonly string[] {
+  const joining = role === 'member' ? ['--join', peers.join(',')] : [];
+  const own = ['--config', clusterFile(folder), '--id', name, '--data-dir', peerFolder(folder)];
+  return ['peer', 'start', ...joining, ...own];
+}
+
+export function agentArguments({ name, peers }: Box, folder: string): readonly string[] {
+  const own = ['--node-id', name, '--data-dir', agentFolder(folder)];
+  return ['agent', 'start', '--peers', peers.join(','), ...own];
+}
+
+/** The box that was made with these folders; undefined if there is none. Throws CONFIG_INVALID. */
+export function readBox(folder: string): Box | undefined {
+  const file = variablesFile(folder);
+  if (!existsSync(file) || isUnfinished(folder)) return undefined;
+  const values = new Map(
+    readText(file)
+      .split('\n')
+      .flatMap((line) => {
+        const [, key, value] = /^(\w+)=(.*)$/.exec(line) ?? [];
+        return key === undefined || value === undefined ? [] : [[key, value] as const];
+      }),
+  );
+  const name = values.get('ORION_ID');
+  const peers = values.get('ORION_PEERS')?.split(',') ?? [];
+  const cluster = values.get('ORION_CLUSTER');
+  const role = roles.find((one) => one === values.get('ORION_ROLE'));
+  if (name !== undefined && peers.length > 0 && cluster !== undefined && role !== undefined) {
+    return { role, name, cluster, peers };
+  }
+  const message = `${file} was not written by \`orion cluster init\` or \`orion cluster join\`: this box was set up by hand`;
+  throw new OrionError('CONFIG_INVALID', message);
+}
+
+export const isSetUpByHand = (folder: string): boolean =>
+  existsSync(variablesFile(folder)) && !/^ORION_ROLE=/m.test(readText(variablesFile(folder)));
+
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    throw new OrionError('CONFIG_INVALID', `cannot read ${file}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** B1 */
+export const isUnfinished = (folder: string): boolean => existsSync(beginningFile(folder));
+
+/** Throws CONFLICT where another peer or agent has its data, USAGE for a folder that cannot be used. */
+export function beginBox(folder: string): void {
+  for (const used of [peerFolder(folder), agentFolder(folder)]) {
+    if (!existsSync(used) || readdirSync(used).length === 0) continue;
+    const message = `${used} has the data of a peer or agent already: give another folder with --data-dir, or empty this one`;
+    throw new OrionError('CONFLICT', message);
+  }
+  try {
+    process.umask(0o022); // The peer's user reads the files that describe the box.
+    makeDirectories(folder);
+    writeFileSync(beginningFile(folder), 'a command that sets this box up runs, or was killed\n');
+    for (const own of [peerFolder(folder), agentFolder(folder)]) makeDirectories(own, 0o700);
+  } catch (error) {
+    const message = `${folder} cannot be used: ${messageOf(error)}; name another folder with --data-dir`;
+    throw new OrionError('USAGE', message, { cause: error });
+  }
+}
+
+/** `place`: of its peer. */
+export function writeBox(box: Box, place: Place | undefined, folder: string): void {
+  const { role, name, cluster, peers } = box;
+  const variables = {
+    ORION_ID: name,
+    ORION_CLUSTER: cluster,
+    ORION_ROLE: role,
+    ORION_PEERS: peers.join(','),
+  };
+  const lines = Object.entries(variables).map(([key, value]) => `${key}=${value}\n`);
+  writeFileSync(
+    variablesFile(folder),
+    `# Who this box is: written by orion, read by its units.\n${lines.join('')}`,
+  );
+  if (place === undefined) return;
+  const peer = [`id = "${name}"`, `api = "${urlOf(place.api)}"`, `raft = "${formatAddress(place.raft)}"`];
+  const text = `# The peer of this box.\n[cluster]\nname = "${cluster}"\n\n[[peer]]\n${peer.join('\n')}\n`;
+  writeFileSync(clusterFile(folder), text);
+}
+
+export const finishBox = (folder: string): void => rmSync(beginningFile(folder), { force: true });
+
+/** Removes the files that describe the box, and its data. */
+export function clearBox(folder: string): void {
+  const own = [clusterFile, variablesFile, peerFolder, agentFolder, homeFolder, logFolder];
+  // A process that was just killed may have made one more file.
+  const patience = { maxRetries: 10, retryDelay: 100 };
+  for (const pathIn of own) rmSync(pathIn(folder), { recursive: true, force: true, ...patience });
+  finishBox(folder);
+}

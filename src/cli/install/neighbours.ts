@@ -1,0 +1,68 @@
+// What the peers of a cluster answer to this box, with the credentials of its agent.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { textOf } from '../../lib/http.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { agentFolder, type Box } from './machine.ts';
+
+/** For the answer of one peer, in milliseconds. */
+const answerMs = 3_000;
+
+export interface Neighbour {
+  readonly url: string;
+  /** What its clock says minus what this one does, in milliseconds; undefined when it did not answer. */
+  readonly aheadMs: number | undefined;
+  /** Why it did not answer. */
+  readonly problem: string;
+}
+
+export const askNeighbours = (box: Box, folder: string): Promise<readonly Neighbour[]> =>
+  Promise.all(peersKnownTo(box, folder).map((url) => ask(url, folder)));
+
+/** Whether the peer of this box runs. */
+export async function isPeerHere({ role, peers: [own = ''] }: Box, folder: string): Promise<boolean> {
+  return role !== 'agent' && (await ask(own, folder)).aheadMs !== undefined;
+}
+
+/** Throws NO_LEADER with its reasons while the peer of this box cannot serve, or what the connection says. */
+export async function assertReady({ peers: [own = ''] }: Box, folder: string): Promise<void> {
+  const { status, text } = await get(own, '/readyz', folder);
+  if (status !== 200) throw new OrionError('NO_LEADER', text);
+}
+
+async function get(
+  target: string,
+  path: string,
+  folder: string,
+): Promise<{ readonly status: number; readonly date: string; readonly text: string }> {
+  const { current: security } = new CredentialFile(agentFolder(folder));
+  const request = { path, signal: AbortSignal.timeout(answerMs) };
+  const { status, headers, body } = await nodeHttp.stream({ target, security }, request);
+  return { status, date: String(headers['date']), text: await textOf(body) };
+}
+
+async function ask(url: string, folder: string): Promise<Neighbour> {
+  try {
+    const { date } = await get(url, '/livez', folder);
+    // The header has whole seconds, cut off.
+    const aheadMs = Date.parse(date) + 500 - Date.now();
+    return { url, aheadMs: Number.isNaN(aheadMs) ? undefined : aheadMs, problem: 'it does not say the time' };
+  } catch (error) {
+    return { url, aheadMs: undefined, problem: messageOf(error) };
+  }
+}
+
+/** URLs: where its agent found peers last, else those from when the box was set up. */
+function peersKnownTo({ peers }: Box, folder: string): readonly string[] {
+  try {
+    const text = readFileSync(join(agentFolder(folder), 'peers.json'), 'utf8');
+    const known = rememberedPeersSchema.parse(JSON.parse(text)).peers;
+    return known.length > 0 ? known : peers;
+  } catch {
+    return peers; // The file is absent or damaged.
+  }
+}

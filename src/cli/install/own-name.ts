@@ -1,0 +1,90 @@
+// The name and the addresses of a new box: those given, or those of the machine.
+
+import { lookup } from 'node:dns/promises';
+import { createServer, isIP, isIPv4 } from 'node:net';
+import { hostname } from 'node:os';
+import { isHere, machineAddresses } from '../../platform/discovery/machine-addresses.ts';
+import { formatAddress, isWildcard, parseAddress, type Address } from '../../lib/address.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { namePattern, nameRule } from '../../model/names.ts';
+import type { Place } from './machine.ts';
+
+const apiPort = 6_060;
+/** The port for other peers is so much higher than that of the API. */
+const raftOffset = 1_000;
+
+/** `given`, or the name of this machine as far as it can be one of a node. Throws USAGE. */
+export function ownName(given: string | undefined, host: string = hostname()): string {
+  if (given !== undefined) {
+    if (namePattern.test(given)) return given;
+    throw new OrionError('USAGE', `"${given}" cannot be the name of a box: ${nameRule}`);
+  }
+  const [label = ''] = host.toLowerCase().split('.');
+  const name = label
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .slice(0, 63)
+    .replaceAll(/^-|-$/g, '');
+  if (namePattern.test(name) && name !== 'localhost') return name;
+  throw new OrionError('USAGE', `this machine is called "${host}": give the box a name with --id`);
+}
+
+/**
+ * Where the peer of this box listens. `given`: HOST, or HOST:PORT for its API. Throws USAGE for an address that is not here, CONFLICT for a
+ * port that is taken.
+ */
+export async function ownPlace(given: string | undefined): Promise<Place> {
+  const api = given === undefined ? ownAddress() : parsed(given);
+  if (!(await leadsHere(api.host))) {
+    const own = machineAddresses().join(', ') || 'none';
+    throw new OrionError(
+      'USAGE',
+      `${api.host} is the address of another machine. Addresses of this one: ${own}`,
+    );
+  }
+  const raft = { host: api.host, port: api.port + raftOffset };
+  for (const address of [api, raft]) await assertFree(address);
+  return { api, raft };
+}
+
+function ownAddress(): Address {
+  const addresses = machineAddresses();
+  const host = addresses.find((address) => isIPv4(address)) ?? addresses[0];
+  if (host !== undefined) return { host, port: apiPort };
+  const message =
+    'this machine has no address that others reach: connect it to a network, or name one with --address';
+  throw new OrionError('USAGE', message);
+}
+
+function parsed(given: string): Address {
+  const address =
+    parseAddress(isIP(given) === 6 ? `[${given}]:${apiPort}` : given) ?? parseAddress(`${given}:${apiPort}`);
+  const isGood = address !== undefined && address.port > 0 && address.port + raftOffset <= 65_535;
+  if (isGood && !isWildcard(address.host)) return address;
+  throw new OrionError('USAGE', `--address is the IP address or the name of this machine, not "${given}"`);
+}
+
+/** Others may resolve a name of this box otherwise: then `orion doctor` there says so. */
+async function leadsHere(host: string): Promise<boolean> {
+  if (isIP(host) !== 0) return isHere(host);
+  try {
+    const found = await lookup(host, { all: true });
+    const here = await Promise.all(found.map(({ address }) => isHere(address)));
+    return here.includes(true);
+  } catch (error) {
+    throw new OrionError('USAGE', `--address ${host}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Throws CONFLICT, or USAGE for a port that this user may not have. */
+async function assertFree(address: Address): Promise<void> {
+  const code = await new Promise<string | undefined>((resolve) => {
+    const server = createServer();
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    server.listen(address, () => server.close(() => resolve(undefined)));
+  });
+  if (code === undefined) return;
+  const { port } = address;
+  const taken = `port ${port} is taken: \`ss -ltnp "sport = :${port}"\` shows by which program. End it, or give orion another port with --address HOST:PORT`;
+  const text = code === 'EADDRINUSE' ? taken : `cannot listen at ${formatAddress(address)}: ${code}`;
+  throw new OrionError(code === 'EADDRINUSE' ? 'CONFLICT' : 'USAGE', text);
+}

@@ -1,0 +1,14 @@
+// A runner starts and ends the peer and the agent of a box: as services of systemd (services.ts), or in this terminal (terminal.ts).
+
+import type { Box } from './machine.ts';
+
+export interface Runner {
+  /** Starts both, again if they run. */
+  start(box: Box): Promise<void>;
+  /** Why there is no use in waiting for them, if that is known. */
+  failure(): string | undefined;
+  /** Where their logs are, in a sentence. */
+  readonly logs: string;
+  /** Ends both, and removes what `start` made. */
+  remove(): Promise<void>;
+}

@@ -1,0 +1,186 @@
+// The peer and the agent of a machine as systemd services, which start at boot.
+//
+// V1. `install` makes a new installation, converts one of an earlier release, and continues one that was interrupted: each step looks at
+//     what is there.
+// V2. The agent is stopped last, and only for a moment: after ten seconds without it, other nodes would replace its replicas.
+
+import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { moveReplicaGroups } from '../../../agent/runtimes/process/cgroups.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
+import { OrionError } from '../../lib/errors.ts';
+import {
+  type Account,
+  accountOf,
+  ensureAccount,
+  ensureHome,
+  peerUser,
+  proxyUser,
+  serviceUser,
+} from './accounts.ts';
+import { type Box, homeFolder, isSetUpByHand, readBox, variablesFile } from './machine.ts';
+import { revokeEngineAccess, rootlessManager } from './engine-access.ts';
+import {
+  assertOutOfReach,
+  handOver,
+  reclaimConfig,
+  reclaimDirectory,
+  reclaimVariables,
+} from './ownership.ts';
+import { copyFolders, forServices, isCopy } from './program.ts';
+import type { Runner } from './runner.ts';
+import type { System } from './system.ts';
+import { filesOfUnit, flagIn, unitPath, valuesOf } from './unit-files.ts';
+import { assertConvertible, writeUnit } from './unit-writer.ts';
+import {
+  agentUnit,
+  type Daemon,
+  type Daemons,
+  daemonsOf,
+  installedDaemons,
+  peerUnit,
+  podmanDropIn,
+  replicasUnit,
+  shutdownUnit,
+  startedUnits,
+  unitsOf,
+} from './units.ts';
+
+export interface ServicesOptions {
+  /** Of the box. */
+  readonly folder: string;
+  /** The file that node runs as `orion`. */
+  readonly mainFile: string;
+  readonly system: System;
+}
+
+/** Of the box that runs as services here; undefined if there is none. */
+export function folderOfServices(system: System): string | undefined {
+  const [file] = valuesOf(filesOfUnit(agentUnit, system).slice(0, 1), 'EnvironmentFile');
+  return file !== undefined && basename(file) === 'orion.env' ? dirname(file) : undefined;
+}
+
+/** Undefined if there are no units, or an administrator wrote them. */
+export function installedBox(system: System): { readonly box: Box; readonly folder: string } | undefined {
+  const folder = folderOfServices(system);
+  if (folder === undefined || isSetUpByHand(folder)) return undefined;
+  const box = readBox(folder);
+  return box && { box, folder };
+}
+
+/** The data that `orion uninstall` left. The home of the service user still leads to it. */
+export function folderLeftBehind(system: System): string | undefined {
+  const home = accountOf(serviceUser, system)?.home;
+  return home && [home, dirname(home)].find((folder) => existsSync(variablesFile(folder)));
+}
+
+/** Throws USAGE for a folder that services cannot use. */
+export function assertUsable(folder: string): void {
+  if (/^[\w./@+-]+$/.test(folder) && !/^\/(home|root|tmp|run)\//.test(`${folder}/`)) return;
+  const message = `services cannot keep data in ${folder}: choose a folder outside of homes, without spaces, with --data-dir`;
+  throw new OrionError('USAGE', message);
+}
+
+export class Services implements Runner {
+  readonly logs = 'see `journalctl -u orion-peer -u orion-agent`';
+  readonly #options: ServicesOptions;
+  #failure: string | undefined;
+
+  constructor(options: ServicesOptions) {
+    this.#options = options;
+  }
+
+  async start(box: Box): Promise<void> {
+    const { folder, system } = this.#options;
+    const own = daemonsOf(box, folder);
+    // Installed units may have more arguments, such as labels.
+    const { peer, agent } = folderOfServices(system) === folder ? installedDaemons(system) : own;
+    this.install({ peer: peer ?? own.peer, agent });
+  }
+
+  /** V1. Ends with a restart of the daemons. Throws CONFLICT, before it stops anything, for files that root cannot trust. */
+  install(daemons: Daemons): void {
+    process.once('SIGINT', () => (this.#failure = 'interrupted'));
+    process.umask(0o022); // Every user reads the program and the units.
+    const { folder, mainFile, system } = this.#options;
+    const { peer, agent } = daemons;
+    assertConvertible(agentUnit, system);
+    const user = ensureAccount(serviceUser, system, homeFolder(folder));
+    this.#reclaim(daemons, user);
+    const program = forServices({ node: process.execPath, mainFile }, system);
+    if (agent !== undefined) {
+      ensureAccount(proxyUser, system);
+      ensureHome(folder, user, system);
+      revokeEngineAccess(user, system);
+    }
+    for (const [name, text] of unitsOf(daemons, program, rootlessManager(system)))
+      writeUnit(name, text, system);
+    if (peer !== undefined) this.#handOverPeer(peer, user);
+    system.run('systemctl', 'daemon-reload');
+    system.run('systemctl', 'enable', ...startedUnits(daemons));
+    if (agent !== undefined) this.#moveReplicas();
+    system.run('systemctl', 'restart', ...startedUnits(daemons)); // V2
+  }
+
+  /** Release 0.2.0 kept the cgroups of replicas in the agent's unit, where they keep the agent from starting (orion-replicas.service). */
+  #moveReplicas(): void {
+    const { system } = this.#options;
+    const [from, to] = [`/system.slice/${agentUnit}`, `/system.slice/${replicasUnit}`];
+    if (!existsSync(`${system.root}/sys/fs/cgroup${from}/agent`)) return;
+    system.run('systemctl', 'start', replicasUnit);
+    system.run('systemctl', 'stop', agentUnit);
+    moveReplicaGroups({ from, to });
+  }
+
+  /** Puts everything that decides what root runs out of the reach of services. The agent converts its own directory. */
+  #reclaim({ peer, agent }: Daemons, user: Account): void {
+    const { folder, system } = this.#options;
+    makeDirectories(folder);
+    reclaimDirectory(folder, user);
+    assertOutOfReach(homeFolder(folder), user);
+    for (const daemon of [peer, agent]) if (daemon !== undefined) assertOutOfReach(daemon.dataDir, user);
+    const installed = [peerUnit, agentUnit].flatMap((unit) =>
+      valuesOf(filesOfUnit(unit, system), 'EnvironmentFile'),
+    );
+    for (const file of new Set([variablesFile(folder), ...installed]))
+      reclaimVariables(file.replace(/^-/, ''), user);
+  }
+
+  #handOverPeer({ args, dataDir }: Daemon, user: Account): void {
+    const { system } = this.#options;
+    const owner = ensureAccount(peerUser, system);
+    const config = flagIn(args, '--config');
+    if (config !== undefined && existsSync(config)) reclaimConfig(config, user, owner);
+    makeDirectories(dataDir, 0o700);
+    const { uid, mode } = statSync(dataDir);
+    if (uid === owner.uid && (mode & 0o077) === 0) return;
+    system.run('systemctl', 'stop', peerUnit);
+    handOver(dataDir, user, owner);
+  }
+
+  /** Only a person ends the wait: systemd starts again what ends. */
+  failure(): string | undefined {
+    return this.#failure;
+  }
+
+  /** The paths that `remove` deletes. */
+  installed(): readonly string[] {
+    const { system } = this.#options;
+    const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, podmanDropIn];
+    const paths = units.map((name) => unitPath(name, system)).filter((path) => existsSync(path));
+    return [...paths, ...copyFolders(system).filter(isCopy)];
+  }
+
+  async remove(): Promise<void> {
+    const { system } = this.#options;
+    const paths = this.installed();
+    const units = [peerUnit, agentUnit, replicasUnit].filter((name) =>
+      paths.includes(unitPath(name, system)),
+    );
+    if (units.length > 0) system.run('systemctl', 'disable', '--now', ...units);
+    for (const path of paths) rmSync(path, { recursive: true, force: true });
+    const dropIns = dirname(unitPath(podmanDropIn, system));
+    if (existsSync(dropIns) && readdirSync(dropIns).length === 0) rmdirSync(dropIns);
+    if (units.length > 0) system.run('systemctl', 'daemon-reload');
+  }
+}

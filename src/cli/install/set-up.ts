@@ -1,0 +1,229 @@
+// Makes a box of this machine: the first one of a new cluster, or a further one of a cluster that runs.
+//
+// S1. What fails before the cluster knows the box leaves nothing behind. Afterwards the box stays as it is, and the same command goes on.
+// S2. The box of a new cluster counts only once its recovery key is told (`finishBox`).
+
+import { X509Certificate } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { authorityIn } from '../connection/credentials.ts';
+import { openClient } from '../connection/open-client.ts';
+import { formatAddress } from '../../lib/address.ts';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { randomHex } from '../../lib/hash.ts';
+import { limits } from '../../lib/limits.ts';
+import { tokenOfBox } from '../../platform/pki/machine-token.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { foundCluster } from '../../platform/pki/bootstrap.ts';
+import type { Issue } from '../../platform/pki/issuing.ts';
+import { joinCluster, type JoiningMachine } from '../../platform/pki/joining.ts';
+import { ownAddresses } from '../../platform/pki/own-addresses.ts';
+import { newRecoveryKey } from '../../platform/pki/recovery-key.ts';
+import { fingerprintOf } from '../../platform/pki/trust.ts';
+import {
+  agentFolder,
+  beginBox,
+  type Box,
+  clearBox,
+  finishBox,
+  isUnfinished,
+  peerFolder,
+  type Place,
+  urlOf,
+  writeBox,
+} from './machine.ts';
+import { assertReady } from './neighbours.ts';
+import { agentProcess } from './processes.ts';
+import type { Runner } from './runner.ts';
+
+/** How long a new peer may take until it answers, on a small board with other work, in milliseconds. */
+const answerMs = 120_000;
+const pollMs = 250;
+
+/** A clock that says less has not been set since the machine was switched on. */
+const earliest = '2025-01-01';
+
+export interface Site {
+  /** Of the box. */
+  readonly folder: string;
+  readonly runner: Runner;
+}
+
+export interface FoundedBox {
+  readonly box: Box;
+  readonly recoveryKey: string;
+  /** For the next box. */
+  readonly invitation: string;
+}
+
+export async function foundBox(
+  site: Site,
+  options: {
+    readonly cluster: string;
+    readonly name: string;
+    readonly place: Place;
+    /** Default: in a process of its own. */
+    readonly issue?: Issue;
+  },
+): Promise<FoundedBox> {
+  const { folder, runner } = site;
+  const { cluster, name, place, issue } = options;
+  const box: Box = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
+  const recovery = newRecoveryKey();
+  await begin(site);
+  try {
+    const { token } = await foundCluster({
+      peer: { name, directory: peerFolder(folder) },
+      agent: { name, directory: agentFolder(folder) },
+      addresses: ownAddresses(),
+      api: formatAddress(place.api),
+      recoveryKey: recovery.publicKey,
+      nowMs: Date.now(),
+      inviteSeconds: limits.inviteSeconds,
+      ...(issue !== undefined && { issue }),
+    });
+    writeBox(box, place, folder);
+    await runner.start(box);
+    return { box, recoveryKey: recovery.text, invitation: token };
+  } catch (error) {
+    await discard(site);
+    throw error;
+  }
+}
+
+/** Ends a box that is not {@link finishBox finished}, and removes it. */
+export async function discard({ folder, runner }: Site): Promise<void> {
+  await runner.remove();
+  clearBox(folder);
+}
+
+async function begin(site: Site): Promise<void> {
+  if (Date.now() < Date.parse(earliest)) {
+    const day = new Date().toISOString().slice(0, 10);
+    const remedy = 'set it first, for example with `timedatectl set-ntp true`, and repeat the command';
+    throw new OrionError('CONFIG_INVALID', `the clock of this machine says ${day}: ${remedy}`);
+  }
+  await removeUnfinished(site);
+  beginBox(site.folder);
+}
+
+/** What a command left behind that was killed: it may hold the ports of this machine. */
+export async function removeUnfinished(site: Site): Promise<void> {
+  if (isUnfinished(site.folder)) await discard(site);
+}
+
+export interface JoinedBox {
+  readonly box: Box;
+  /** For the next box; undefined after an agent has joined. */
+  readonly invitation: string | undefined;
+}
+
+/** `place`: of its peer; absent for an agent alone. */
+export async function joinBox(
+  site: Site,
+  {
+    token,
+    name,
+    place,
+  }: { readonly token: string; readonly name: string; readonly place: Place | undefined },
+): Promise<JoinedBox> {
+  const { folder, runner } = site;
+  const agent: JoiningMachine = { role: 'agent', name, directory: agentFolder(folder), addresses: [] };
+  const peer: JoiningMachine | undefined = place && {
+    role: 'peer',
+    name,
+    directory: peerFolder(folder),
+    addresses: [...ownAddresses()],
+    joins: { api: urlOf(place.api), raft: formatAddress(place.raft) },
+  };
+  await begin(site);
+  let joined: JoinedBox;
+  try {
+    const { cluster, peers, next } = await joinCluster(token, peer === undefined ? [agent] : [peer, agent]);
+    const urls = peers.filter(({ id }) => id !== name).map(({ api }) => api);
+    const box: Box = {
+      role: place === undefined ? 'agent' : 'member',
+      name,
+      cluster,
+      peers: place === undefined ? urls : [urlOf(place.api), ...urls],
+    };
+    writeBox(box, place, folder);
+    finishBox(folder); // S1
+    joined = { box, invitation: next };
+  } catch (error) {
+    clearBox(folder);
+    throw error;
+  }
+  await runner.start(joined.box);
+  return joined;
+}
+
+/** SHA-256 of the certificates by which tokens and invitations may name the cluster of the machine in `folder`. */
+export function authoritiesOf(folder: string): readonly string[] {
+  const { authorities = [], certificates = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
+  return [...authorities, ...certificates.slice(1)].map((one) => fingerprintOf(new X509Certificate(one)));
+}
+
+/** Whether the peer of this machine accepts `token`. Throws what {@link untilTakesPart} throws. */
+export async function isAccepted(site: Site, box: Box, token: string): Promise<boolean> {
+  await untilReady(site, box);
+  return openClient(box.peers.slice(0, 1), { token, ca: authorityIn(token) })
+    .whoami()
+    .then(
+      () => true,
+      () => false,
+    );
+}
+
+/** An access token for `user` from the peer of this box. Throws what {@link untilTakesPart} throws. */
+export function firstToken(site: Site, box: Box, user: string): Promise<string> {
+  const full = `${user}-${box.name}`.slice(0, 58);
+  let name = full.replace(/-$/, '');
+  return untilTakesPart(site, async () => {
+    try {
+      return await tokenOfBox({ directory: peerFolder(site.folder), api: box.peers[0] ?? '', name });
+    } catch (error) {
+      // Of an earlier box with this name, or an answer was lost.
+      if (isOrionError(error, 'CONFLICT')) name = `${full}-${randomHex(2)}`;
+      throw error;
+    }
+  });
+}
+
+/** Resolves once the peer of a box that was there before is ready. Throws what {@link untilTakesPart} throws. */
+export const untilReady = (site: Site, box: Box): Promise<void> =>
+  untilTakesPart(site, () => assertReady(box, site.folder));
+
+/** Resolves once a restarted agent holds its directory. Throws what {@link untilTakesPart} throws. */
+export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =>
+  untilTakesPart(
+    { runner },
+    async () => {
+      if (agentProcess(dataDir) === undefined) throw new Error(`no process holds ${dataDir}`);
+    },
+    'the agent of this machine does not start',
+  );
+
+/**
+ * What `ask` answers as soon as the peer of this box takes part in its cluster. Throws INTERNAL when it ends at its start, and UNREACHABLE when
+ * it does not come so far.
+ */
+async function untilTakesPart<T>(
+  { runner }: Pick<Site, 'runner'>,
+  ask: () => Promise<T>,
+  problem = 'the peer of this machine has not joined its cluster yet',
+): Promise<T> {
+  const deadlineMs = performance.now() + answerMs;
+  for (;;) {
+    const failure = runner.failure();
+    if (failure !== undefined) throw new OrionError('INTERNAL', failure);
+    try {
+      return await ask();
+    } catch (error) {
+      if (performance.now() > deadlineMs) {
+        const message = `${problem}: ${messageOf(error)}; ${runner.logs}`;
+        throw new OrionError('UNREACHABLE', message, { cause: error });
+      }
+    }
+    await sleep(pollMs);
+  }
+}

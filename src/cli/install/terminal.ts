@@ -1,0 +1,120 @@
+// The peer and the agent of a box in one terminal, for machines without systemd, and for containers.
+//
+// T1. Ctrl-C stops both; services continue, and the next start finds them again. So it is if this process is killed.
+// T2. Until the box is made, the end of either is a failure. Later it is started again, unless somebody has stopped it.
+
+import { join } from 'node:path';
+import { Child } from '../dev/child.ts';
+import { boundLog } from '../../platform/fs/bound-log.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
+import { limits } from '../../lib/limits.ts';
+import { agentArguments, type Box, logFolder, peerArguments } from './machine.ts';
+import type { Runner } from './runner.ts';
+
+const restartMs = 2_000;
+const logBytesMax = 16 * 1024 ** 2;
+/** Between two looks at the size of the logs, in milliseconds. */
+const logLookMs = 10_000;
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+export interface TerminalOptions {
+  readonly folder: string;
+  /** The file that node runs as `orion`. */
+  readonly mainFile: string;
+  readonly say: (text: string) => void;
+}
+
+export class Terminal implements Runner {
+  readonly #options: TerminalOptions;
+  readonly #timers = new Set<NodeJS.Timeout>();
+  #children: readonly Child[] = [];
+  #failure: string | undefined;
+  #state: 'beginning' | 'running' | 'stopping' = 'beginning';
+  readonly #interrupted: Promise<void>;
+
+  constructor(options: TerminalOptions) {
+    this.#options = options;
+    this.#interrupted = new Promise((resolve) => {
+      for (const signal of signals) {
+        process.once(signal, () => {
+          this.#failure = 'interrupted';
+          resolve();
+        });
+      }
+    });
+  }
+
+  get logs(): string {
+    return `its logs are in ${logFolder(this.#options.folder)}`;
+  }
+
+  async start(box: Box): Promise<void> {
+    const { folder } = this.#options;
+    makeDirectories(logFolder(folder), 0o700);
+    this.#children = [
+      ...(box.role === 'agent' ? [] : [this.#child('peer', peerArguments(box, folder))]),
+      this.#child('agent', agentArguments(box, folder)),
+    ];
+    for (const child of this.#children) child.start();
+  }
+
+  failure(): string | undefined {
+    return this.#failure;
+  }
+
+  /** T1. Resolves when both have ended. */
+  async untilInterrupted(): Promise<void> {
+    this.#state = 'running';
+    const looks = setInterval(() => {
+      for (const { logFile } of this.#children) boundLog(logFile, logBytesMax);
+    }, logLookMs);
+    await this.#interrupted;
+    clearInterval(looks);
+    await this.remove();
+  }
+
+  async remove(): Promise<void> {
+    this.#state = 'stopping';
+    for (const timer of this.#timers) clearTimeout(timer);
+    await Promise.all(
+      this.#children.map(async (child) => {
+        const timer = setTimeout(() => child.kill(), limits.stopMs);
+        await child.stop(false);
+        clearTimeout(timer);
+      }),
+    );
+  }
+
+  #child(id: 'peer' | 'agent', args: readonly string[]): Child {
+    const { folder, mainFile } = this.#options;
+    const logFile = join(logFolder(folder), `${id}.log`);
+    const child: Child = new Child({
+      id,
+      mainFile,
+      args,
+      dataDir: join(folder, id),
+      logFile,
+      onExit: (how) => this.#onExit(child, how),
+    });
+    return child;
+  }
+
+  // T2
+  #onExit(child: Child, how: string): void {
+    if (this.#state === 'stopping') return;
+    if (this.#state === 'beginning') {
+      this.#failure ??= `the ${child.id} ended (${how}). The end of its log:\n${child.logTail()}`;
+      return;
+    }
+    const isMeant = how === 'exit code 0';
+    this.#options.say(
+      `the ${child.id} ended (${how})${isMeant ? '' : ', and is started again'}: see ${child.logFile}`,
+    );
+    if (isMeant) return;
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      child.start();
+    }, restartMs);
+    this.#timers.add(timer);
+  }
+}

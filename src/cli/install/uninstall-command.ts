@@ -1,0 +1,75 @@
+// `orion uninstall`: removes from this machine what `orion cluster init` and `orion cluster join` have put there.
+
+import { existsSync, readdirSync, rmdirSync } from 'node:fs';
+import { Option } from 'clipanion';
+import { confirm } from '../confirm.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { removeAccounts } from './accounts.ts';
+import { agentFolder, clearBox, homeFolder, isUnfinished, readBox, variablesFile } from './machine.ts';
+import { MachineCommand } from './machine-command.ts';
+import { isPeerHere } from './neighbours.ts';
+import { folderLeftBehind, Services } from './services.ts';
+
+export class UninstallCommand extends MachineCommand {
+  static override paths = [['uninstall']];
+  static override usage = {
+    category: 'This machine',
+    description: 'Remove peer, agent and services from this machine.',
+    details:
+      'Without --data, the data stays, and `orion cluster init` starts the same box again. The program that you run stays, too.',
+    examples: [['Before this machine gets another task', '$0 uninstall --data']] as [string, string][],
+  };
+
+  data = Option.Boolean('--data', false, {
+    description: 'Also remove the data: state of the peer, keys, logs and home directory of services',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  /** Also after the units are gone, unless this user has data of their own. */
+  protected override get isAboutServices(): boolean {
+    if (super.isAboutServices) return true;
+    if (this.dataDir !== undefined || existsSync(variablesFile(this.userFolder))) return false;
+    return folderLeftBehind(this.system) !== undefined;
+  }
+
+  protected override async run(): Promise<void> {
+    if (this.hasRunAsRoot()) return;
+    const { folder } = this;
+    const { programs } = this.context;
+    const box = readBox(folder);
+    const hasData = this.data && (box !== undefined || isUnfinished(folder));
+    const services = new Services({ folder, mainFile: programs.mainFile, system: this.system });
+    const installed = this.isAboutServices ? services.installed() : [];
+    const found = [...installed, ...(hasData ? [`the data in ${folder}`] : [])];
+    if (found.length === 0) {
+      const remedy = box === undefined ? '' : `; --data removes ${folder}`;
+      throw new OrionError('USAGE', `no services of orion are installed here${remedy}`);
+    }
+    if (installed.length === 0 && box !== undefined && (await isPeerHere(box, folder))) {
+      throw new OrionError('CONFLICT', `${box.name} runs in a terminal: end it there with Ctrl-C first`);
+    }
+    const consequence = `this stops the services on this machine, and removes ${found.join(', ')}`;
+    if (!this.yes) await confirm(this.context, consequence);
+    else this.say(consequence);
+    await programs.stopAgent(agentFolder(folder), { services: true });
+    if (installed.length > 0) await services.remove();
+    if (!hasData) return;
+    // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
+    this.system.run('rm', '-rf', '--', homeFolder(folder), agentFolder(folder));
+    clearBox(folder);
+    if (readdirSync(folder).length === 0) rmdirSync(folder);
+    try {
+      if (this.system.isRoot) removeAccounts(folder, this.system);
+    } catch (error) {
+      this.say(`warning: ${messageOf(error)}`);
+    }
+    if (box === undefined) return;
+    const orders = [
+      ...(box.role === 'agent' ? [] : [`orion cluster remove ${box.name}`]),
+      `orion node remove ${box.name}`,
+    ];
+    this.say(
+      `The cluster still waits for this machine. If it does not return, type on another one:\n  ${orders.join('\n  ')}`,
+    );
+  }
+}

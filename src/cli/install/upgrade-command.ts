@@ -1,0 +1,54 @@
+// `orion upgrade`: switches the units and processes of this machine to the build that runs this command.
+
+import { buildOf } from '../../platform/build.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { version } from '../../model/version.ts';
+import { accountOf, peerUser } from './accounts.ts';
+import { installedBox, Services } from './services.ts';
+import { MachineCommand } from './machine-command.ts';
+import { untilAgentRuns, untilReady } from './set-up.ts';
+import { defaultFolder, installedDaemons, startedUnits } from './units.ts';
+
+export class UpgradeCommand extends MachineCommand {
+  static override paths = [['upgrade']];
+  static override usage = {
+    category: 'This machine',
+    description: 'Switch this machine to the installed build.',
+    details:
+      'Rewrites the systemd units, converts an installation of an earlier release, and restarts peer and agent. Replicas keep running. Upgrade one machine at a time. After an interruption, repeat the command.',
+    examples: [['After a new build was installed', '$0 upgrade']] as [string, string][],
+  };
+
+  protected override get isAboutServices(): boolean {
+    return true;
+  }
+
+  protected override async run(): Promise<void> {
+    const { system } = this;
+    const daemons = installedDaemons(system);
+    const units = startedUnits(daemons);
+    if (units.length === 0) {
+      const hint = 'if peer and agent run in a terminal, restart them there';
+      throw new OrionError('USAGE', `orion has no systemd units on this machine: ${hint}`);
+    }
+    if (this.hasRunAsRoot()) return;
+    const { box, folder = defaultFolder } = installedBox(system) ?? {};
+    if (this.dataDir !== undefined && this.folder !== folder) {
+      throw new OrionError('USAGE', `the units of this machine do not use ${this.folder}: omit --data-dir`);
+    }
+    const wereKeysShared = daemons.peer !== undefined && accountOf(peerUser, system) === undefined;
+    const runner = new Services({ folder, mainFile: this.context.programs.mainFile, system });
+    this.say(`switching ${units.join(' and ')} to orion ${buildOf(version)}`);
+    runner.install(daemons);
+    if (daemons.agent !== undefined) await untilAgentRuns(runner, daemons.agent.dataDir);
+    if (box !== undefined && box.role !== 'agent') await untilReady({ folder, runner }, box);
+    this.say('this machine is upgraded; `orion doctor` checks it');
+    if (box === undefined && daemons.peer !== undefined) {
+      this.say('Before the next machine, wait until `orion cluster status` shows this peer as connected.');
+    } else if (wereKeysShared) {
+      this.say(
+        "Until now, services could read the peer's keys. If one may have been compromised, run `orion cert rotate` and `orion cert rotate --finish` after the last machine.",
+      );
+    }
+  }
+}

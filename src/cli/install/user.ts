@@ -1,0 +1,71 @@
+// The person who typed the command, also behind `sudo`: the cluster gets a name in their contexts, with an access token.
+
+import { userInfo } from 'node:os';
+import { type Environment, readContexts } from '../connection/context-file.ts';
+import { authorityIn, credentialsFor } from '../connection/credentials.ts';
+import { keepAccess } from '../connection/keep-access.ts';
+import type { System } from './system.ts';
+
+export interface Caller {
+  /** As a part of names in the cluster. */
+  readonly name: string;
+  readonly env: Environment;
+  /** Files that `act` makes belong to the caller. */
+  readonly as: <T>(act: () => T) => T;
+}
+
+export function callerOf(env: Environment, system: System): Caller {
+  const { SUDO_USER: user, SUDO_UID: uid, SUDO_GID: gid } = env;
+  if (!system.isRoot || user === undefined || user === 'root') {
+    return { name: nameOf(userInfo().username), env, as: (act) => act() };
+  }
+  const home = system.run('getent', 'passwd', user).split(':')[5] ?? '';
+  return {
+    name: nameOf(user),
+    env: { HOME: home },
+    as: (act) => {
+      process.setegid?.(Number(gid));
+      process.seteuid?.(Number(uid));
+      try {
+        return act();
+      } finally {
+        process.seteuid?.(0);
+        process.setegid?.(0);
+      }
+    },
+  };
+}
+
+const nameOf = (user: string): string =>
+  user
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replaceAll(/^-|-$/g, '')
+    .slice(0, 30) || 'user';
+
+export interface Access {
+  readonly cluster: string;
+  readonly peers: readonly string[];
+  readonly token: string;
+}
+
+/** The caller's tokens of the cluster with one of these CAs. They may have been revoked. */
+export function tokensOf({ env }: Caller, authorities: readonly string[]): readonly string[] {
+  const { HOME, XDG_CONFIG_HOME } = env; // without tokens for scripts
+  return [...readContexts(env).peers.keys()]
+    .flatMap((name) => credentialsFor(name, { HOME, XDG_CONFIG_HOME }).token ?? [])
+    .filter((token) => authorities.includes(authorityIn(token) ?? ''));
+}
+
+/** Commands of the caller use the cluster from now on, as after `orion login`. Answers the name of the new context. */
+export function addContext(caller: Caller, { cluster, peers, token }: Access): string {
+  return caller.as(() => {
+    const { peers: known } = readContexts(caller.env);
+    let name = cluster;
+    // One that leads here is of an earlier cluster on this machine.
+    const isOther = (urls: readonly string[] = peers): boolean => !urls.some((url) => peers.includes(url));
+    for (let next = 2; isOther(known.get(name)); next += 1) name = `${cluster}-${next}`;
+    keepAccess(name, { peers, credentials: { token } }, caller.env);
+    return name;
+  });
+}

@@ -1,0 +1,126 @@
+// Files and folders that `orion start` runs: what they hold, and which folder is sent to the nodes.
+
+import { existsSync, type Stats, statSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, dirname, extname, join, relative, resolve } from 'node:path';
+import { nameFrom } from '../project.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { splitShellWords } from '../../../model/manifest/shell-words.ts';
+import { hintFor } from './hints.ts';
+import { packageProgram, scriptPattern } from './packages.ts';
+import type { Program } from './program.ts';
+
+/** What runs a file that is no program by itself, by its extension. */
+const interpreters: Readonly<Record<string, readonly string[]>> = {
+  '.py': ['python3', '-u'],
+  '.sh': ['sh'],
+  '.rb': ['ruby'],
+  '.php': ['php'],
+  '.pl': ['perl'],
+};
+
+/** What the user said of the program beside its path. */
+export interface Wanted {
+  readonly command?: string | undefined;
+  readonly build?: string | undefined;
+}
+
+/** Undefined if there is nothing at `path`. Throws `USAGE` for what `orion start` cannot run, with what to do. */
+export function programAt(path: string, wanted: Wanted, workingDirectory: string): Program | undefined {
+  const place = resolve(workingDirectory, path);
+  const stats = statOf(place);
+  if (stats === undefined) return undefined;
+  const folder = stats.isDirectory() ? place : folderFor(place, workingDirectory);
+  if (folder === homedir() || dirname(folder) === folder) {
+    const message = `${path} lies in ${folder}, and all of that folder would be sent to the nodes: move it to a folder of its own`;
+    throw new OrionError('USAGE', message);
+  }
+  if (wanted.command !== undefined) return commandProgram(wanted.command, folder, wanted);
+  const found = stats.isDirectory() ? inFolder(folder, path) : ofFile(place, folder, path);
+  if (wanted.build === undefined) return found;
+  return {
+    ...found,
+    fields: { ...found.fields, build: wanted.build },
+    said: `${found.said.replace(/, after `.*`$/, '')}, after \`${wanted.build}\``,
+  };
+}
+
+function statOf(place: string): Stats | undefined {
+  try {
+    return statSync(place);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The project of a file: the nearest folder with a package.json, not above the working directory. */
+function folderFor(file: string, workingDirectory: string): string {
+  const own = dirname(file);
+  for (let folder = own; ; folder = dirname(folder)) {
+    if (existsSync(join(folder, 'package.json'))) return folder;
+    if (folder === workingDirectory || dirname(folder) === folder) return own;
+  }
+}
+
+function commandProgram(command: string, folder: string, { build }: Wanted): Program {
+  const split = splitShellWords(command);
+  if (split.kind === 'unterminated' || split.words.length === 0) {
+    throw new OrionError(
+      'USAGE',
+      `--command "${command}" is no command: write it as --command 'python3 app.py'`,
+    );
+  }
+  return {
+    name: nameFrom(basename(folder)),
+    fields: {
+      source: folder,
+      ...(build !== undefined && { build }),
+      runtime: 'command',
+      command: [...split.words],
+    },
+    said: `${command}${build === undefined ? '' : `, after \`${build}\``}`,
+    port: 'PORT',
+    notes: [],
+  };
+}
+
+function inFolder(folder: string, path: string): Program {
+  const program = packageProgram(folder);
+  if (program !== undefined) return program;
+  if (existsSync(join(folder, 'index.html'))) return site(folder);
+  throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(folder, path)}`);
+}
+
+const site = (folder: string): Program => ({
+  name: nameFrom(basename(folder)),
+  fields: { source: folder, runtime: 'static' },
+  said: 'a static site',
+  port: 'PORT',
+  notes: [],
+});
+
+function ofFile(file: string, folder: string, path: string): Program {
+  const entry = relative(folder, file);
+  const extension = extname(file);
+  if (scriptPattern.test(file) && !basename(file).startsWith('ecosystem.config.')) {
+    const program = packageProgram(folder, entry);
+    if (program !== undefined) return program;
+  }
+  const interpreter = interpreters[extension];
+  const isProgram = interpreter !== undefined || (extension === '' && (statSync(file).mode & 0o111) !== 0);
+  if (isProgram) {
+    const command = [...(interpreter ?? []), interpreter === undefined ? `./${entry}` : entry];
+    return {
+      name: nameFrom(basename(file, extension)),
+      fields: { source: folder, runtime: 'command', command },
+      said: command.join(' '),
+      port: undefined,
+      notes: [],
+    };
+  }
+  if (extension === '.html') return site(folder);
+  const remedy = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
+    ? `a manifest is applied (orion apply -f ${path}), and a file of Compose or PM2 imported (orion import ${path})`
+    : `say what runs it: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;
+  throw new OrionError('USAGE', `${path} is no program that orion knows: ${remedy}`);
+}

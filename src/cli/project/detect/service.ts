@@ -1,0 +1,80 @@
+// The manifest that `orion start` applies: one service, which is its own owner.
+//
+// A1. A service that is started again keeps all that the user does not say anew: replicas, variables, ports and later edits.
+
+import { isHttpPort } from '../import/image-ports.ts';
+import { askedIn } from '../../../model/manifest/manifest.ts';
+import type { Service } from '../../../model/objects.ts';
+import { withOrigin } from './origin.ts';
+import type { Program } from './program.ts';
+
+/** `--port 8080:80`. */
+export interface PublishedPort {
+  /** Of every node. */
+  readonly outer: number;
+  /** Of the program. */
+  readonly inner: number | undefined;
+}
+
+export interface Wishes {
+  readonly name: string;
+  readonly publish: PublishedPort | undefined;
+  readonly replicas: number | undefined;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** What follows from the program alone, and not from what was said of its service. */
+const programFields = new Set(
+  'path source build runtime runtimeVersion image static entry command args'.split(' '),
+);
+
+/** A1. */
+export const keptFields = (asked: object): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(Object.entries(asked).filter(([field]) => !programFields.has(field)));
+
+/** `existing`: the service of that name. `notes`: what the user should know, one sentence each. */
+export function startedService(
+  program: Program,
+  { name, publish, replicas, env }: Wishes,
+  existing: Service | undefined,
+): { readonly manifest: object; readonly notes: readonly string[] } {
+  const kept = keptFields(existing === undefined ? {} : askedIn(existing.spec));
+  const { ports, notes } = portsOf(program, publish);
+  const service = {
+    name,
+    labels: withOrigin(existing?.metadata.labels ?? {}, program),
+    ...kept,
+    ...program.fields,
+    ...((existing === undefined || publish !== undefined) && ports.length > 0 && { ports }),
+    ...(replicas !== undefined && { replicas }),
+    env: { ...(kept['env'] as object | undefined), ...env },
+  };
+  return {
+    manifest: { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec: { services: [service] } },
+    notes: [...program.notes, ...notes],
+  };
+}
+
+function portsOf(
+  { fields, port }: Program,
+  publish: PublishedPort | undefined,
+): { readonly ports: readonly object[]; readonly notes: readonly string[] } {
+  const inner = publish?.inner ?? (port === 'PORT' ? undefined : port);
+  const isContainer = fields['image'] !== undefined;
+  if (publish === undefined && port === undefined) return { ports: [], notes: [] };
+  const name = inner === undefined || isHttpPort(inner) ? 'http' : 'tcp';
+  const outer = publish === undefined ? {} : { publish: publish.outer };
+  if (inner === undefined) {
+    const notes = isContainer
+      ? [
+          'the program in the image must listen on PORT; if it has a port of its own, add that: --port 8080:80',
+        ]
+      : [];
+    return { ports: [{ name, ...outer }], notes };
+  }
+  if (isContainer) return { ports: [{ name, target: inner, ...outer }], notes: [] };
+  if (publish?.outer !== inner) return { ports: [{ name, port: inner, ...outer }], notes: [] };
+  // Both would listen there.
+  const note = `the program always listens on port ${inner}, so only nodes that run it answer there, each with one replica: let it listen on process.env.PORT, and every node answers`;
+  return { ports: [{ name, port: inner }], notes: [note] };
+}

@@ -1,0 +1,39 @@
+// Where a started service answers.
+
+import { networkInterfaces } from 'node:os';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import { isHttpPort } from '../import/image-ports.ts';
+import { isReady } from '../../../model/services/replica.ts';
+import { servicePorts } from '../../../model/network/published-ports.ts';
+
+/** Undefined for a service without ports, or without a ready replica. */
+export function urlOf(
+  service: Service,
+  { nodes, assignments }: { readonly nodes: readonly Node[]; readonly assignments: readonly Assignment[] },
+): string | undefined {
+  const [port] = servicePorts(service.spec);
+  const replicas = assignments.filter((one) => one.spec.serviceUid === service.metadata.uid && isReady(one));
+  if (port === undefined || replicas.length === 0) return undefined;
+  const own = new Set(
+    Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+  );
+  const isHere = ({ status }: Node): boolean => own.has(status.address);
+  const ready = nodes.filter(({ status }) => status.state === 'ready');
+  const scheme = port.protocol === 'udp' ? 'udp' : isHttpPort(port.target ?? 80) ? 'http' : 'tcp';
+  const urlAt = (address: string, number: number): string =>
+    `${scheme}://${address.includes(':') ? `[${address}]` : address}:${number}`;
+  if (port.publish !== undefined) {
+    const node = ready.find(isHere) ?? ready[0];
+    return node === undefined ? undefined : urlAt(node.status.address, port.publish);
+  }
+  const nodeOf = ({ spec }: Assignment): Node | undefined =>
+    ready.find(({ metadata }) => metadata.name === spec.node);
+  const replica = replicas.find((one) => {
+    const node = nodeOf(one);
+    return node !== undefined && isHere(node);
+  });
+  const chosen = replica ?? replicas[0];
+  const node = chosen && nodeOf(chosen);
+  const number = chosen?.status.ports[port.name];
+  return node === undefined || number === undefined ? undefined : urlAt(node.status.address, number);
+}

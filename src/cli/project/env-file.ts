@@ -1,0 +1,77 @@
+// Variables in a .env file, as dotenv, Compose and shells write them.
+//
+// V1. A line means what all of these programs take it for. Where they differ, the error gives the form that all of them read alike.
+// V2. Errors never hold a value: it may be a password, and the output of the command a public log.
+
+import { OrionError } from '../../lib/errors.ts';
+
+const nameForm = /^[A-Za-z_][A-Za-z0-9_]*$/;
+/** Behind a backslash within double quotes; a backslash before anything else stays. */
+const escapes: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+  '`': '`',
+};
+
+/** Throws `INVALID` with `FILE:LINE: what to write`. */
+export function parseEnvFile(text: string, file: string): Readonly<Record<string, string>> {
+  const lines = text.replaceAll(/\r\n?/g, '\n').split('\n');
+  const variables = new Map<string, string>();
+  for (let at = 0; at < lines.length; at += 1) {
+    const start = at;
+    const refuse = (why: string): OrionError => new OrionError('INVALID', `${file}:${start + 1}: ${why}`);
+    const line = (lines[at] ?? '').trim();
+    if (line === '' || line.startsWith('#')) continue;
+    const [, name = '', written] = /^(?:export\s+)?([^=]*?)\s*=(.*)$/s.exec(line) ?? [];
+    if (written === undefined) throw refuse('write it as NAME=value');
+    if (!nameForm.test(name)) throw refuse('the name of a variable has letters, digits and _ alone');
+    const quote = /^\s*(["'`])/.exec(written)?.[1];
+    if (quote === undefined) {
+      variables.set(name, filledIn(unquoted(written, name, refuse), variables));
+      continue;
+    }
+    let quoted = written.trimStart().slice(1);
+    let end = endOf(quoted, quote);
+    while (end === -1) {
+      at += 1;
+      const next = lines[at];
+      if (next === undefined) throw refuse(`the quote ${quote} of ${name} is never closed`);
+      quoted += `\n${next}`;
+      end = endOf(quoted, quote);
+    }
+    if (!/^\s*(?:#.*)?$/s.test(quoted.slice(end + 1))) {
+      throw refuse(`${name} goes on behind its closing ${quote}: put all of its value in quotes`);
+    }
+    const value = quoted.slice(0, end);
+    variables.set(name, quote === '"' ? doubleQuoted(value, variables) : value);
+  }
+  return Object.fromEntries(variables);
+}
+
+/** Where the text in quotes ends; -1: not yet. */
+function endOf(text: string, quote: string): number {
+  if (quote !== '"') return text.indexOf(quote);
+  const [inside = ''] = /^(?:[^"\\]|\\[^])*/.exec(text) ?? [];
+  return inside.length < text.length && text[inside.length] === '"' ? inside.length : -1;
+}
+
+/** A `#` behind a space begins a comment everywhere; without a space, only for some programs (V1). */
+function unquoted(written: string, name: string, refuse: (why: string) => OrionError): string {
+  const value = written.replace(/\s+#.*$/s, '').trimStart();
+  if (value.includes('#'))
+    throw refuse(`programs read the # in ${name} differently: put its value in quotes, as in ${name}='…'`);
+  return value;
+}
+
+const doubleQuoted = (value: string, known: ReadonlyMap<string, string>): string =>
+  value.replaceAll(/\\([^])|\$\{([A-Za-z_]\w*)\}/g, (whole, escaped?: string, name?: string) =>
+    escaped === undefined ? (known.get(name ?? '') ?? whole) : (escapes[escaped] ?? whole),
+  );
+
+/** `${NAME}` stands for a variable of this file further up; anything else is text. */
+const filledIn = (value: string, known: ReadonlyMap<string, string>): string =>
+  value.replaceAll(/\$\{([A-Za-z_]\w*)\}/g, (whole, name: string) => known.get(name) ?? whole);

@@ -1,0 +1,69 @@
+// A command of another file that runs in a folder: the folder is sent to the nodes, and the command runs there.
+
+import { existsSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { packagedCommand, packageProgram, scriptPattern } from '../detect/packages.ts';
+import type { Program } from '../detect/program.ts';
+import type { ServiceDraft } from './draft.ts';
+
+/** A folder or file as it stands in a manifest that is written to the working directory. */
+export const pathFor = (folder: string): string => {
+  const path = relative(process.cwd(), folder);
+  if (path === '') return '.';
+  return path.startsWith('..') ? folder : `./${path}`;
+};
+
+/** Sets what runs: `command` in `folder`, or without one what the folder tells. Undefined: it tells nothing. */
+export function setFolderProgram(
+  draft: ServiceDraft,
+  folder: string,
+  command: readonly string[] | undefined,
+): { readonly port: Program['port'] } | undefined {
+  const program = programOf(folder, command);
+  if (program === undefined) return undefined;
+  const { source: _source, ...fields } = program.fields;
+  draft.set('source', pathFor(folder));
+  for (const [field, value] of Object.entries(fields)) draft.set(field, value);
+  for (const note of program.notes) draft.say(note, 'build');
+  return { port: program.port };
+}
+
+type Found = Pick<Program, 'fields' | 'port' | 'notes'>;
+
+function programOf(folder: string, command: readonly string[] | undefined): Found | undefined {
+  if (command === undefined) return packageProgram(folder) ?? siteIn(folder);
+  const [first, script = '', ...args] = command;
+  if (first === 'node' && scriptPattern.test(script) && existsSync(join(folder, script))) {
+    const program = packageProgram(folder, script);
+    if (program !== undefined)
+      return { ...program, fields: { ...program.fields, ...(args.length > 0 && { args }) } };
+  }
+  const packaged = packagedCommand(folder, command) ?? pythonCommand(folder, command);
+  const { build, command: words = command } = packaged ?? {};
+  return {
+    fields: { ...(build !== undefined && { build }), runtime: 'command', command: words },
+    port: undefined,
+    notes: [],
+  };
+}
+
+const siteIn = (folder: string): Found | undefined =>
+  existsSync(join(folder, 'index.html'))
+    ? { fields: { runtime: 'static' }, port: 'PORT', notes: [] }
+    : undefined;
+
+/** Packages of Python go into a folder of their own, with the programs that they bring. */
+function pythonCommand(
+  folder: string,
+  command: readonly string[],
+): { readonly build: string; readonly command: readonly string[] } | undefined {
+  if (!existsSync(join(folder, 'requirements.txt'))) return undefined;
+  const [program = '', ...args] = command;
+  const isOwn = /^(?:python[\d.]*|flask|gunicorn|uvicorn|celery|hypercorn|streamlit|django-admin)$/.test(
+    program,
+  );
+  return {
+    build: 'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
+    command: isOwn ? [`.venv/bin/${program.replace(/^python.*/, 'python')}`, ...args] : command,
+  };
+}

@@ -1,0 +1,106 @@
+// Ecosystem files of PM2 as values. One that is a program runs in a process of its own: without the environment of this one, without the
+// right to write files or to start programs, as the user nobody where root imports it, and for a few seconds only.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { extname, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { textOfFile } from '../input-text.ts';
+import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { parseDocument } from '../../../model/documents/document.ts';
+
+/** How long the file may run, in milliseconds. */
+const evaluationMs = 10_000;
+const nobody = 65_534;
+
+/** Gets the text on standard input, since another user may not read the file. The result goes to its third pipe: the file may print. */
+const evaluator = `
+const { readFileSync, writeSync } = require('node:fs');
+const { Module } = require('node:module');
+const { dirname } = require('node:path');
+const file = process.argv[1];
+const text = readFileSync(0, 'utf8');
+const tell = (value) => writeSync(3, JSON.stringify(value) ?? 'null');
+const address = 'data:text/javascript;base64,' + Buffer.from(text).toString('base64');
+const asModule = () => import(address).then((all) => tell(all.default ?? all));
+const isModule = file.endsWith('.mjs') || (!/module\\.exports|exports\\./.test(text) && /^\\s*export\\s/m.test(text));
+if (isModule) asModule();
+else {
+  const made = new Module(file);
+  made.filename = file;
+  made.paths = Module._nodeModulePaths(dirname(file));
+  made._compile(text, file);
+  Promise.resolve(typeof made.exports === 'function' ? made.exports() : made.exports).then(tell);
+}
+`;
+
+/** Throws `USAGE`, and MALFORMED for a text that is neither JSON nor YAML. */
+export async function readEcosystem(file: string): Promise<unknown> {
+  const { text: content } = textOfFile(file);
+  if (!/^\.[cm]?[jt]s$/.test(extname(file))) return parseDocument(content, 'yaml').value;
+  const output = await evaluated(resolve(file), content);
+  try {
+    return JSON.parse(output);
+  } catch (error) {
+    throw new OrionError('USAGE', `${file} exports nothing that can be read: ${messageOf(error)}`, {
+      cause: error,
+    });
+  }
+}
+
+async function evaluated(file: string, content: string): Promise<string> {
+  const permission = process.allowedNodeEnvironmentFlags.has('--permission')
+    ? '--permission'
+    : '--experimental-permission';
+  const child = spawn(
+    process.execPath,
+    [permission, '--allow-fs-read=*', '--no-warnings', '--max-old-space-size=256', '-e', evaluator, file],
+    {
+      cwd: '/',
+      env: { PATH: process.env['PATH'], NODE_ENV: process.env['NODE_ENV'] },
+      stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
+      timeout: evaluationMs,
+      killSignal: 'SIGKILL',
+      ...(process.getuid?.() === 0 && { uid: nobody, gid: nobody }),
+    },
+  );
+  child.stdin?.on('error', () => undefined); // it may end without reading
+  child.stdin?.end(content);
+  const [, , errors, result] = child.stdio;
+  try {
+    const [output, said, [code, signal]] = await Promise.all([
+      bounded(result, () => child.kill('SIGKILL')),
+      bounded(errors, () => child.kill('SIGKILL')),
+      once(child, 'exit'),
+    ]);
+    if (code === 0 && output !== '') return output;
+    const why = signal === null ? reasonIn(said) : `it did not end within ${evaluationMs / 1_000} s`;
+    throw new OrionError('USAGE', `${file} could not be evaluated: ${why}. ${remedy(file)}`);
+  } catch (error) {
+    if (error instanceof OrionError) throw error;
+    throw new OrionError('USAGE', `${file} could not be evaluated: ${messageOf(error)}. ${remedy(file)}`, {
+      cause: error,
+    });
+  }
+}
+
+const remedy = (file: string): string =>
+  `Where you trust it, write it as JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
+
+/** All of `stream`; `stop` is called when that is too much. */
+async function bounded(stream: unknown, stop: () => void): Promise<string> {
+  const readable = stream as NodeJS.ReadableStream;
+  let bytes = 0;
+  readable.on('data', (chunk: Buffer) => {
+    bytes += chunk.length;
+    if (bytes > limits.bodyBytesMax) stop();
+  });
+  return text(readable);
+}
+
+/** The line of an uncaught error that says what is wrong. */
+const reasonIn = (said: string): string =>
+  said.split('\n').find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ??
+  said.trim().split('\n')[0] ??
+  'it failed';

@@ -1,0 +1,79 @@
+// Files of other programs as manifests: which program it is of follows from the name of the file, else from what it holds.
+
+import { basename } from 'node:path';
+import { describeIssue } from '../../output/report.ts';
+import { textOfFile } from '../input-text.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { parseDocument } from '../../../model/documents/document.ts';
+import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-files.ts';
+import { isRaw } from '../../../model/documents/raw.ts';
+import { importCompose } from './compose.ts';
+import { textOfDraft } from './draft.ts';
+import { importEcosystem } from './ecosystem.ts';
+import { importProcfile, processLine } from './procfile.ts';
+
+interface ImportOptions {
+  /** Of PM2: `production` for `env_production`. */
+  readonly environment: string | undefined;
+  /** Of Compose. */
+  readonly profiles: readonly string[];
+  /** For variables in a Compose file. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** The manifest for `file`. Throws `USAGE` for a file of another kind, and MALFORMED for one with a mistake in its syntax. */
+export async function importFile(file: string, options: ImportOptions): Promise<string> {
+  try {
+    return await imported(file, options);
+  } catch (error) {
+    if (!isOrionError(error) || error.issues.length === 0) throw error;
+    const issues = error.issues.map((issue) => describeIssue(issue, file));
+    throw new OrionError(error.code, [`${file}: ${error.message}`, ...issues].join('\n'), { cause: error });
+  }
+}
+
+async function imported(file: string, options: ImportOptions): Promise<string> {
+  switch (kindOf(file)) {
+    case 'compose':
+      return textOfDraft(importCompose(file, options), file);
+    case 'ecosystem':
+      return textOfDraft(await importEcosystem(file, options.environment), file);
+    case 'procfile':
+      return textOfDraft(importProcfile(file), file);
+    default:
+      throw new OrionError(
+        'USAGE',
+        `${file} is neither a Compose file, an ecosystem file of PM2, nor a Procfile`,
+      );
+  }
+}
+
+function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined {
+  const name = basename(file);
+  const { text } = textOfFile(file);
+  if (/^Procfile/i.test(name)) return 'procfile';
+  if (/\.[cm]?[jt]s$/.test(name) || foreignProgram(text) !== undefined) return 'ecosystem';
+  let value: unknown;
+  try {
+    ({ value } = parseDocument(text, 'yaml'));
+  } catch (error) {
+    if (!isOrionError(error, 'MALFORMED') || !isProcfile(text)) throw error;
+    return 'procfile';
+  }
+  if (
+    isRaw(value) &&
+    value['apiVersion'] === undefined &&
+    (isRaw(value['services']) || value['include'] !== undefined)
+  ) {
+    return 'compose';
+  }
+  if (isRaw(value) && value['apps'] !== undefined) return 'ecosystem';
+  if (Array.isArray(value) && value.every((one) => isRaw(one) && one['script'] !== undefined))
+    return 'ecosystem';
+  return foreignKind(value) === 'a Procfile' || isProcfile(text) ? 'procfile' : undefined;
+}
+
+const isProcfile = (text: string): boolean => {
+  const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '' && !line.startsWith('#'));
+  return lines.length > 0 && lines.every((line) => /\S\s+\S/.test(processLine.exec(line.trim())?.[2] ?? ''));
+};

@@ -1,0 +1,11 @@
+// Files with variables that another program reads: named in the manifest, so that secrets stay where they are.
+
+import { textOfFile } from '../input-text.ts';
+import { parseEnvFile } from '../env-file.ts';
+
+/** Throws `USAGE`, and INVALID for a line that programs read differently. */
+export const variablesOfFile = (file: string): Readonly<Record<string, string>> =>
+  parseEnvFile(textOfFile(file).text, file);
+
+/** Whether agents set the variable `name` themselves: a manifest cannot have it. */
+export const isToldByAgents = (name: string): boolean => /^(?:PORT(?:_.*)?|ORION_.*)$/.test(name);

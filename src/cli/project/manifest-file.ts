@@ -1,0 +1,250 @@
+// Manifests on disk: read, checked here for the sake of file and line, and made to mean the same on every node.
+// Owns: where in the files something stands that is wrong, or a likely mistake.
+
+import { statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import type { OrionClient } from '../../client/index.ts';
+import { isOrionError, type Issue, messageOf, OrionError } from '../../lib/errors.ts';
+import type { Manifest, ManifestJob, ManifestService } from '../../model/command.ts';
+import { parseDocument, partsOf } from '../../model/documents/document.ts';
+import { programsIn } from '../../model/jobs/jobs.ts';
+import { issueAt } from '../../model/manifest/rules.ts';
+import { type Mistake, mistakesIn, mistakeText } from '../../model/manifest/mistakes.ts';
+import { type ParseOptions, readManifests, type SourceManifest } from '../../model/manifest/manifest.ts';
+import type { Context } from '../context.ts';
+import { parseEnvFile } from './env-file.ts';
+import { textOfFile, textOfInput, unreadable } from './input-text.ts';
+import { jsonFile, manifestsIn } from './manifest-directory.ts';
+import { messageFor } from '../output/hints.ts';
+import { describeIssue } from '../output/report.ts';
+import { SourceFiles } from './source-files.ts';
+import { printable } from '../../views/text.ts';
+import { absolutePath } from './working-directory.ts';
+
+/** What `-f` takes for standard input; paths in it are resolved against the working directory. */
+const standardInput = '-';
+
+/** What `-f` takes, for the help of commands. */
+export const manifestOption =
+  'A manifest (YAML or JSON, one or several documents), a folder of them, or - for standard input; may be repeated';
+
+interface FileManifest extends SourceManifest {
+  /** As the user named it. */
+  readonly file: string;
+}
+
+/** The manifests of all files that a command was given, in their order. */
+export class ManifestFiles {
+  /** Reads and packs all of it again, as it is now. Throws as {@link read}. */
+  readonly again: () => Promise<ManifestFiles>;
+  readonly #sources: readonly FileManifest[];
+  readonly #files: SourceFiles;
+
+  private constructor(
+    sources: readonly FileManifest[],
+    files: SourceFiles,
+    again: () => Promise<ManifestFiles>,
+  ) {
+    this.#sources = sources;
+    this.#files = files;
+    this.again = again;
+  }
+
+  /**
+   * Reads and checks `paths`: files, folders (manifest-folder.ts says which of their files) and `-`. A service's `path` is resolved
+   * against its file's folder, which is also its default. What is passed over in a folder is told on standard error. Throws `USAGE`
+   * for what cannot be read, and `INVALID` or `MALFORMED` with every problem of every file as `FILE:LINE: PATH: MESSAGE`.
+   */
+  static async read(
+    paths: readonly string[],
+    context: Pick<Context, 'stdin' | 'stderr' | 'env'>,
+  ): Promise<ManifestFiles> {
+    const { stdin, stderr, env } = context;
+    let input = '';
+    const sources: FileManifest[] = [];
+    const archives = new SourceFiles(stderr);
+    const errors: OrionError[] = [];
+    const { files, notes } = filesAt(paths);
+    for (const note of notes) stderr.write(`note: ${printable(note)}\n`);
+    for (const path of files) {
+      const isInput = path === standardInput;
+      const { text } = isInput ? await textOfInput(stdin) : textOfFile(path);
+      const folder = isInput ? '.' : dirname(path);
+      const file = isInput ? 'standard input' : path;
+      if (isInput) input = text;
+      else archives.addManifest(path);
+      const resolvePath = (given = '.'): string =>
+        given.startsWith('/') ? resolve(given) : absolutePath(join(folder, given), env);
+      try {
+        const readPage = (page: string): string => archives.textOf(resolve(folder, page));
+        const read = manifestsOf(text, {
+          isJson: jsonFile.test(file),
+          resolvePath,
+          readPage,
+          readSource: (source) => archives.stand(source, folder),
+          readEnvFile: (name) =>
+            parseEnvFile(archives.variablesOf(resolve(folder, name)), join(folder, name)),
+        });
+        sources.push(...read.map(({ manifest, document }) => ({ manifest, document, file })));
+      } catch (error) {
+        if (!isOrionError(error)) throw error;
+        const told = error.issues.map((issue) => describeIssue(issue, file));
+        errors.push(withIssues(error, [`${file}: ${error.message}`, ...told], error.issues));
+      }
+    }
+    const [first] = errors;
+    if (first === undefined) {
+      const again = (): Promise<ManifestFiles> =>
+        ManifestFiles.read(paths, { ...context, stdin: Readable.from([Buffer.from(input)]) });
+      return new ManifestFiles(await packed(sources, archives), archives, again);
+    }
+    const lines = errors.map(({ message }) => message);
+    throw withIssues(
+      first,
+      lines,
+      errors.flatMap(({ issues }) => issues),
+    );
+  }
+
+  /** Uploads what the cluster lacks of the files of services. */
+  upload(client: OrionClient): Promise<void> {
+    return this.#files.upload(client);
+  }
+
+  /** Of all files that an apply reads, as they are now: each with a text that is another one after each change. */
+  versions(): Promise<ReadonlyMap<string, string>> {
+    return this.#files.versions();
+  }
+
+  /** Nothing more is uploaded: temporary files go. */
+  release(): void {
+    this.#files.release();
+  }
+
+  get manifests(): readonly Manifest[] {
+    return this.#sources.map(({ manifest }) => manifest);
+  }
+
+  /** Of every service that the files list. */
+  get serviceNames(): readonly string[] {
+    return this.manifests.flatMap(({ services }) => services.map(({ name }) => name));
+  }
+
+  /** Likely mistakes: each as a peer tells it, and with its place for people. */
+  get mistakes(): readonly { readonly told: string; readonly placed: string }[] {
+    return this.#sources.flatMap(({ manifest, document, file }) =>
+      [...mistakesIn(manifest), ...this.#withoutPackages(manifest)].map((mistake) => {
+        const told = mistakeText(mistake);
+        const odd = mistake.message.includes('(U+') ? document.oddAt(mistake.path) : undefined;
+        const line = odd?.line ?? document.lineOf(mistake.path);
+        const message = odd === undefined ? told : mistakeText({ ...mistake, message: odd.message });
+        return {
+          told,
+          placed: describeIssue({ path: '', ...(line === undefined ? {} : { line }), message }, file),
+        };
+      }),
+    );
+  }
+
+  /** A program that would not find its packages: git ignores them as a rule. */
+  #withoutPackages(manifest: Manifest): readonly Mistake[] {
+    return programsIn(manifest).flatMap(({ name, spec, path }) => {
+      if (!this.#files.lacksPackages(spec)) return [];
+      const message =
+        'node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev';
+      return [{ service: name, path: [...path, 'source'], message }];
+    });
+  }
+
+  /** `error` as a peer gave it for these manifests, with file and line of each issue. Anything else stays as it is. */
+  located(error: unknown): unknown {
+    if (!isOrionError(error) || error.issues.length === 0) return error;
+    return withIssues(
+      error,
+      [messageFor(error), ...error.issues.map((issue) => this.#place(issue))],
+      error.issues,
+    );
+  }
+
+  #place(issue: Issue): string {
+    const [first, ...rest] = partsOf(issue.path);
+    const isNumbered = this.#sources.length > 1 && typeof first === 'number';
+    const source = this.#sources[isNumbered ? first : 0];
+    if (source === undefined) return describeIssue(issue);
+    const line = source.document.lineOf(isNumbered ? rest : partsOf(issue.path));
+    return describeIssue({ ...issue, ...(line === undefined ? {} : { line }) }, source.file);
+  }
+}
+
+/** `sources` with the archives for which the digests in them stand. Throws the place of what cannot be packed. */
+async function packed(
+  sources: readonly FileManifest[],
+  archives: SourceFiles,
+): Promise<readonly FileManifest[]> {
+  await archives.pack((stand, error) => {
+    for (const { manifest, document, file } of sources) {
+      const program = programsIn(manifest).find(({ spec }) => spec.source?.digest === stand.digest);
+      if (program === undefined) continue;
+      const path = [...program.path, 'source'];
+      const issue = issueAt(document, path, error.message);
+      return new OrionError(error.code, describeIssue(issue, file), { issues: [issue], cause: error });
+    }
+    return error;
+  });
+  const withArchive = <T extends ManifestService | ManifestJob>(program: T): T => {
+    const { source: stand } = program.spec;
+    return stand === undefined
+      ? program
+      : { ...program, spec: { ...program.spec, source: archives.archiveOf(stand) } };
+  };
+  return sources.map((source) => ({
+    ...source,
+    manifest: {
+      ...source.manifest,
+      services: source.manifest.services.map(withArchive),
+      ...(source.manifest.jobs !== undefined && { jobs: source.manifest.jobs.map(withArchive) }),
+    },
+  }));
+}
+
+/** JSON is YAML, too, and read as that its values have lines. */
+function manifestsOf(
+  text: string,
+  { isJson, ...options }: ParseOptions & { readonly isJson: boolean },
+): readonly SourceManifest[] {
+  if (isJson) parseDocument(text, 'json');
+  try {
+    return readManifests(text, 'yaml', options);
+  } catch (error) {
+    // Sound JSON can still have more parts than are read as YAML; a peer takes it.
+    if (isJson && isOrionError(error, 'MALFORMED')) return readManifests(text, 'json', options);
+    throw error;
+  }
+}
+
+function withIssues(error: OrionError, lines: readonly string[], issues: readonly Issue[]): OrionError {
+  return new OrionError(error.code, lines.join('\n'), { issues, cause: error });
+}
+
+/** Throws `USAGE`. */
+function filesAt(paths: readonly string[]): {
+  readonly files: readonly string[];
+  readonly notes: readonly string[];
+} {
+  if (paths.filter((path) => path === standardInput).length > 1) {
+    throw new OrionError('USAGE', 'standard input can be read only once: give one -f -');
+  }
+  const each = paths.map((path) =>
+    path === standardInput || !isFolder(path) ? { manifests: [path], notes: [] } : manifestsIn(path),
+  );
+  return { files: each.flatMap(({ manifests }) => manifests), notes: each.flatMap(({ notes }) => notes) };
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch (error) {
+    throw unreadable(path, messageOf(error), error);
+  }
+}

@@ -1,0 +1,190 @@
+// The `source` of services in manifests that a command was given: packed here, uploaded if the cluster lacks it.
+//
+// P1. A source is packed once all manifests are valid, and once for all services that name it. Until then, a digest that no archive has
+//     stands for it.
+// P2. A checkout of git stays in a temporary folder until it is uploaded.
+
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Writable } from 'node:stream';
+import type { OrionClient } from '../../client/index.ts';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { checkOut, type GitPlace, gitPlaceOf, withoutPassword } from '../../platform/tar/git-checkout.ts';
+import { versionOf } from '../../platform/tar/directory-entries.ts';
+import {
+  listSource,
+  packSource,
+  type PackedSource,
+  type SourceOptions,
+} from '../../platform/tar/packed-source.ts';
+import type { ServiceSpec } from '../../model/objects.ts';
+import type { Source } from '../../model/services/source-schema.ts';
+import { textOfFile } from './input-text.ts';
+import { isTerminal } from '../is-terminal.ts';
+import { LiveLines } from '../output/live-lines.ts';
+import { isMap, packageIn } from './project.ts';
+
+type Place = { readonly folder: string } | { readonly git: GitPlace; readonly written: string };
+
+/** Of rules about what is packed, the strongest last. Files in a repository are there on purpose, so its .gitignore says nothing. */
+const ignoreFiles = { folder: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
+
+export class SourceFiles {
+  /** By what the user wrote, as seen from its manifest; with what stands for it (P1). */
+  readonly #places = new Map<string, { readonly place: Place; readonly stand: Source }>();
+  /** By the digest that stood for it. */
+  readonly #packed = new Map<string, PackedSource>();
+  /**
+   * Manifests and files with variables, which archives leave out: a change of `replicas` is none of the program, and passwords have no
+   * business there.
+   */
+  readonly #local = new Set<string>();
+  readonly #read = new Set<string>();
+  /** Digests of folders whose package.json names packages that are not in them. */
+  readonly #bare = new Set<string>();
+  readonly #ends: (() => void)[] = [];
+  readonly #stderr: Writable;
+
+  /** `stderr`: for the progress of uploads, where a person sees it. */
+  constructor(stderr: Writable) {
+    this.#stderr = stderr;
+  }
+
+  addManifest(file: string): void {
+    this.#local.add(resolve(file));
+    this.#read.add(resolve(file));
+  }
+
+  /** The text of a file with variables. Throws `USAGE`. */
+  variablesOf(file: string): string {
+    this.#local.add(file);
+    return this.textOf(file);
+  }
+
+  /** The text of a file that a manifest names. Throws `USAGE`. */
+  textOf(file: string): string {
+    this.#read.add(file);
+    return textOfFile(file).text;
+  }
+
+  /** What stands for `written` until it is packed. `base`: the folder of its manifest. */
+  stand(written: string, base: string): Source {
+    const git = gitPlaceOf(written, base);
+    const place: Place = git === undefined ? { folder: resolve(base, written) } : { git, written };
+    const key = JSON.stringify(git ?? place);
+    const known = this.#places.get(key);
+    if (known !== undefined) return known.stand;
+    const stand = { digest: `sha256:${String(this.#places.size).padStart(64, '0')}`, bytes: 0 };
+    this.#places.set(key, { place, stand });
+    return stand;
+  }
+
+  /** Packs all of them. Throws the first problem, after `locate` has said where `stand` is named. */
+  async pack(locate: (stand: Source, error: OrionError) => OrionError): Promise<void> {
+    for (const { place, stand } of this.#places.values()) {
+      try {
+        this.#packed.set(stand.digest, await this.#pack(place));
+      } catch (error) {
+        this.release();
+        throw isOrionError(error) ? locate(stand, error) : error;
+      }
+    }
+  }
+
+  /** The archive for which `source` stands; one that was written out stays. */
+  archiveOf(source: Source): Source {
+    return this.#packed.get(source.digest)?.source ?? source;
+  }
+
+  /** Whether the packages that the program in a folder needs are neither sent nor installed. */
+  lacksPackages({ source, build, runtime }: ServiceSpec): boolean {
+    if (source === undefined || build !== undefined || !['node', 'command'].includes(runtime)) return false;
+    return this.#bare.has(source.digest);
+  }
+
+  /** Resolves once the cluster has them all. */
+  async upload(client: OrionClient): Promise<void> {
+    const archives = new Map([...this.#packed.values()].map((packed) => [packed.source.digest, packed]));
+    const lines = isTerminal(this.#stderr) ? new LiveLines(this.#stderr) : undefined;
+    for (const { source, read } of archives.values()) {
+      const { digest, bytes } = source;
+      await assertKnown(client, digest);
+      const onProgress = (received: number): void => {
+        const percent = Math.floor((received / bytes) * 100);
+        const text = `uploading files: ${percent} % of ${(bytes / 1_000_000).toFixed(1)} MB`;
+        if (received < bytes) lines?.show([{ key: digest, text }]);
+      };
+      // A file that changed ends the upload at once: another peer would not get it either.
+      const changed = new AbortController();
+      const reading = async function* (offset: number): AsyncGenerator<Uint8Array, void, undefined> {
+        try {
+          yield* read(offset);
+        } catch (error) {
+          changed.abort(error);
+          throw error;
+        }
+      };
+      await client.uploadArchive({ digest, bytes, read: reading, onProgress, signal: changed.signal });
+      lines?.show([]);
+    }
+  }
+
+  /** Of all that was read and packed, as it is now: each file with a text that is another one after each change. */
+  async versions(): Promise<ReadonlyMap<string, string>> {
+    const versions = new Map<string, string>();
+    for (const file of this.#read) {
+      const stats = statSync(file, { throwIfNoEntry: false });
+      if (stats !== undefined) versions.set(file, versionOf(stats));
+    }
+    for (const { place } of this.#places.values()) {
+      if (!('folder' in place)) continue;
+      try {
+        const listed = await listSource(place.folder, this.#options('folder'));
+        for (const [file, version] of listed.versions()) versions.set(file, version);
+      } catch (error) {
+        versions.set(place.folder, messageOf(error)); // It changes when this does.
+      }
+    }
+    return versions;
+  }
+
+  /** P2. */
+  release(): void {
+    for (const end of this.#ends.splice(0)) end();
+  }
+
+  #options(kind: keyof typeof ignoreFiles): SourceOptions {
+    return {
+      fileNames: ignoreFiles[kind],
+      textOf: (file) => textOfFile(file).text,
+      excluded: this.#local,
+    };
+  }
+
+  async #pack(place: Place): Promise<PackedSource> {
+    if ('folder' in place) {
+      const packed = await packSource(place.folder, this.#options('folder'));
+      const { dependencies } = packageIn(place.folder);
+      const needsPackages = isMap(dependencies) && Object.keys(dependencies).length > 0;
+      if (needsPackages && !packed.hasPackages) this.#bare.add(packed.source.digest);
+      return packed;
+    }
+    const { folder, commit, remove } = await checkOut(place.git);
+    this.#ends.push(remove);
+    const { source, ...packed } = await packSource(folder, this.#options('git'));
+    const url = withoutPassword(place.written.replace(/#.*$/s, ''));
+    return { source: { ...source, git: { url, commit } }, ...packed };
+  }
+}
+
+/** Throws `LEVEL_TOO_LOW` where the peers are of a release that keeps no archives. */
+async function assertKnown(client: OrionClient, digest: string): Promise<void> {
+  try {
+    await client.archiveStatus(digest);
+  } catch (error) {
+    if (!isOrionError(error, 'NOT_FOUND')) throw error;
+    const message =
+      'The peers of this cluster cannot keep the files of a service yet: upgrade them, or write path instead of source.';
+    throw new OrionError('LEVEL_TOO_LOW', message, { cause: error });
+  }
+}

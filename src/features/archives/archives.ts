@@ -1,0 +1,168 @@
+// The archives of one peer, put together: its store, what it copies from others, and what it has others copy.
+
+import { ArchiveClient, tooFewCopies } from '../../client/archives.ts';
+import type { ApiEndpoint, Security } from '../../lib/endpoint.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Http } from '../../lib/http.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import { RateLimiter } from '../../server/peer/rate-limiter.ts';
+import type { ArchiveCopies, ArchiveName, Archives, ArchiveStatus } from '../../protocol/api/archives.ts';
+import { copyToMajority } from './copies.ts';
+import { Fetcher } from './fetcher.ts';
+import { NamedArchives } from './named.ts';
+import { ArchiveStore, type ArchiveStoreOptions } from './store.ts';
+
+export interface PeerArchivesOptions extends Pick<
+  ArchiveStoreOptions,
+  'directory' | 'clock' | 'report' | 'bytesMax' | 'freeBytes'
+> {
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'cluster' | 'peerApis' | 'onChanges' | 'onReset'>;
+  readonly http: Http;
+  /** How this peer proves to others who it is. */
+  readonly security: () => Security | undefined;
+}
+
+export class PeerArchives implements Archives {
+  readonly store: ArchiveStore;
+  readonly names: NamedArchives;
+  readonly fetcher: Fetcher;
+  readonly #options: PeerArchivesOptions;
+  readonly #others: ArchiveClient;
+  readonly #rate: RateLimiter;
+  readonly #unsubscribe: readonly (() => void)[];
+  #reads = 0;
+
+  private constructor(options: PeerArchivesOptions, store: ArchiveStore, named: NamedArchives) {
+    const { controlPlane, http, clock, report } = options;
+    this.#options = options;
+    this.store = store;
+    this.names = named;
+    this.#others = new ArchiveClient(http, this.#otherPeers);
+    this.fetcher = new Fetcher({ store, others: this.#others, report });
+    this.#rate = new RateLimiter({ clock, bytesPerSecond: limits.archiveBytesPerSecond });
+    this.#unsubscribe = [
+      controlPlane.onChanges((_index, changes) => named.onChanges(changes)),
+      controlPlane.onReset(() => named.forget()),
+    ];
+  }
+
+  static async open(options: PeerArchivesOptions): Promise<PeerArchives> {
+    const named = new NamedArchives(options.controlPlane.view);
+    const store = await ArchiveStore.open({ ...options, isNamed: (digest) => named.has(digest) });
+    return new PeerArchives(options, store, named);
+  }
+
+  async close(): Promise<void> {
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    await this.fetcher.stop();
+  }
+
+  list(): readonly ArchiveStatus[] {
+    return this.store.list();
+  }
+
+  status(digest: string): ArchiveStatus {
+    this.store.use(digest);
+    return this.store.status(digest);
+  }
+
+  /** What the peer at that URL holds. */
+  listAt(api: string): Promise<readonly ArchiveStatus[]> {
+    return this.#others.listAt(this.#endpointAt(api));
+  }
+
+  append(archive: ArchiveName, offset: number, body: AsyncIterable<Uint8Array>): Promise<ArchiveStatus> {
+    return this.store.append(archive, offset, body);
+  }
+
+  async read(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
+    const isComplete = this.store.status(digest).state === 'complete';
+    if (!isComplete && (this.fetcher.isFetching(digest) || this.names.has(digest))) {
+      throw new OrionError('BUSY', 'this peer copies that archive itself: ask another one, or again');
+    }
+    if (this.#reads >= limits.archiveReadsMax) {
+      throw new OrionError('BUSY', 'this peer sends too many archives at once: ask another one, or again');
+    }
+    return this.#paced(await this.store.read(digest, offset));
+  }
+
+  obtain(archive: ArchiveName): ArchiveStatus {
+    const { digest } = archive;
+    const failure = this.fetcher.isFetching(digest) ? undefined : this.fetcher.failureOf(digest);
+    this.fetcher.obtain(archive);
+    const status = this.status(digest);
+    if (failure !== undefined && status.state !== 'complete') throw new OrionError('BUSY', failure);
+    return status;
+  }
+
+  copy(archive: ArchiveName, withinMs: number): Promise<ArchiveCopies> {
+    const { clock, controlPlane } = this.#options;
+    return copyToMajority(archive, withinMs, {
+      clock,
+      members: () => {
+        const { self, peers } = controlPlane.cluster();
+        return peers.map(({ id, voter, api }) => ({
+          id,
+          isVoter: voter,
+          endpoint: id === self ? undefined : this.#endpointAt(api),
+        }));
+      },
+      ask: async (endpoint, { digest }, isToCopy) => {
+        if (endpoint === undefined) return isToCopy ? this.obtain(archive) : this.status(digest);
+        return isToCopy ? this.#others.fetchAt(endpoint, archive) : this.#others.statusAt(endpoint, digest);
+      },
+    });
+  }
+
+  async ensure(archives: readonly ArchiveName[], withinMs: number): Promise<void> {
+    const unknown = archives.filter(({ digest }) => !this.names.has(digest)); // the others were copied when they became known
+    for (const copies of await Promise.all(unknown.map((archive) => this.copy(archive, withinMs)))) {
+      if (copies.copies >= copies.needed) continue;
+      if (copies.received > 0 || copies.problems.length > 0) throw tooFewCopies(copies);
+      const message = `No peer has the files ${copies.digest}, which the manifest names.`;
+      throw new OrionError('MISSING_ARCHIVE', message);
+    }
+  }
+
+  named(): readonly ArchiveName[] {
+    return [...this.names.all().values()];
+  }
+
+  async sort(archives: readonly ArchiveName[]): ReturnType<Archives['sort']> {
+    const isHere = ({ digest }: ArchiveName): boolean => this.status(digest).state === 'complete';
+    const here = archives.filter(isHere);
+    const lost = archives.filter((archive) => !isHere(archive));
+    const elsewhere = lost.length > 0 ? await this.#heldByOthers() : new Set<string>();
+    if (lost.some(({ digest }) => elsewhere.has(digest))) {
+      throw new OrionError('BUSY', 'this peer still copies files of services: ask another one, or again');
+    }
+    return { here, lost };
+  }
+
+  /** Digests of complete archives, as far as the other peers answer. */
+  async #heldByOthers(): Promise<ReadonlySet<string>> {
+    const lists = await Promise.all(
+      this.#otherPeers().map((peer) => this.#others.listAt(peer).catch((): readonly ArchiveStatus[] => [])),
+    );
+    return new Set(lists.flat().flatMap(({ digest, state }) => (state === 'complete' ? [digest] : [])));
+  }
+
+  readonly #otherPeers = (): readonly ApiEndpoint[] =>
+    this.#options.controlPlane.peerApis().slice(1).map(this.#endpointAt);
+
+  readonly #endpointAt = (target: string): ApiEndpoint => ({ target, security: this.#options.security() });
+
+  async *#paced(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+    this.#reads += 1;
+    try {
+      for await (const piece of source) {
+        const waitMs = this.#rate.take(piece.length);
+        if (waitMs > 1) await new Promise<void>((resolve) => void this.#options.clock.after(waitMs, resolve));
+        yield piece;
+      }
+    } finally {
+      this.#reads -= 1;
+    }
+  }
+}

@@ -1,0 +1,179 @@
+// Each peer looks after its archives by itself, step by step.
+//
+// K1. It copies each archive that the state names, and raises an alarm where it lacks one for long.
+// K2. A learner may become a voter only once it has said that it holds all of them that the leader holds. So that no leader overlooks one, every
+//     peer begins anew with each archive that the state did not name before.
+// K3. It removes archives that nobody needs, and reads every file again from time to time.
+
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import { RateLimiter } from '../../server/peer/rate-limiter.ts';
+import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
+import type { RowChange } from '../../server/state/view.ts';
+import type { PeerArchives } from './archives.ts';
+
+export interface KeeperOptions {
+  readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt'>;
+  readonly controlPlane: Pick<ControlPlane, 'cluster' | 'controlTerm' | 'onChanges' | 'onReset'>;
+  readonly clock: Clock;
+  /** Raises the alarm about this peer, or takes it back. */
+  readonly alarm: (message: string | undefined) => void;
+  /** Which learners may become voters, by their store ids; undefined: any. */
+  readonly setPromotable: (learners: readonly string[] | undefined) => void;
+  readonly report: (fields: object, message: string) => void;
+}
+
+export class ArchiveKeeper {
+  readonly #options: KeeperOptions;
+  readonly #verifyRate: RateLimiter;
+  /** When each file was read last. */
+  readonly #verified = new Map<string, number>();
+  /** When copying each missing one was tried last. */
+  readonly #tried = new Map<string, number>();
+  #lackingSinceMs: number | undefined;
+  /** Which learners may become voters, as it was told last. */
+  #told: string | undefined;
+  /** Raised with each archive that the state did not name before. */
+  #edition = 0;
+  #isVerifying = false;
+  #isAsking = false;
+  #cancel: (() => void) | undefined;
+  #unsubscribe: readonly (() => void)[] = [];
+
+  constructor(options: KeeperOptions) {
+    this.#options = options;
+    this.#verifyRate = new RateLimiter({
+      clock: options.clock,
+      bytesPerSecond: limits.archiveVerifyBytesPerSecond,
+    });
+  }
+
+  /** To be called before the peer takes part in anything (K2). */
+  start(): void {
+    const { controlPlane } = this.#options;
+    this.#beginAnew();
+    this.#unsubscribe = [
+      controlPlane.onChanges((_index, changes) => {
+        if (changes.some(namesOthers)) this.#beginAnew();
+      }),
+      controlPlane.onReset(() => this.#beginAnew()),
+    ];
+    this.#tick();
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#unsubscribe = [];
+  }
+
+  #tick(): void {
+    const { archives, clock } = this.#options;
+    this.#cancel = clock.after(limits.archiveLookMs, () => this.#tick(), 'periodic');
+    this.#copyMissing();
+    void this.#askLearners();
+    void archives.store.removeUnused().catch((error: unknown) => this.#tell(error));
+    void this.#verifyNext();
+  }
+
+  /** K1. */
+  #copyMissing(): void {
+    const { archives, clock, alarm } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const missing = [...archives.names.all().values()].filter(({ digest }) => !this.#holds(digest));
+    for (const archive of missing.slice(0, limits.archivesWaitingMax / 2)) {
+      const triedMs = this.#tried.get(archive.digest) ?? Number.NEGATIVE_INFINITY;
+      if (nowMs - triedMs < limits.archiveRetryMs || archives.fetcher.isFetching(archive.digest)) continue;
+      try {
+        archives.fetcher.obtain(archive);
+      } catch {
+        break; // too many wait: the next step goes on
+      }
+      this.#tried.set(archive.digest, nowMs);
+    }
+    if (missing.length === 0) {
+      this.#tried.clear();
+      this.#lackingSinceMs = undefined;
+      return alarm(undefined);
+    }
+    this.#lackingSinceMs ??= nowMs;
+    if (nowMs - this.#lackingSinceMs >= limits.archiveAlarmMs) alarm(this.#trouble(missing));
+  }
+
+  #trouble(missing: readonly ArchiveName[]): string {
+    const { fetcher } = this.#options.archives;
+    const why = missing
+      .map(({ digest }) => fetcher.failureOf(digest))
+      .find((failure) => failure !== undefined);
+    const what = `It lacks the files of ${missing.length} version(s) of services, and copies them from the other peers`;
+    return why === undefined ? `${what}.` : `${what}: ${why}`;
+  }
+
+  #beginAnew(): void {
+    this.#edition += 1;
+    this.#confirm(this.#options.archives.names.all().size === 0 ? undefined : []);
+  }
+
+  #confirm(learners: readonly string[] | undefined): void {
+    const told = learners === undefined ? 'any' : learners.toSorted().join();
+    if (told === this.#told) return;
+    this.#told = told;
+    this.#options.setPromotable(learners);
+  }
+
+  /** K2. */
+  async #askLearners(): Promise<void> {
+    const { archives, controlPlane } = this.#options;
+    if (this.#isAsking) return;
+    if (archives.names.all().size === 0) return this.#confirm(undefined);
+    if (controlPlane.controlTerm() === undefined) return this.#confirm([]);
+    this.#isAsking = true;
+    const edition = this.#edition;
+    const needed = [...archives.names.all().keys()].filter((digest) => this.#holds(digest));
+    const learners = controlPlane.cluster().peers.filter(({ voter }) => !voter);
+    const ready = await Promise.all(
+      learners.map(async ({ api, storeId }): Promise<readonly string[]> => {
+        const held = await archives.listAt(api).catch((): readonly ArchiveStatus[] => []);
+        const complete = new Set(held.flatMap(({ state, digest }) => (state === 'complete' ? [digest] : [])));
+        return storeId !== null && needed.every((digest) => complete.has(digest)) ? [storeId] : [];
+      }),
+    );
+    this.#isAsking = false;
+    if (edition === this.#edition) this.#confirm(ready.flat());
+  }
+
+  /** K3. */
+  async #verifyNext(): Promise<void> {
+    const { archives, clock } = this.#options;
+    if (this.#isVerifying) return;
+    const nowMs = clock.monotonicMs();
+    const complete = archives.store.list().filter(({ state }) => state === 'complete');
+    for (const digest of this.#verified.keys()) if (!this.#holds(digest)) this.#verified.delete(digest);
+    const due = complete.find(({ digest }) => {
+      const verifiedMs = this.#verified.get(digest);
+      return verifiedMs === undefined || nowMs - verifiedMs >= limits.archiveVerifyMs;
+    });
+    if (due === undefined) return;
+    this.#isVerifying = true;
+    this.#verified.set(due.digest, nowMs);
+    await archives.store.verify(due.digest, async (bytes) => {
+      const waitMs = this.#verifyRate.take(bytes);
+      await new Promise<void>((resolve) => void clock.after(waitMs, resolve));
+    });
+    this.#isVerifying = false;
+  }
+
+  #holds(digest: string): boolean {
+    return this.#options.archives.store.status(digest).state === 'complete';
+  }
+
+  #tell(error: unknown): void {
+    this.#options.report({ error: String(error) }, 'archives could not be removed');
+  }
+}
+
+const digestIn = (row: RowChange['after']): string | undefined =>
+  row?.kind === 'Service' ? row.spec.source?.digest : undefined;
+
+const namesOthers = ({ before, after }: RowChange): boolean => digestIn(after) !== digestIn(before);

@@ -1,0 +1,48 @@
+// Which archives the state names: those of services and their kept revisions, and of jobs and their attempts.
+
+import type { ArchiveName } from '../../protocol/api/archives.ts';
+import { serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { RowChange, View } from '../../server/state/view.ts';
+
+export class NamedArchives {
+  readonly #view: View;
+  #byDigest: ReadonlyMap<string, ArchiveName> | undefined;
+
+  constructor(view: View) {
+    this.#view = view;
+  }
+
+  /** Revisions change with their service, and the last attempt of a run ends with a change of its job. */
+  onChanges(changes: readonly RowChange[]): void {
+    if (changes.some(({ before, after }) => ['Service', 'Job'].includes((after ?? before)?.kind ?? '')))
+      this.forget();
+  }
+
+  /** Another state has taken the place of the one before. */
+  forget(): void {
+    this.#byDigest = undefined;
+  }
+
+  has(digest: string): boolean {
+    return this.all().has(digest);
+  }
+
+  /** By digest. */
+  all(): ReadonlyMap<string, ArchiveName> {
+    if (this.#byDigest !== undefined) return this.#byDigest;
+    const named = new Map<string, ArchiveName>();
+    for (const service of this.#view.services.values()) {
+      for (const { spec } of [service, ...this.#view.revisionsOf(service.metadata.name)]) {
+        if (spec.source !== undefined) named.set(spec.source.digest, spec.source);
+      }
+    }
+    for (const job of this.#view.table('job').values()) {
+      const attempts = this.#view.assignmentsOfService(serviceNameOf(job.metadata.name));
+      for (const { source } of [job.spec, ...attempts.map(({ spec }) => spec.workload)]) {
+        if (source !== undefined) named.set(source.digest, source);
+      }
+    }
+    this.#byDigest = named;
+    return named;
+  }
+}

@@ -1,0 +1,131 @@
+// Archives with the files of services: how they come to this peer, and from it to others (src/protocol/api/archives.ts).
+//
+// A1. The peer keeps the bytes that came, however a request ends: the next one goes on there.
+// A2. A download has no time limit, but ends when its reader takes nothing for `answerStallMs`.
+
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ArchiveName } from '../../protocol/api/archives.ts';
+import { archiveDigestSchema } from '../../model/services/source-schema.ts';
+import { type ApiContext, sendJson } from '../../server/api/context.ts';
+import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
+
+/** Its body is the archive, and not text. */
+export const archiveContentRoute = '/api/archives/:digest/content';
+
+type WithDigest = { Params: { digest: string } };
+
+export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiContext): void {
+  app.get('/api/archives', async (request, reply) => {
+    queryOf(request, []);
+    return sendJson(reply, 200, { items: archives.list() });
+  });
+
+  app.get<WithDigest>('/api/archives/:digest', async (request, reply) => {
+    queryOf(request, []);
+    return sendJson(reply, 200, archives.status(digestOf(request)));
+  });
+
+  app.get<WithDigest>(archiveContentRoute, async (request, reply) => {
+    const offset = sizeOf(queryOf(request, ['offset']), 'offset', 0);
+    const digest = digestOf(request);
+    reply.header('content-type', 'application/x-tar');
+    if (request.method === 'HEAD') return reply.send();
+    const { socket } = request.raw;
+    const content = Readable.from(await archives.read(digest, offset), { objectMode: false });
+    try {
+      clients.openStream({ socket, answer: reply.raw, onStop: () => void reply.raw.destroy() });
+    } catch (error) {
+      content.destroy();
+      throw error;
+    }
+    clients.onWaiting(socket, true); // A2
+    return reply.send(content);
+  });
+
+  app.post<WithDigest>('/api/archives/:digest/fetch', async (request, reply) =>
+    sendJson(reply, 200, archives.obtain(archiveOf(request, queryOf(request, ['bytes'])))),
+  );
+
+  app.post<WithDigest>('/api/archives/:digest/copies', async (request, reply) => {
+    const archive = archiveOf(request, queryOf(request, ['bytes']));
+    return sendJson(reply, 200, await archives.copy(archive, limits.requestMs));
+  });
+
+  app.register(async (scope) => {
+    scope.addContentTypeParser('application/octet-stream', (_request, body, done) => done(null, body));
+    alwaysContinue(scope);
+    scope.put<WithDigest>(archiveContentRoute, async (request, reply) => {
+      const query = queryOf(request, ['offset', 'bytes']);
+      const archive = archiveOf(request, query);
+      const body = bodyOf(request);
+      try {
+        const content = contentOf(body, request.headers['content-encoding']);
+        return sendJson(reply, 200, await archives.append(archive, sizeOf(query, 'offset', 0), content)); // A1
+      } finally {
+        body.unpipe();
+        body.resume(); // the unread rest would stand before the next request
+      }
+    });
+  });
+}
+
+/** Throws MALFORMED. */
+function digestOf({ params }: { readonly params: WithDigest['Params'] }): string {
+  const { success, data } = archiveDigestSchema.safeParse(params.digest);
+  if (success) return data;
+  throw new OrionError(
+    'MALFORMED',
+    'An archive is named by its digest, as sha256: and 64 hexadecimal digits.',
+  );
+}
+
+const archiveOf = (
+  request: { readonly params: WithDigest['Params'] },
+  query: Query<string>,
+): ArchiveName => ({
+  digest: digestOf(request),
+  bytes: sizeOf(query, 'bytes'),
+});
+
+/** Throws MALFORMED. */
+function sizeOf(query: Query<string>, key: string, absent?: number): number {
+  const value = query[key];
+  if (value === undefined && absent !== undefined) return absent;
+  if (value !== undefined && /^\d{1,15}$/.test(value)) return Number(value);
+  throw new OrionError('MALFORMED', `"${key}" is a number of bytes, and is needed.`);
+}
+
+/** Throws MALFORMED where there is none, and UNSUPPORTED_MEDIA_TYPE for a text. */
+function bodyOf({ body }: FastifyRequest): Readable {
+  if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A body is needed.');
+  if (body instanceof Readable) return body;
+  throw new OrionError('UNSUPPORTED_MEDIA_TYPE', 'An archive is sent as application/octet-stream.');
+}
+
+async function* contentOf(
+  body: Readable,
+  encoding: string | undefined,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  try {
+    yield* encoding === 'gzip' ? unpacked(body) : body.iterator({ destroyOnReturn: false });
+  } catch (error) {
+    if (error instanceof OrionError) throw error;
+    throw new OrionError('MALFORMED', 'The body broke off before its end.', { cause: error });
+  }
+}
+
+async function* unpacked(body: Readable): AsyncGenerator<Uint8Array, void, undefined> {
+  const gunzip = createGunzip();
+  body.once('error', (error) => gunzip.destroy(error));
+  try {
+    yield* body.pipe(gunzip) as AsyncIterable<Buffer>;
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (!code.startsWith('Z_')) throw error;
+    throw new OrionError('MALFORMED', 'The body is not compressed with gzip, as it says.', { cause: error });
+  }
+}

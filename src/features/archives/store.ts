@@ -1,0 +1,393 @@
+// Archives on the disk of a peer: `archives/HEX.tar` is complete, `archives/HEX.part` is on its way. Nothing else knows these files.
+//
+// S1. An archive is complete once all its bytes are durable and have its digest; only then it gets its name.
+// S2. Those that arrive share one limit and leave room on the disk: the log needs it. One without room is refused as a whole.
+// S3. A file that is found to be damaged, or gone, is no archive any more: a peer that needs it copies it again.
+// S4. Archives that nothing names make room for others, those that were not used for longest first, but none that was used just now.
+
+import { promises as fs } from 'node:fs';
+import { join } from 'node:path';
+import type { Clock } from '../../lib/clock.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { Sha256 } from '../../lib/hash.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
+import { PacedWrites } from './paced-writes.ts';
+
+export interface ArchiveStoreOptions {
+  /** Of the archives alone. */
+  readonly directory: string;
+  readonly clock: Clock;
+  /** Whether the state names it. */
+  readonly isNamed: (digest: string) => boolean;
+  readonly report: (fields: object, message: string) => void;
+  /** Of all archives together. Default `limits.archiveStoreBytesMax`. */
+  readonly bytesMax?: number;
+  /** On that disk. Default: asks the system. */
+  readonly freeBytes?: () => Promise<number>;
+}
+
+interface Complete {
+  readonly bytes: number;
+  usedMs: number;
+}
+
+interface Partial {
+  received: number;
+  /** Bytes that it will have. */
+  bytes: number;
+  /** Of what was received; undefined for a file from before this run. */
+  hash: Sha256 | undefined;
+  usedMs: number;
+}
+
+const prefix = 'sha256:';
+const absent = { state: 'absent', received: 0 } as const;
+
+export class ArchiveStore {
+  readonly #options: ArchiveStoreOptions;
+  readonly #writes: PacedWrites;
+  readonly #complete = new Map<string, Complete>();
+  readonly #partial = new Map<string, Partial>();
+  /** The last work on each archive that is on its way, and how much waits there. */
+  readonly #busy = new Map<string, { last: Promise<unknown>; waiting: number }>();
+
+  private constructor(options: ArchiveStoreOptions) {
+    this.#options = options;
+    this.#writes = new PacedWrites(options.clock);
+  }
+
+  static async open(options: ArchiveStoreOptions): Promise<ArchiveStore> {
+    const store = new ArchiveStore(options);
+    await fs.mkdir(options.directory, { recursive: true, mode: 0o700 });
+    const usedMs = options.clock.monotonicMs();
+    for (const name of await fs.readdir(options.directory)) {
+      const [, hex, kind] = /^([0-9a-f]{64})\.(tar|part)$/.exec(name) ?? [];
+      if (hex === undefined) continue;
+      const { size } = await fs.stat(join(options.directory, name));
+      if (kind === 'tar') store.#complete.set(prefix + hex, { bytes: size, usedMs });
+      else store.#partial.set(prefix + hex, { received: size, bytes: size, hash: undefined, usedMs });
+    }
+    return store;
+  }
+
+  list(): readonly ArchiveStatus[] {
+    const digests = [...this.#complete.keys(), ...this.#partial.keys()];
+    return digests.toSorted().map((digest) => this.status(digest));
+  }
+
+  status(digest: string): ArchiveStatus {
+    const complete = this.#complete.get(digest);
+    if (complete !== undefined) return { digest, state: 'complete', received: complete.bytes };
+    const partial = this.#partial.get(digest);
+    if (partial === undefined) return { digest, ...absent };
+    return { digest, state: 'partial', received: partial.received };
+  }
+
+  /** Somebody is about to need it (S4). */
+  use(digest: string): void {
+    const one = this.#complete.get(digest) ?? this.#partial.get(digest);
+    if (one !== undefined) one.usedMs = this.#options.clock.monotonicMs();
+  }
+
+  /** As `Archives.append`. */
+  append(archive: ArchiveName, offset: number, body: AsyncIterable<Uint8Array>): Promise<ArchiveStatus> {
+    const { digest } = archive;
+    return this.#inTurn(digest, async () => {
+      this.use(digest);
+      if (this.#complete.has(digest)) return this.status(digest);
+      const partial = this.#partial.get(digest);
+      const received = partial?.received ?? 0;
+      if (offset > received) {
+        const message = `${received} bytes of it are here: go on from there, and not from ${offset}.`;
+        throw new OrionError('CONFLICT', message);
+      }
+      await this.#makeRoom(archive);
+      const arriving = partial ?? { received, bytes: 0, hash: new Sha256(), usedMs: 0 };
+      arriving.bytes = archive.bytes;
+      this.#partial.set(digest, arriving);
+      await this.#receive(archive, arriving, after(body, received - offset));
+      if (arriving.received === archive.bytes) await this.#finish(digest, arriving);
+      return this.status(digest);
+    });
+  }
+
+  /** From `offset` on. Breaks off before its end where the file is damaged. Throws NOT_FOUND. */
+  async read(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
+    const archive = this.#complete.get(digest);
+    const found = archive && (await fs.stat(this.#pathOf(digest)).catch(() => undefined));
+    if (archive === undefined || found?.size !== archive.bytes) {
+      if (archive !== undefined) await this.#onDamaged(digest, archive);
+      throw new OrionError('NOT_FOUND', 'This peer does not have that archive: ask another one.');
+    }
+    this.use(digest);
+    return this.#content(digest, archive, offset);
+  }
+
+  /** Whether its file is what it should be; reads all of it, with `pause` after each piece. */
+  async verify(digest: string, pause: (bytes: number) => Promise<void>): Promise<void> {
+    try {
+      for await (const piece of await this.read(digest, 0)) await pause(piece.length);
+    } catch (error) {
+      this.#options.report({ digest, error: messageOf(error) }, 'an archive could not be verified');
+    }
+  }
+
+  /** Removes what nothing names and nobody used for `unusedMs` (S4). */
+  async removeUnused(unusedMs: number = limits.archiveUnusedMs): Promise<void> {
+    for (;;) {
+      const [digest] = this.#unused(unusedMs); // asked again each time: the others may be used by now
+      if (digest === undefined) return;
+      await this.#remove(digest);
+    }
+  }
+
+  #unused(unusedMs: number): readonly string[] {
+    const { clock, isNamed } = this.#options;
+    const untilMs = clock.monotonicMs() - unusedMs;
+    return [...this.#complete, ...this.#partial]
+      .filter(([digest, { usedMs }]) => usedMs <= untilMs && !this.#busy.has(digest) && !isNamed(digest))
+      .toSorted(([, a], [, b]) => a.usedMs - b.usedMs)
+      .map(([digest]) => digest);
+  }
+
+  /** S2, S4. Throws TOO_LARGE or STORE_FULL. */
+  async #makeRoom({ digest, bytes }: ArchiveName): Promise<void> {
+    if (bytes > limits.archiveBytesMax) {
+      const message = `An archive has at most ${mib(limits.archiveBytesMax)}, and this one ${mib(bytes)}: leave files out with .orionignore.`;
+      throw new OrionError('TOO_LARGE', message);
+    }
+    for (;;) {
+      const why = await this.#whyFull(digest, bytes);
+      if (why === undefined) return;
+      const [unused] = this.#unused(limits.archiveGraceMs);
+      if (unused === undefined) throw new OrionError('STORE_FULL', why);
+      await this.#remove(unused);
+    }
+  }
+
+  async #whyFull(digest: string, bytes: number): Promise<string | undefined> {
+    const { bytesMax = limits.archiveStoreBytesMax } = this.#options;
+    const others = [...this.#partial].filter(([other]) => other !== digest).map(([, partial]) => partial);
+    const missing = [{ received: this.#partial.get(digest)?.received ?? 0, bytes }, ...others]
+      .map((one) => Math.max(0, one.bytes - one.received))
+      .reduce((sum, one) => sum + one, 0);
+    const held = [...this.#complete.values(), ...others].reduce((sum, one) => sum + one.bytes, 0);
+    if (held + bytes > bytesMax) {
+      return `This peer keeps at most ${mib(bytesMax)} of files of services, and has ${mib(held)}: delete services that are not needed.`;
+    }
+    const free = await this.#freeBytes();
+    if (free - missing >= limits.archiveFreeBytesMin) return undefined;
+    return `The disk of this peer has ${mib(free)} free, of which ${mib(limits.archiveFreeBytesMin)} are kept for the cluster itself: make room there.`;
+  }
+
+  async #freeBytes(): Promise<number> {
+    const { freeBytes, directory } = this.#options;
+    if (freeBytes !== undefined) return freeBytes();
+    const { bavail, bsize } = await fs.statfs(directory);
+    return bavail * bsize;
+  }
+
+  async #receive(
+    { digest, bytes }: ArchiveName,
+    arriving: Partial,
+    body: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
+    const file = await fs.open(
+      this.#pathOf(digest, 'part'),
+      fs.constants.O_RDWR | fs.constants.O_CREAT,
+      0o600,
+    );
+    try {
+      for await (const piece of ahead(joined(body, () => this.#writes.bytes))) {
+        if (arriving.received + piece.length > bytes) {
+          await this.#remove(digest);
+          throw new OrionError(
+            'MALFORMED',
+            `More than the ${bytes} bytes came that it should have: pack it again.`,
+          );
+        }
+        const why = await this.#whyFull(digest, bytes); // others write there, too
+        if (why !== undefined) {
+          await this.#remove(digest);
+          throw new OrionError('STORE_FULL', why);
+        }
+        await this.#writes.run(async () => {
+          for (let done = 0; done < piece.length;) {
+            done += (await file.write(piece, done, piece.length - done, arriving.received + done))
+              .bytesWritten;
+          }
+          await file.datasync();
+        });
+        arriving.hash?.update(piece);
+        arriving.received += piece.length;
+        arriving.usedMs = this.#options.clock.monotonicMs();
+      }
+      if (arriving.received === bytes) await file.sync();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error;
+      await this.#remove(digest);
+      throw new OrionError('STORE_FULL', 'The disk of this peer is full: make room there.', { cause: error });
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** S1. */
+  async #finish(digest: string, { hash, received }: Partial): Promise<void> {
+    const found =
+      prefix + (hash ?? (await this.#hashOf(this.#pathOf(digest, 'part')))).digest().toString('hex');
+    if (found !== digest) {
+      await this.#remove(digest);
+      throw new OrionError(
+        'INVALID',
+        `The archive has the digest ${found}, and not ${digest}: pack it again.`,
+      );
+    }
+    try {
+      await fs.rename(this.#pathOf(digest, 'part'), this.#pathOf(digest));
+      await this.#syncDirectory();
+    } catch (error) {
+      await this.#remove(digest); // its hash is used up: the next upload begins anew
+      throw error;
+    }
+    this.#partial.delete(digest);
+    this.#complete.set(digest, { bytes: received, usedMs: this.#options.clock.monotonicMs() });
+  }
+
+  async #hashOf(path: string): Promise<Sha256> {
+    const hash = new Sha256();
+    for await (const piece of piecesOf(path, 0)) hash.update(piece);
+    return hash;
+  }
+
+  async *#content(
+    digest: string,
+    archive: Complete,
+    offset: number,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    if (offset > 0) {
+      yield* piecesOf(this.#pathOf(digest), offset);
+      return;
+    }
+    const hash = new Sha256();
+    let held: Uint8Array | undefined; // the last piece goes out when the digest is known to be right
+    for await (const piece of piecesOf(this.#pathOf(digest), 0)) {
+      if (held !== undefined) yield held;
+      hash.update(piece);
+      held = piece;
+    }
+    if (prefix + hash.digest().toString('hex') !== digest) {
+      await this.#onDamaged(digest, archive);
+      throw new Error('its file is damaged');
+    }
+    if (held !== undefined) yield held;
+  }
+
+  /** S3. `archive`: the one that was read; a new copy may have taken its place. */
+  async #onDamaged(digest: string, archive: Complete): Promise<void> {
+    if (this.#complete.get(digest) !== archive) return;
+    this.#options.report(
+      { digest },
+      'the file of an archive was damaged, and is copied again from another peer',
+    );
+    await this.#remove(digest);
+  }
+
+  async #remove(digest: string): Promise<void> {
+    this.#complete.delete(digest);
+    this.#partial.delete(digest);
+    // A large file takes a while: a new copy may begin meanwhile.
+    for (const kind of ['part', 'tar'] as const) await fs.rm(this.#pathOf(digest, kind), { force: true });
+  }
+
+  #pathOf(digest: string, kind: 'tar' | 'part' = 'tar'): string {
+    return join(this.#options.directory, `${digest.slice(prefix.length)}.${kind}`);
+  }
+
+  async #syncDirectory(): Promise<void> {
+    const directory = await fs.open(this.#options.directory);
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  }
+
+  /** One at a time for each archive. Throws BUSY. */
+  async #inTurn<T>(digest: string, work: () => Promise<T>): Promise<T> {
+    const turns = this.#busy.get(digest) ?? { last: Promise.resolve(), waiting: 0 };
+    const isNew = turns.waiting === 0;
+    if (isNew ? this.#busy.size >= limits.archiveUploadsMax : turns.waiting >= limits.archiveUploadsMax) {
+      throw new OrionError('BUSY', 'this peer takes too many archives at once: send it again');
+    }
+    this.#busy.set(digest, turns);
+    turns.waiting += 1;
+    const done = turns.last.then(work);
+    turns.last = done.catch(() => undefined);
+    try {
+      return await done;
+    } finally {
+      turns.waiting -= 1;
+      if (turns.waiting === 0) this.#busy.delete(digest);
+    }
+  }
+}
+
+const mib = (bytes: number): string => `${Math.ceil(bytes / 1_048_576)} MiB`;
+
+async function* piecesOf(path: string, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
+  const file = await fs.open(path);
+  try {
+    yield* file.createReadStream({ start: offset, highWaterMark: limits.archiveReadBytes, autoClose: false });
+  } finally {
+    await file.close();
+  }
+}
+
+/** `body` without its first `skip` bytes. */
+async function* after(
+  body: AsyncIterable<Uint8Array>,
+  skip: number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let left = skip;
+  for await (const piece of body) {
+    if (piece.length > left) yield piece.subarray(left);
+    left = Math.max(0, left - piece.length);
+  }
+}
+
+/** `source`, whose next piece comes while the one before is used. */
+async function* ahead(source: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+  let next = source.next();
+  try {
+    for (;;) {
+      const { done, value } = await next;
+      if (done === true) return;
+      next = source.next();
+      next.catch(() => undefined); // thrown when its turn comes
+      yield value;
+    }
+  } finally {
+    void source.return(undefined);
+  }
+}
+
+/** `body` in pieces of about `bytes()`. */
+async function* joined(
+  body: AsyncIterable<Uint8Array>,
+  bytes: () => number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let pieces: Uint8Array[] = [];
+  let size = 0;
+  for await (const piece of body) {
+    pieces.push(piece);
+    size += piece.length;
+    if (size < bytes()) continue;
+    yield Buffer.concat(pieces);
+    pieces = [];
+    size = 0;
+  }
+  if (size > 0) yield Buffer.concat(pieces);
+}

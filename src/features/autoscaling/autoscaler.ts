@@ -1,0 +1,104 @@
+// Autoscaling: the number of replicas of a service with `scale` follows its load. On the leader alone.
+// Owns: what each service needed lately. Does not own: the arithmetic (replica-need.ts), the steps from and to zero (sleeper.ts).
+//
+// A1. A service gets the replicas that it needed for all of `upSeconds`, at most twice as many in one step.
+// A2. It keeps the replicas that it needed at any time within `downSeconds`.
+// A3. A window counts only if this leader knew the load throughout.
+// A4. While new replicas are on their way, no more are added.
+
+import { limits } from '../../lib/limits.ts';
+import { LeaderSteps } from '../../server/control/leader-steps.ts';
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { Service } from '../../model/objects.ts';
+import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
+import type { View } from '../../server/state/view.ts';
+import { type Load, type Need, needOf } from './replica-need.ts';
+
+export interface AutoscalerOptions {
+  readonly view: Pick<View, 'services' | 'level'>;
+  readonly loadOf: (service: string, scale: Scale) => Load;
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly nowMs: () => number;
+  readonly onError: (error: unknown) => void;
+}
+
+interface Sample extends Need {
+  readonly atMs: number;
+}
+
+export class Autoscaler extends LeaderSteps {
+  readonly #options: AutoscalerOptions;
+  /** By service, oldest first: as far back as its longer window. */
+  readonly #samples = new Map<string, readonly Sample[]>();
+  #lookedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: AutoscalerOptions) {
+    super();
+    this.#options = options;
+  }
+
+  override start(term: number): void {
+    this.#samples.clear(); // A3
+    super.start(term);
+  }
+
+  protected next(term: number): (() => Promise<void>) | undefined {
+    const { view, nowMs } = this.#options;
+    const atMs = nowMs();
+    if (view.level < 2 || atMs - this.#lookedMs < limits.scaleEveryMs) return undefined;
+    this.#lookedMs = atMs;
+    const scaled = [...view.services.values()].filter(
+      ({ spec }) => spec.scale !== undefined && spec.stopped !== true,
+    );
+    const names = new Set(scaled.map(({ metadata }) => metadata.name));
+    for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);
+    const commands = scaled.flatMap((service) => {
+      const need = this.#judge(service, atMs);
+      return need === undefined ? [] : [scaling(service, need, term)];
+    });
+    if (commands.length === 0) return undefined;
+    return async () => {
+      for (const command of commands) await this.#propose(term, command);
+    };
+  }
+
+  /** Undefined: the number stays. */
+  #judge(service: Service, atMs: number): Need | undefined {
+    const { scale, replicas: current } = service.spec;
+    const { name } = service.metadata;
+    const need = scale && needOf(service, scale, this.#options.loadOf(name, scale));
+    if (scale === undefined || need === undefined || current === 0) {
+      this.#samples.delete(name); // A3
+      return undefined;
+    }
+    const { upSeconds = 0, downSeconds = scaleDefaults.downSeconds } = scale;
+    const samples = [...(this.#samples.get(name) ?? []), { ...need, atMs }];
+    const windowOf = (seconds: number): readonly Sample[] | undefined => {
+      const first = samples.findLastIndex((one) => atMs - one.atMs >= seconds * 1_000);
+      return first === -1 ? undefined : samples.slice(first); // A3
+    };
+    this.#samples.set(name, windowOf(Math.max(upSeconds, downSeconds)) ?? samples);
+    const lowest = windowOf(upSeconds)?.reduce((a, b) => (a.replicas < b.replicas ? a : b));
+    if (lowest !== undefined && lowest.replicas > current) {
+      if (service.status.ready < current) return undefined; // A4
+      return { ...lowest, replicas: Math.min(lowest.replicas, current * 2) }; // A1
+    }
+    const highest = windowOf(downSeconds)?.reduce((a, b) => (a.replicas > b.replicas ? a : b));
+    return highest !== undefined && highest.replicas < current ? highest : undefined; // A2
+  }
+
+  async #propose(term: number, command: CommandBody): Promise<void> {
+    try {
+      await this.#options.propose(term, command);
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
+    }
+  }
+}
+
+/** The command that gives a service the replicas that it needs, and records the reason as an event. */
+export function scaling({ metadata }: Service, { replicas, message }: Need, term: number): CommandBody {
+  const { name: service, uid: serviceUid, generation } = metadata;
+  return { kind: 'service.autoscale', fence: { term }, service, serviceUid, generation, replicas, message };
+}

@@ -1,0 +1,125 @@
+// Scale to zero: the leader puts an unused service with `scale.min: 0` to sleep, and wakes it when it is needed.
+// Owns: since when each such service is idle. Does not own: numbers above one (autoscaler.ts), held requests (proxy/demand.ts).
+//
+// Z1. A request, a queued message or a due hook wakes a service. Proxies report a state, not an event, and agents repeat it to each new
+//     leader, so no wake-up is lost.
+// Z2. A service falls asleep after `downSeconds` in which this leader knew that nothing used it.
+// Z3. Falling asleep takes two steps. First the number of replicas becomes 0, and proxies hold new requests. The replicas stop only after
+//     every proxy has confirmed that, with nothing in flight. A request that came in between wakes the service, and its replica stays.
+// Z4. A service stays awake while its rollout is under way or has failed: without replicas, every revision would count as complete.
+
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { Service } from '../../model/objects.ts';
+import { resultOf } from '../../model/services/progress.ts';
+import { scaleDefaults } from '../../model/services/scaling.ts';
+import { isOnDemand } from '../../model/services/sleep.ts';
+import type { ServiceDemand } from '../../protocol/agent/traffic.ts';
+import type { View } from '../../server/state/view.ts';
+import { scaling } from './autoscaler.ts';
+import { stopping } from '../../server/control/plan.ts';
+
+interface SleeperOptions {
+  readonly view: Pick<View, 'services' | 'assignmentsOfService'>;
+  readonly demandOf: (service: string) => ServiceDemand;
+  /** Messages that wait or are being processed. */
+  readonly queueLength: (queue: string) => number;
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  readonly onError: (error: unknown) => void;
+}
+
+export class Sleeper {
+  readonly #options: SleeperOptions;
+  #term: number | undefined;
+  /** By the uid of a service. */
+  readonly #idleSinceMs = new Map<string, number>();
+  /** Uids of services whose commands have not settled. */
+  readonly #inFlight = new Set<string>();
+
+  constructor(options: SleeperOptions) {
+    this.#options = options;
+  }
+
+  start(term: number): void {
+    this.#term = term;
+    this.#idleSinceMs.clear(); // Z2
+  }
+
+  stop(): void {
+    this.#term = undefined;
+  }
+
+  onChanges(): void {
+    // Each tick looks at everything.
+  }
+
+  tick(): void {
+    if (this.#term === undefined) return;
+    const services = [...this.#options.view.services.values()].filter(({ spec }) => isOnDemand(spec));
+    const uids = new Set(services.map(({ metadata }) => metadata.uid));
+    for (const uid of this.#idleSinceMs.keys()) if (!uids.has(uid)) this.#idleSinceMs.delete(uid);
+    for (const service of services) void this.#reconcile(service);
+  }
+
+  /** A proxy has requests for the service `name`: they do not wait for the next tick. */
+  onUsed(name: string): void {
+    const service = this.#options.view.services.get(name);
+    if (service !== undefined && isOnDemand(service.spec)) void this.#reconcile(service);
+  }
+
+  async #reconcile(service: Service): Promise<void> {
+    const { propose, onError } = this.#options;
+    const { uid } = service.metadata;
+    const term = this.#term;
+    if (term === undefined || this.#inFlight.has(uid)) return;
+    const commands = this.#plan(service, term);
+    if (commands.length === 0) return;
+    this.#inFlight.add(uid);
+    try {
+      for (const command of commands) await propose(term, command);
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes)) onError(error);
+    } finally {
+      this.#inFlight.delete(uid); // The next tick plans a refused command anew.
+    }
+  }
+
+  #plan(service: Service, term: number): readonly CommandBody[] {
+    const { view, demandOf, nowMs } = this.#options;
+    const { metadata, spec } = service;
+    const demand: ServiceDemand = spec.ports.length > 0 ? demandOf(metadata.name) : { kind: 'drained' };
+    const use = this.#useOf(service, demand);
+    const isIdle = use === undefined && demand.kind !== 'unknown' && isRolledOut(service);
+    if (spec.replicas > 0 && isIdle) {
+      const { downSeconds = scaleDefaults.downSeconds } = spec.scale ?? {};
+      const sinceMs = this.#idleSinceMs.get(metadata.uid) ?? nowMs();
+      this.#idleSinceMs.set(metadata.uid, sinceMs);
+      if (nowMs() - sinceMs < downSeconds * 1_000) return []; // Z2
+      return [scaling(service, { replicas: 0, message: `it was not used for ${downSeconds} s` }, term)];
+    }
+    this.#idleSinceMs.delete(metadata.uid);
+    if (spec.replicas > 0) return [];
+    if (use !== undefined) return [scaling(service, { replicas: 1, message: use }, term)]; // Z1
+    if (demand.kind !== 'drained') return []; // Z3
+    return view
+      .assignmentsOfService(metadata.name)
+      .filter((one) => one.spec.desired === 'running')
+      .map((one) => Object.assign(stopping(one, service), { fence: { term } }));
+  }
+
+  /** Why the service needs a replica; undefined if it needs none. */
+  #useOf({ spec, status }: Service, demand: ServiceDemand): string | undefined {
+    if (demand.kind === 'used') return `${demand.requests} request(s) arrived on ${demand.node}`;
+    const { queue } = spec.scale ?? {};
+    const length = queue === undefined ? 0 : this.#options.queueLength(queue);
+    if (length > 0) return `the queue ${queue} has ${length} message(s)`;
+    const due = status.hooks?.find(({ isUnknown }) => isUnknown !== true);
+    return due && `${due.hook} of revision ${due.revision} is due`;
+  }
+}
+
+/** Z4. */
+const isRolledOut = ({ metadata, status }: Service): boolean =>
+  status.observedGeneration === metadata.generation && resultOf(status.conditions) === 'complete';

@@ -1,0 +1,258 @@
+// Gets and renews the certificates of the cluster itself, on the leader alone.
+// Owns: which certificates have an order under way. Does not own: the steps that are due (plan.ts), the signing (signer.ts).
+//
+// C1. All that the next leader needs is in the state. An order that a leader leaves unfinished is placed again.
+// C2. One order at a time for each certificate, `limits.ordersMax` in all.
+// C3. A certificate that is valid stays in use until there is another one, whatever fails.
+// C4. After a failure the next order waits, longer each time (failures.ts). Other options end the wait.
+
+import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { acmeSetting } from '../../model/network/acme-options.ts';
+import { orderedType } from '../../model/network/certificate-schema.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import { dnsSetting } from '../../model/network/dns-zones.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
+import type { Certificate, Condition } from '../../model/objects.ts';
+import { factsOfChain } from './certificate-files.ts';
+import type { KeptTexts } from '../../server/security/kept-texts.ts';
+import type { RowChange, View } from '../../server/state/view.ts';
+import { explained, retryInMs } from './failures.ts';
+import { type Step, stepsFor } from './plan.ts';
+import { Signer, type SignerOptions } from './signer.ts';
+
+type Status = Omit<Certificate['status'], 'conditions'>;
+type ToldCondition = Omit<Condition, 'lastTransitionTime'>;
+
+export interface CertificateKeeperOptions extends SignerOptions {
+  readonly view: Pick<View, 'settings' | 'table'>;
+  readonly texts: Pick<KeptTexts, 'isReady' | 'open' | 'seal'>;
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+}
+
+interface Run {
+  readonly term: number;
+  readonly end: AbortController;
+  /** Names of certificates with a command or an order under way (C2). */
+  readonly busy: Set<string>;
+  /** Names of those whose wait is over, since options have changed (C4). */
+  readonly eager: Set<string>;
+  orders: number;
+  hasChanged: boolean;
+  lookedMs: number;
+}
+
+/** The state did not take a command: the certificate was deleted meanwhile, or the keys of the cluster replaced. */
+class Refused extends OrionError {}
+
+const lookEveryMs = 5_000;
+const proposeAgainMs = 1_000;
+const refusedWaitMs = 60_000;
+
+export class CertificateKeeper {
+  readonly #options: CertificateKeeperOptions;
+  #run: Run | undefined;
+  readonly #signer: Signer;
+
+  constructor(options: CertificateKeeperOptions) {
+    this.#options = options;
+    this.#signer = new Signer(options);
+  }
+
+  start(term: number): void {
+    this.stop();
+    this.#run = {
+      term,
+      end: new AbortController(),
+      busy: new Set(),
+      eager: new Set(),
+      orders: 0,
+      hasChanged: true,
+      lookedMs: 0,
+    };
+  }
+
+  stop(): void {
+    this.#run?.end.abort();
+    this.#run = undefined;
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    for (const { before, after } of changes) {
+      const row = after ?? before;
+      if (row?.kind === 'Route' || row?.kind === 'Certificate') run.hasChanged = true;
+      if (row?.kind === 'Setting' && [acmeSetting, dnsSetting].includes(row.metadata.name)) {
+        run.hasChanged = true;
+        for (const { metadata, status } of this.#options.view.table('certificate').values())
+          if (status.attempts !== undefined) run.eager.add(metadata.name);
+      }
+    }
+  }
+
+  tick(): void {
+    const run = this.#run;
+    const { view, texts, wallMs } = this.#options;
+    const nowMs = wallMs();
+    if (run === undefined || (!run.hasChanged && Math.abs(nowMs - run.lookedMs) < lookEveryMs)) return;
+    run.hasChanged = false;
+    run.lookedMs = nowMs;
+    const certificates = [...view.table('certificate').values()];
+    const routes = [...view.table('route').values()];
+    if (certificates.length + routes.length === 0 || !texts.isReady) return;
+    const asked = certificates.map((one) => (run.eager.has(one.metadata.name) ? withoutWait(one) : one));
+    for (const step of stepsFor({ certificates: asked, routes, nowMs })) this.#begin(run, step);
+  }
+
+  #begin(run: Run, step: Step): void {
+    const name = step.kind === 'want' ? step.name : step.certificate.metadata.name;
+    const isOrder = step.kind === 'order';
+    if (run.busy.has(name) || (isOrder && run.orders >= limits.ordersMax)) return;
+    run.busy.add(name);
+    if (isOrder) run.orders += 1;
+    const { log, wait } = this.#options;
+    void this.#carryOut(run, step)
+      .catch(async (error: unknown) => {
+        if (run.end.signal.aborted || isOrionError(error, 'STALE')) return;
+        log({ certificate: name, error: messageOf(error) }, 'a certificate cannot be kept');
+        await wait(refusedWaitMs, run.end.signal).catch(() => undefined);
+      })
+      .finally(() => {
+        run.busy.delete(name);
+        if (isOrder) run.orders -= 1;
+        run.hasChanged = true;
+      });
+  }
+
+  async #carryOut(run: Run, step: Step): Promise<void> {
+    const fence = { term: run.term };
+    switch (step.kind) {
+      case 'want':
+        await this.#propose(run, { ...step, kind: 'certificate.want', fence });
+        break;
+      case 'forget': {
+        const { name, uid } = step.certificate.metadata;
+        await this.#propose(run, { kind: 'certificate.forget', fence, name, uid });
+        break;
+      }
+      case 'use': {
+        const { unusedSince: _, conditions, ...status } = step.certificate.status;
+        const since = step.unusedSince === undefined ? {} : { unusedSince: step.unusedSince };
+        await this.#report(run, step.certificate, { ...status, ...since }, conditions);
+        break;
+      }
+      case 'order':
+        await this.#order(run, step.certificate);
+        break;
+    }
+  }
+
+  async #order(run: Run, certificate: Certificate): Promise<void> {
+    const { wallMs, texts } = this.#options;
+    const { metadata, spec, status } = certificate;
+    const [host = ''] = spec.hosts;
+    run.eager.delete(metadata.name);
+    const { chain, notBefore, notAfter, attempts = 0 } = status;
+    const valid: Status = chain === undefined ? {} : { chain, notBefore, notAfter }; // C3
+    try {
+      const told = { ...valid, ...attemptsOf(status) };
+      const signed = await this.#signer.sign(certificate, {
+        term: run.term,
+        signal: run.end.signal,
+        propose: (body) => this.#propose(run, body),
+        tell: (asked) => this.#report(run, certificate, { ...told, ...asked }, status.conditions),
+      });
+      const { notBefore: from, notAfter: to } = factsOfChain(signed.chain);
+      const message = `it is valid until ${to.slice(0, 10)}`;
+      const next = {
+        chain: signed.chain,
+        notBefore: from,
+        notAfter: to,
+        retryAt: timeOf(wallMs() + (Date.parse(to) - Date.parse(from)) / 3),
+      };
+      const conditions = [
+        { type: 'Ready', status: 'True', reason: 'Issued', message } as const,
+        {
+          type: orderedType,
+          status: 'True',
+          reason: 'Issued',
+          message: 'the last order was signed',
+        } as const,
+      ];
+      const sealed = texts.seal(certificateSecret(metadata.name), signed.privateKey);
+      await this.#report(run, certificate, next, conditions, sealed);
+    } catch (error) {
+      if (run.end.signal.aborted || error instanceof Refused) throw error; // C1
+      const nowMs = wallMs();
+      const message = `no certificate for ${host}: ${explained(error, host)}`;
+      const retryAt = timeOf(nowMs + retryInMs(attempts + 1, error));
+      const isValid = notAfter !== undefined && Date.parse(notAfter) > nowMs;
+      const ready: ToldCondition = isValid
+        ? {
+            type: 'Ready',
+            status: 'True',
+            reason: 'Issued',
+            message: `it is valid until ${notAfter.slice(0, 10)}`,
+          }
+        : {
+            type: 'Ready',
+            status: 'False',
+            reason: chain === undefined ? 'OrderFailed' : 'Expired',
+            message,
+          };
+      const ordered: ToldCondition = { type: orderedType, status: 'False', reason: 'OrderFailed', message };
+      await this.#report(run, certificate, { ...valid, attempts: attempts + 1, retryAt }, [ready, ordered]);
+    }
+  }
+
+  async #report(
+    run: Run,
+    { metadata: { name, uid } }: Certificate,
+    status: Status,
+    conditions: readonly ToldCondition[],
+    sealed?: ReturnType<KeptTexts['seal']>,
+  ): Promise<void> {
+    await this.#propose(run, {
+      kind: 'certificate.report',
+      fence: { term: run.term },
+      name,
+      uid,
+      status,
+      conditions: conditions.map(({ type, status: is, reason, message }) => ({
+        type,
+        status: is,
+        reason,
+        message,
+      })),
+      ...(sealed !== undefined && { sealed }),
+    });
+  }
+
+  /** Tries until the term ends: a certificate that an authority signed must not be lost. Every command here may be applied twice. */
+  async #propose(run: Run, body: CommandBody): Promise<void> {
+    const { propose, wait } = this.#options;
+    const { signal } = run.end;
+    for (;;) {
+      signal.throwIfAborted();
+      try {
+        const { result } = await propose(run.term, body);
+        if (result.kind === 'refused') throw new Refused(result.code, result.message);
+        return;
+      } catch (error) {
+        if (!isOrionError(error, ...passingCodes)) throw error;
+      }
+      await wait(proposeAgainMs, signal);
+    }
+  }
+}
+
+function withoutWait(certificate: Certificate): Certificate {
+  const { retryAt: _, ...status } = certificate.status;
+  return { ...certificate, status };
+}
+
+const attemptsOf = ({ attempts }: Status): Pick<Status, 'attempts'> =>
+  attempts === undefined ? {} : { attempts };
+
+const timeOf = (ms: number): string => new Date(ms).toISOString();

@@ -1,0 +1,116 @@
+// Authorities that sign certificates for names in a private network, which no public authority does. They have no rights in the cluster:
+// machines do not trust them.
+//
+// L1. The first one can sign for private names and addresses alone. A host that it may not sign for (one without a dot, an address of the
+//     Internet) gets an authority of its own, which can sign for nothing else. So a browser that trusts them is exposed to no more than
+//     these hosts, and authorities that it trusts already stay good.
+
+import { isIP, isIPv6 } from 'node:net';
+import { localAuthoritiesSecret } from '../../model/security/own-secrets.ts';
+import {
+  type Authority,
+  authorityMs,
+  type Issue,
+  issueElsewhere,
+  leafMs,
+  type Permitted,
+  validity,
+} from '../../platform/pki/issuing.ts';
+import { newKeyPair } from '../../platform/pki/key-pairs.ts';
+import type { KeptTexts } from '../../server/security/kept-texts.ts';
+import { permits } from '../../platform/pki/name-constraints.ts';
+
+export interface LocalAuthority extends Authority {
+  readonly permitted: Permitted;
+}
+
+/** Names that no public authority signs for (RFC 6761, 6762, 8375, and what routers give). */
+const localNames = ['local', 'lan', 'home.arpa', 'internal', 'test', 'localhost'];
+
+const localAddresses = [
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '::1/128',
+  'fc00::/7',
+  'fe80::/10',
+];
+
+export const isLocalHost = (host: string): boolean =>
+  isIP(host) !== 0 || !host.includes('.') || permits({ names: localNames, addresses: [] }, host);
+
+/** Those that the cluster has, the oldest first. */
+export function readLocalAuthorities(texts: Pick<KeptTexts, 'open'>): readonly LocalAuthority[] {
+  const text = texts.open(localAuthoritiesSecret);
+  return text === undefined ? [] : (JSON.parse(text) as readonly LocalAuthority[]);
+}
+
+/** The one of `authorities` that may sign for `host`. */
+export const authorityFor = (
+  authorities: readonly LocalAuthority[],
+  host: string,
+): LocalAuthority | undefined => authorities.find(({ permitted }) => permits(permitted, withoutStar(host)));
+
+/** Another one, for `host` and others like it (L1). `cluster`: its name. */
+export async function newLocalAuthority(
+  host: string,
+  { cluster, nowMs, issue = issueElsewhere }: IssuingFor,
+): Promise<LocalAuthority> {
+  const name = withoutStar(host);
+  const common = { names: localNames, addresses: localAddresses };
+  const own =
+    isIP(name) === 0 ? { names: [name], addresses: [] } : { names: [], addresses: [prefixOf(name)] };
+  const isCommon = permits(common, name);
+  const permitted = isCommon ? common : own;
+  const { publicKey, privateKey } = newKeyPair();
+  const certificate = await issue({
+    kind: 'authority',
+    commonName: plain(isCommon ? `orion ${cluster}` : `orion ${cluster} ${name}`),
+    permitted,
+    ...validity(nowMs, authorityMs),
+    publicKey,
+    signingKey: privateKey,
+  });
+  return { certificate, privateKey, permitted };
+}
+
+/** A certificate for `host`, with a new key. */
+export async function issueLocal(
+  authority: LocalAuthority,
+  host: string,
+  { nowMs, issue = issueElsewhere }: Omit<IssuingFor, 'cluster'>,
+): Promise<{ readonly chain: string; readonly privateKey: string }> {
+  const { publicKey, privateKey } = newKeyPair();
+  const isAddress = isIP(host) !== 0;
+  const chain = await issue({
+    kind: 'leaf',
+    commonName: plain(isAddress ? `address ${host}` : host), // OpenSSL takes a lone address for a DNS name
+    names: isAddress ? [] : [host],
+    addresses: isAddress ? [host] : [],
+    isForBrowsers: true,
+    ...validity(nowMs, leafMs),
+    publicKey,
+    signingKey: authority.privateKey,
+    issuer: authority.certificate,
+  });
+  return { chain, privateKey };
+}
+
+interface IssuingFor {
+  readonly cluster: string;
+  readonly nowMs: number;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue | undefined;
+}
+
+/** Characters (RFC 5280, ub-common-name). */
+const commonNameMax = 64;
+
+/** Other characters would have to be escaped in the name of a subject. */
+const plain = (name: string): string => name.replaceAll(/[^\w .:-]/g, '').slice(0, commonNameMax);
+
+const withoutStar = (host: string): string => host.replace(/^\*\./, '');
+const prefixOf = (address: string): string => `${address}/${isIPv6(address) ? 128 : 32}`;

@@ -1,0 +1,103 @@
+// An order at a public authority (ACME, RFC 8555), carried out in a process of its own: its library needs much memory, and an order comes a
+// few times a year.
+
+import { fork } from 'node:child_process';
+import { helperPath } from '../../platform/helper-programs.ts';
+import { limits } from '../../lib/limits.ts';
+import type { AcmeOptions } from '../../model/network/acme-options.ts';
+
+export type ChallengeType = NonNullable<AcmeOptions['challenge']>;
+
+export interface AcmeOrder extends Pick<AcmeOptions, 'directory' | 'email' | 'ca'> {
+  /** Of the account, in PEM. The authority makes one for a new key. */
+  readonly accountKey: string;
+  /** Perhaps with `*.` in front. */
+  readonly host: string;
+  /** Of the certificate, in PEM. */
+  readonly privateKey: string;
+  readonly challenge: ChallengeType;
+}
+
+/** What the authority will ask for. */
+export type Answer =
+  | { readonly type: 'http-01'; readonly host: string; readonly token: string; readonly answer: string }
+  /** Both PEM. */
+  | {
+      readonly type: 'tls-alpn-01';
+      readonly host: string;
+      readonly certificate: string;
+      readonly privateKey: string;
+    }
+  | { readonly type: 'dns-01'; readonly value: string };
+
+/** Answers with the chain in PEM. `serve` resolves once the authority may ask. Throws an {@link OrderError}. */
+export type PlaceOrder = (
+  order: AcmeOrder,
+  options: { readonly serve: (answer: Answer) => Promise<void>; readonly signal: AbortSignal },
+) => Promise<string>;
+
+/** Why an authority did not sign. */
+export interface Refusal {
+  /** In its own words. */
+  readonly message: string;
+  /** As `connection` (RFC 8555 §6.7). */
+  readonly type?: string | undefined;
+  /** How long it wants to be left alone. */
+  readonly retryAfterSeconds?: number | undefined;
+}
+
+export class OrderError extends Error {
+  override readonly name = 'OrderError';
+  readonly refusal: Refusal;
+
+  constructor(refusal: Refusal) {
+    super(refusal.message);
+    this.refusal = refusal;
+  }
+}
+
+export type ToOrdering = { readonly order: AcmeOrder } | 'served';
+export type FromOrdering =
+  | { readonly kind: 'answer'; readonly answer: Answer }
+  | { readonly kind: 'issued'; readonly chain: string }
+  | { readonly kind: 'refused'; readonly refusal: Refusal };
+
+export const orderElsewhere: PlaceOrder = (order, { serve, signal }) =>
+  new Promise((resolve, reject) => {
+    const main = helperPath('acmeOrder');
+    const child = fork(main, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'], signal, timeout: limits.orderMs });
+    let problem = '';
+    const send = (message: ToOrdering): boolean => child.connected && child.send(message);
+    child.stderr?.on(
+      'data',
+      (data: Buffer) => (problem = `${problem}${data.toString()}`.slice(-problemChars)),
+    );
+    child.on('error', reject);
+    child.on('close', () => {
+      const message = problem.trim() || 'the order did not end in time';
+      reject(new OrderError({ message }));
+    });
+    child.on('message', (message: FromOrdering) => {
+      switch (message.kind) {
+        case 'answer':
+          serve(message.answer).then(
+            () => send('served'),
+            (error: unknown) => {
+              reject(error);
+              child.kill();
+            },
+          );
+          break;
+        case 'issued':
+          resolve(message.chain);
+          break;
+        case 'refused':
+          reject(new OrderError(message.refusal));
+          break;
+      }
+    });
+    send({ order });
+  });
+
+/** Of what a broken process wrote last. */
+const problemChars = 1_000;

@@ -1,0 +1,110 @@
+// The steps of an order, with the library that speaks with the authority.
+
+import { Agent } from 'node:https';
+import { rootCertificates } from 'node:tls';
+import { type Authorization, axios, Client, crypto } from 'acme-client';
+import { unreachable } from '../../lib/assert.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { type AcmeOrder, type Answer, OrderError, type PlaceOrder, type Refusal } from './order.ts';
+
+export const orderHere: PlaceOrder = async (order, { serve, signal }) => {
+  const problems = new Problems(order.ca);
+  const client = new Client({
+    directoryUrl: order.directory,
+    accountKey: order.accountKey,
+    backoffAttempts: 90,
+    backoffMin: 500,
+    backoffMax: 2_000,
+  });
+  try {
+    // Pebble refuses to change an account that exists, if no contacts are given.
+    const contact = order.email === undefined ? [] : [`mailto:${order.email}`];
+    await client.createAccount({ termsOfServiceAgreed: true, contact });
+    const placed = await client.createOrder({ identifiers: [{ type: 'dns', value: order.host }] });
+    for (const authorization of await client.getAuthorizations(placed)) {
+      if (authorization.status === 'valid') continue; // from an order before
+      const challenge = authorization.challenges.find(({ type }) => type === order.challenge);
+      if (challenge === undefined) {
+        const offered = authorization.challenges.map(({ type }) => type).join(', ');
+        throw new OrderError({
+          message: `it does not offer ${order.challenge} for this name, but ${offered}`,
+        });
+      }
+      const text = await client.getChallengeKeyAuthorization(challenge);
+      await serve(await answerTo(order, authorization, { token: challenge.token, text }));
+      signal.throwIfAborted();
+      await client.completeChallenge(challenge);
+      await client.waitForValidStatus(challenge);
+    }
+    const [, request] = await crypto.createCsr({ altNames: [order.host] }, order.privateKey);
+    return await client.getCertificate(await client.finalizeOrder(placed, request));
+  } catch (error) {
+    throw error instanceof OrderError ? error : new OrderError(problems.explain(error));
+  }
+};
+
+async function answerTo(
+  { challenge }: AcmeOrder,
+  authorization: Authorization,
+  { token, text }: { readonly token: string; readonly text: string },
+): Promise<Answer> {
+  const host = authorization.identifier.value;
+  switch (challenge) {
+    case 'http-01':
+      return { type: challenge, host, token, answer: text };
+    case 'dns-01':
+      return { type: challenge, value: text };
+    case 'tls-alpn-01': {
+      const key = await crypto.createPrivateEcdsaKey();
+      const [privateKey, certificate] = await crypto.createAlpnCertificate(authorization, text, key);
+      return {
+        type: challenge,
+        host,
+        certificate: certificate.toString(),
+        privateKey: privateKey.toString(),
+      };
+    }
+    default:
+      return unreachable(challenge);
+  }
+}
+
+interface Problem {
+  readonly type?: string;
+  readonly detail?: string;
+}
+
+/** Remembers what the authority said last: the library's own errors have a part of it. It repeats no request either: the keeper does. */
+class Problems {
+  #last: Refusal | undefined;
+
+  constructor(ca: string | undefined) {
+    axios.interceptors.request.clear();
+    axios.interceptors.response.clear();
+    axios.defaults.timeout = 30_000;
+    if (ca !== undefined) axios.defaults.httpsAgent = new Agent({ ca: [...rootCertificates, ca] });
+    axios.interceptors.response.use((response) => {
+      const data = response.data as { readonly status?: unknown; readonly error?: Problem } | undefined;
+      const problem =
+        response.status >= 400 ? (data as Problem) : data?.status === 'invalid' ? data.error : undefined;
+      if (typeof problem === 'object') this.#keep(problem, response.headers['retry-after']);
+      return response;
+    });
+  }
+
+  explain(error: unknown): Refusal {
+    const message = messageOf(error);
+    return this.#last === undefined ? { message } : { ...this.#last, message: this.#last.message || message };
+  }
+
+  #keep({ type, detail = '' }: Problem, retryAfter: unknown): void {
+    const seconds = typeof retryAfter === 'string' ? secondsIn(retryAfter) : undefined;
+    this.#last = { message: detail, type: type?.split(':').at(-1), retryAfterSeconds: seconds };
+  }
+}
+
+/** Of a `Retry-After`: seconds, or a date. */
+function secondsIn(text: string): number | undefined {
+  const seconds = /^\d+$/.test(text) ? Number(text) : (Date.parse(text) - Date.now()) / 1_000;
+  return Number.isFinite(seconds) ? Math.max(0, Math.ceil(seconds)) : undefined;
+}

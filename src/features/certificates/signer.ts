@@ -1,0 +1,157 @@
+// Has one certificate signed: by a public authority (order.ts), or by the one of the cluster for local names.
+// Owns: the keys that all orders share. Does not own: answers to challenges, which proxies give with the rows of the state.
+
+import { messageOf } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { Certificate } from '../../model/objects.ts';
+import { accountSecret, localAuthoritiesSecret } from '../../model/security/own-secrets.ts';
+import type { ChallengeRecords } from '../dns-records/challenge-records.ts';
+import type { Issue } from '../../platform/pki/issuing.ts';
+import { newKeyPair } from '../../platform/pki/key-pairs.ts';
+import type { KeptTexts } from '../../server/security/kept-texts.ts';
+import {
+  authorityFor,
+  issueLocal,
+  type LocalAuthority,
+  newLocalAuthority,
+  readLocalAuthorities,
+} from './local-cas.ts';
+import type { View } from '../../server/state/view.ts';
+import { type Answer, type ChallengeType, OrderError, type PlaceOrder } from './order.ts';
+
+export interface SignerOptions {
+  readonly view: Pick<View, 'settings'>;
+  readonly texts: Pick<KeptTexts, 'open' | 'seal'>;
+  /** Of the cluster. */
+  readonly name: string;
+  readonly wallMs: () => number;
+  readonly placeOrder: PlaceOrder;
+  /** Throws why there are none for this host. */
+  readonly recordsFor: (host: string, term: number, signal: AbortSignal) => ChallengeRecords;
+  /** Resolves after so many milliseconds. */
+  readonly wait: (ms: number, signal: AbortSignal) => Promise<void>;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue;
+  readonly log: (fields: object, message: string) => void;
+}
+
+/** Within one term. */
+interface Order {
+  readonly term: number;
+  readonly signal: AbortSignal;
+  readonly propose: (body: CommandBody) => Promise<void>;
+  /** Writes down what the authority asks for. */
+  readonly tell: (asked: Pick<Certificate['status'], 'challenges' | 'record'>) => Promise<void>;
+}
+
+/** A certificate that was signed. */
+interface Signed {
+  readonly chain: string;
+  readonly privateKey: string;
+}
+
+export class Signer {
+  readonly #options: SignerOptions;
+  /** Keys that all orders share are made one after the other. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(options: SignerOptions) {
+    this.#options = options;
+  }
+
+  sign(certificate: Certificate, order: Order): Promise<Signed> {
+    const { hosts, issuer } = certificate.spec;
+    const [host = ''] = hosts;
+    return issuer === 'local' ? this.#signLocally(host, order) : this.#ask(certificate, host, order);
+  }
+
+  async #ask({ status }: Certificate, host: string, order: Order): Promise<Signed> {
+    const { view, placeOrder, recordsFor, wait } = this.#options;
+    const { term, signal } = order;
+    const text = view.settings.get(acmeSetting)?.spec.data;
+    if (text === undefined) throw new OrderError({ message: noAuthority });
+    const { dnsSeconds, ...options } = parseAcmeOptions(text);
+    let record = status.record;
+    const removeRecord = async (): Promise<void> => {
+      if (record !== undefined) await recordsFor(host, term, signal).remove(record);
+      record = undefined;
+    };
+    const serve = async (answer: Answer): Promise<void> => {
+      const isRecord = answer.type === 'dns-01';
+      if (isRecord) record = answer.value;
+      const asked = isRecord ? { record: answer.value } : { challenges: [answer] };
+      await order.tell(asked);
+      if (isRecord) await recordsFor(host, term, signal).add(answer.value);
+      await wait(isRecord ? dnsSeconds * 1_000 : limits.challengeSpreadMs, signal);
+    };
+    await removeRecord(); // of a leader that did not come so far
+    const privateKey = newKey();
+    try {
+      const accountKey = await this.#inTurn(() => this.#accountKey(order));
+      const challenge = challengeFor(host, options.challenge, status.attempts);
+      const chain = await placeOrder(
+        { ...options, accountKey, host, privateKey, challenge },
+        { serve, signal },
+      );
+      return { chain, privateKey };
+    } finally {
+      await removeRecord().catch((error: unknown) => {
+        // Else the next leader removes it.
+        if (!signal.aborted)
+          this.#options.log({ host, error: messageOf(error) }, 'a DNS record of an order stays');
+      });
+    }
+  }
+
+  async #signLocally(host: string, order: Order): Promise<Signed> {
+    const { issue, wallMs } = this.#options;
+    const authority = await this.#inTurn(() => this.#localAuthority(host, order));
+    return issueLocal(authority, host, { nowMs: wallMs(), issue });
+  }
+
+  async #localAuthority(host: string, order: Order): Promise<LocalAuthority> {
+    const { texts, name, issue, wallMs } = this.#options;
+    const authorities = readLocalAuthorities(texts);
+    const known = authorityFor(authorities, host);
+    if (known !== undefined) return known;
+    const authority = await newLocalAuthority(host, { cluster: name, nowMs: wallMs(), issue });
+    await this.#keep(order, localAuthoritiesSecret, JSON.stringify([...authorities, authority]));
+    return authority;
+  }
+
+  async #accountKey(order: Order): Promise<string> {
+    const known = this.#options.texts.open(accountSecret);
+    if (known !== undefined) return known;
+    const key = newKey();
+    await this.#keep(order, accountSecret, key);
+    return key;
+  }
+
+  async #keep({ term, propose }: Order, name: string, text: string): Promise<void> {
+    const sealed = this.#options.texts.seal(name, text);
+    await propose({ kind: 'secret.keep', fence: { term }, sealed });
+  }
+
+  #inTurn<T>(make: () => Promise<T>): Promise<T> {
+    const made = this.#turn.then(make);
+    this.#turn = made.catch(() => undefined);
+    return made;
+  }
+}
+
+const noAuthority =
+  'no public authority is chosen: `orion setting set orion-acme "email: me@example.org"` chooses Let\'s Encrypt and accepts its terms';
+
+/** Names with `*` need a DNS record. Without a choice, each failure leads to the other way. */
+function challengeFor(
+  host: string,
+  chosen: ChallengeType | undefined,
+  attempts: number | undefined,
+): ChallengeType {
+  if (host.startsWith('*.')) return 'dns-01';
+  return chosen ?? ((attempts ?? 0) % 2 === 0 ? 'http-01' : 'tls-alpn-01');
+}
+
+const newKey = (): string => newKeyPair().privateKey;

@@ -1,0 +1,255 @@
+// Keeps the DNS records of routes, on the leader alone: hosts lead to the nodes that serve them.
+// Owns: when a zone is looked at, and what was told of it. Does not own: what has to change (plan.ts), how (zones.ts).
+//
+// K1. One peer writes: a leader begins `limits.dnsTakeOverMs` after its term, when requests of the last one have ended, and its own end
+//     with its term.
+// K2. Nothing is remembered that another leader would miss: each look reads the zone, and changes what differs.
+// K3. A zone is looked at when routes, nodes or settings change what it should have, and from time to time, since people change records,
+//     too. After a failure it is left alone, longer each time, and as long as its provider asks for.
+// K4. Zones do not wait for each other.
+
+import { backoffMs } from '../../lib/backoff.ts';
+import { isOrionError, messageOf } from '../../lib/errors.ts';
+import { eventLimits, limits } from '../../lib/limits.ts';
+import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.ts';
+import type { Event } from '../../model/objects.ts';
+import type { RowChange, View } from '../../server/state/view.ts';
+import { addressesFor } from './node-addresses.ts';
+import { type Change, planZone } from './plan.ts';
+import { type DnsProvider, ProviderError } from './provider.ts';
+import type { DnsZones, Leading } from './zones.ts';
+
+type EventSpec = Event['spec'];
+
+export interface RecordKeeperOptions {
+  readonly view: Pick<View, 'clusterId' | 'nodes' | 'settings' | 'table'>;
+  readonly zones: Pick<DnsZones, 'all' | 'open'>;
+  /** Whether this peer may decide for the cluster in `term`, right now. */
+  readonly leads: (term: number) => boolean;
+  readonly onEvent: (event: EventSpec) => void;
+  readonly log: (fields: object, message: string) => void;
+  /** Monotonic milliseconds. */
+  readonly nowMs: () => number;
+  /** A number in `[0, 1)`. */
+  readonly random: () => number;
+}
+
+/** What one term knows of a zone. */
+interface ZoneState {
+  /** How it is reached, as a text: a failure may be over when that is another one. */
+  access: string;
+  /** What it should have, as a text. */
+  wanted: string;
+  dueMs: number;
+  failures: number;
+  isBusy: boolean;
+  /** Sentences that were told and still hold. */
+  told: ReadonlySet<string>;
+}
+
+interface Run {
+  readonly leading: Leading;
+  readonly end: AbortController;
+  /** When it begins to write. */
+  readonly fromMs: number;
+  /** By name of the zone. */
+  readonly states: Map<string, ZoneState>;
+  hasChanged: boolean;
+}
+
+const kindsThatMatter: ReadonlySet<string> = new Set(['Route', 'Node', 'Setting', 'Secret']);
+
+export class RecordKeeper {
+  readonly #options: RecordKeeperOptions;
+  #run: Run | undefined;
+
+  constructor(options: RecordKeeperOptions) {
+    this.#options = options;
+  }
+
+  start(term: number): void {
+    this.stop();
+    const end = new AbortController();
+    const mayWrite = (): void => {
+      if (end.signal.aborted || !this.#options.leads(term)) {
+        throw new ProviderError('STALE', 'another peer leads the cluster now');
+      }
+    };
+    this.#run = {
+      leading: { mayWrite, signal: end.signal },
+      end,
+      fromMs: this.#options.nowMs() + limits.dnsTakeOverMs, // K1
+      states: new Map(),
+      hasChanged: true,
+    };
+  }
+
+  stop(): void {
+    this.#run?.end.abort();
+    this.#run = undefined;
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    const run = this.#run;
+    if (run === undefined || run.hasChanged) return;
+    run.hasChanged = changes.some(({ before, after }) => kindsThatMatter.has((after ?? before)?.kind ?? ''));
+  }
+
+  tick(): void {
+    const run = this.#run;
+    const nowMs = this.#options.nowMs();
+    if (run === undefined || nowMs < run.fromMs) return;
+    const isDue = [...run.states.values()].some(({ dueMs, isBusy }) => !isBusy && dueMs <= nowMs);
+    if (!run.hasChanged && !isDue) return;
+    run.hasChanged = false;
+    const zones = this.#zones();
+    const names = new Set([...zones.keys()].map(({ zone }) => zone));
+    for (const [name, { isBusy }] of run.states) if (!isBusy && !names.has(name)) run.states.delete(name);
+    for (const [zone, hosts] of zones) this.#maybeLook(run, zone, hosts);
+  }
+
+  /** Each with its hosts of routes. */
+  #zones(): ReadonlyMap<DnsZone, ReadonlySet<string>> {
+    const { view, zones, log } = this.#options;
+    try {
+      const { all } = zones;
+      const hosts = new Map(all.map((zone) => [zone, new Set<string>()]));
+      for (const { spec } of view.table('route').values()) {
+        const zone = spec.host === undefined ? undefined : zoneOf(all, spec.host);
+        if (zone !== undefined && spec.host !== undefined) hosts.get(zone)?.add(spec.host);
+      }
+      return hosts;
+    } catch (error) {
+      log({ error: messageOf(error) }, `the setting ${dnsSetting} cannot be used`);
+      return new Map();
+    }
+  }
+
+  /** K3 */
+  #maybeLook(run: Run, zone: DnsZone, hosts: ReadonlySet<string>): void {
+    if (!('options' in zone)) return;
+    const { view, nowMs } = this.#options;
+    const addresses = addressesFor(zone.options.addresses, view.nodes.values());
+    const secret = zone.secret === undefined ? undefined : view.table('secret').get(zone.secret);
+    const access = JSON.stringify([zone, secret?.metadata.resourceVersion]);
+    const wanted = JSON.stringify([[...hosts].toSorted(), addresses]);
+    const known = run.states.get(zone.zone);
+    if (known?.isBusy === true) return;
+    const state =
+      known?.access === access
+        ? known
+        : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, told: new Set<string>() };
+    run.states.set(zone.zone, state);
+    if (wanted !== state.wanted && state.failures === 0) {
+      state.dueMs = Math.min(state.dueMs, nowMs() + limits.dnsSettleMs);
+    }
+    state.wanted = wanted;
+    if (state.dueMs > nowMs()) return;
+    void this.#look(run, { zone, state, hosts, addresses });
+  }
+
+  async #look(
+    run: Run,
+    {
+      zone,
+      state,
+      hosts,
+      addresses,
+    }: {
+      readonly zone: DnsZone;
+      readonly state: ZoneState;
+      readonly hosts: ReadonlySet<string>;
+      readonly addresses: ReturnType<typeof addressesFor>;
+    },
+  ): Promise<void> {
+    const { zones, view, nowMs } = this.#options;
+    state.isBusy = true;
+    try {
+      const provider = zones.open(zone, run.leading);
+      if (provider === undefined) return;
+      const { clusterId } = view;
+      const records = await provider.list();
+      const plan = planZone({ records, hosts, addresses, clusterId, ttlSeconds: zone.ttl });
+      const refused = await this.#change(zone, provider, plan.changes);
+      this.#tellProblems(state, [
+        ...plan.foreign.map(
+          ({ host, types }) =>
+            `${host} has a record ${types.join(' and ')} that orion did not write, and leaves: remove it, and the host leads to the nodes`,
+        ),
+        ...[...refused].map(([host, error]) => `the records of ${host} cannot be kept: ${error.message}`),
+      ]);
+      state.failures = 0;
+      state.dueMs = nowMs() + (refused.size > 0 ? limits.dnsRefusedMs : limits.dnsLookMs);
+    } catch (error) {
+      if (this.#run !== run) return;
+      this.#onFailure(zone, state, error);
+    } finally {
+      state.isBusy = false;
+      run.hasChanged = true; // Changes in the meantime were not looked at.
+    }
+  }
+
+  /** Answers why the provider did not take the records of a host: that delays no other one. Throws any other failure. */
+  async #change(
+    zone: DnsZone,
+    provider: DnsProvider,
+    changes: readonly Change[],
+  ): Promise<ReadonlyMap<string, Error>> {
+    const refused = new Map<string, Error>();
+    for (const change of changes) {
+      if (refused.has(change.host)) continue;
+      try {
+        await provider.change(change.before, change.after);
+        this.#tellChange(zone, change);
+      } catch (error) {
+        if (!isOrionError(error, 'INVALID', 'CONFLICT')) throw error;
+        refused.set(change.host, error);
+      }
+    }
+    return refused;
+  }
+
+  #onFailure({ zone }: DnsZone, state: ZoneState, error: unknown): void {
+    const { nowMs, random, log } = this.#options;
+    const waitMs = backoffMs(state.failures, random(), {
+      baseMs: limits.dnsRetryMs,
+      maxMs: limits.dnsRetryMaxMs,
+    });
+    const askedMs = error instanceof ProviderError ? (error.retryAfterMs ?? 0) : 0;
+    state.failures += 1;
+    state.dueMs = nowMs() + Math.max(waitMs, Math.min(askedMs, limits.dnsPauseMaxMs));
+    log({ zone, error: messageOf(error) }, 'the DNS records of a zone cannot be kept');
+    if (isOrionError(error, 'STALE')) return;
+    this.#tellProblems(state, [`the records of ${zone} cannot be kept: ${messageOf(error)}`]);
+  }
+
+  /** Each once, while it holds. */
+  #tellProblems(state: ZoneState, problems: readonly string[]): void {
+    for (const message of problems)
+      if (!state.told.has(message)) this.#tell('Warning', 'DnsProblem', message);
+    state.told = new Set(problems);
+  }
+
+  #tellChange({ provider }: DnsZone, { before, after }: Change): void {
+    const { name = '', type } = after ?? before ?? {};
+    if (type === 'TXT') return;
+    const message =
+      after === undefined
+        ? `removed record ${type} of ${name} at ${provider}`
+        : `set record ${type} of ${name} at ${provider} to ${after.values.join(', ')}`;
+    this.#tell('Normal', 'DnsChanged', message);
+  }
+
+  #tell(type: EventSpec['type'], reason: string, message: string): void {
+    const setting = this.#options.view.settings.get(dnsSetting);
+    if (setting === undefined) return;
+    const { name, uid } = setting.metadata;
+    this.#options.onEvent({
+      regarding: { kind: 'Setting', name, uid },
+      type,
+      reason,
+      message: message.slice(0, eventLimits.messageChars),
+      source: 'peer',
+    });
+  }
+}

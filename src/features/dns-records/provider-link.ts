@@ -1,0 +1,162 @@
+// HTTP requests to the API of a DNS provider, and what its answers mean to every caller.
+//
+// L1. Each request has a time limit, and each answer a limit of bytes.
+// L2. Requests are paced, so that a zone with many hosts stays within what DigitalOcean, Cloudflare and Route 53 permit: 4 to 5 a second.
+// L3. `mayWrite` is asked right before each request that changes something: it throws on a peer that does not lead any more.
+
+import type { z } from 'zod';
+import type { Clock } from '../../lib/clock.ts';
+import { type ErrorCode, isOrionError, messageOf } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import { ProviderError } from './provider.ts';
+
+export interface LinkOptions {
+  /** For people. */
+  readonly provider: string;
+  /** Base URL, without a slash at its end. */
+  readonly url: string;
+  readonly mayWrite: () => void;
+  /** Ends every request. */
+  readonly signal: AbortSignal;
+  readonly clock: Clock;
+}
+
+export interface LinkRequest {
+  /** Default `GET`. */
+  readonly method?: 'GET' | 'POST' | 'PATCH' | 'DELETE';
+  /** Path and query. */
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** It changes nothing, although it is no GET. */
+  readonly isRead?: boolean;
+}
+
+export interface LinkAnswer {
+  readonly status: number;
+  readonly text: string;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+}
+
+export class ProviderLink {
+  readonly #options: LinkOptions;
+  /** Until when all requests so far fill the time that they may take, in monotonic milliseconds. */
+  #filledMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: LinkOptions) {
+    this.#options = options;
+  }
+
+  /** The answer, whatever its status. Throws UNREACHABLE. */
+  async ask({ method = 'GET', isRead = method === 'GET', ...request }: LinkRequest): Promise<LinkAnswer> {
+    const { provider, url, mayWrite, signal } = this.#options;
+    await this.#waitForTurn();
+    if (!isRead) mayWrite(); // L3
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(limits.dnsProviderMs)]);
+    try {
+      const answer = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
+      return { status: answer.status, headers: answer.headers, text: await this.#textOf(answer.body) };
+    } catch (error) {
+      if (isOrionError(error)) throw error;
+      const why = limited.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
+      throw new ProviderError('UNREACHABLE', `${provider} cannot be reached at ${url}: ${why}`, {
+        cause: error,
+      });
+    }
+  }
+
+  /** What an answer means that is no success. `words`: what the provider says itself; `code`: where that says more than the status. */
+  failure(answer: LinkAnswer, words: string, code: ErrorCode = codeOf(answer.status)): ProviderError {
+    const { status } = answer;
+    const { provider } = this.#options;
+    const said = words === '' ? `status ${status}` : `${status}, ${words.slice(0, wordsMax)}`;
+    const retryAfterMs = retryAfter(answer, this.#options.clock.wallMs());
+    return new ProviderError(
+      code,
+      `${provider} ${meanings[code] ?? 'refuses a request'}: ${said}`,
+      retryAfterMs === undefined ? {} : { retryAfterMs },
+    );
+  }
+
+  /** `value` from an answer, by its schema. Throws INVALID. */
+  read<Schema extends z.ZodType>(schema: Schema, value: unknown): z.infer<Schema> {
+    const parsed = schema.safeParse(value);
+    if (parsed.success) return parsed.data;
+    const { provider, url } = this.#options;
+    const path = parsed.error.issues[0]?.path.join('.') ?? '';
+    const message = `${provider} answers at ${url} in a form that orion does not know${path && `: ${path} is missing or another value`}`;
+    throw new ProviderError('INVALID', message);
+  }
+
+  /** Somebody changed a set of records between two requests. */
+  conflict(name: string): ProviderError {
+    const { provider } = this.#options;
+    return new ProviderError('CONFLICT', `somebody changed the records of ${name} at ${provider} just now`);
+  }
+
+  /** L2. After a pause, some go at once. */
+  async #waitForTurn(): Promise<void> {
+    const { clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const { dnsRequestMs, dnsBurst } = limits;
+    this.#filledMs = Math.max(this.#filledMs, nowMs - dnsBurst * dnsRequestMs) + dnsRequestMs;
+    const waitMs = this.#filledMs - nowMs;
+    if (waitMs > 0) await new Promise<void>((resolve) => clock.after(waitMs, resolve));
+  }
+
+  async #textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+    const chunks: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const chunk of body) {
+      bytes += chunk.length;
+      if (bytes > limits.dnsAnswerBytesMax) {
+        const message = `${this.#options.provider} answers with more than ${limits.dnsAnswerBytesMax} bytes`;
+        throw new ProviderError('TOO_LARGE', message);
+      }
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString();
+  }
+}
+
+/** Of what a provider says about a failure, in characters. */
+const wordsMax = 300;
+
+function codeOf(status: number): ErrorCode {
+  if (status === 401 || status === 403) return 'FORBIDDEN';
+  if (status === 404) return 'NOT_FOUND';
+  if (status === 429) return 'RATE_LIMITED';
+  return status >= 500 || status === 408 ? 'UNREACHABLE' : 'INVALID';
+}
+
+const meanings: Readonly<Partial<Record<ErrorCode, string>>> = {
+  FORBIDDEN: 'does not accept the secret: set one that may change the records of the zone',
+  NOT_FOUND: 'does not have the zone, or does not show it to the owner of the secret',
+  RATE_LIMITED: 'asks for fewer requests',
+  UNREACHABLE: 'has a failure of its own',
+};
+
+/**
+ * From `Retry-After`, in seconds or as a date, or from `RateLimit-Reset`, in seconds since 1970 or from now. DigitalOcean sends the latter
+ * with every answer: it counts only after too many requests.
+ */
+function retryAfter({ status, headers }: LinkAnswer, nowMs: number): number | undefined {
+  const after = String(headers['retry-after'] ?? '');
+  if (/^\d+$/.test(after)) return Number(after) * 1_000;
+  const date = Date.parse(after);
+  if (!Number.isNaN(date)) return Math.max(0, date - nowMs);
+  const reset = status === 429 ? headers['ratelimit-reset'] : undefined;
+  const seconds = reset === undefined ? Number.NaN : Number(reset);
+  if (!Number.isFinite(seconds)) return undefined;
+  return seconds > 1_000_000_000 ? Math.max(0, seconds * 1_000 - nowMs) : seconds * 1_000;
+}
+
+/** Of a JSON text; undefined for any other. */
+export function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,114 @@
+// `POST /hooks/NAME`: starts a run for a caller that proves the hook's secret.
+//
+// W1. The id of the operation follows from the identity of the delivery. Operations are replicated, so a delivery starts one run,
+//     through whichever peers and leaders it arrives.
+// W2. A delivery that started no run can be sent again.
+// W3. A wrong proof and a known replay write nothing.
+
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { assert } from '../../lib/assert.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { hash128, randomId } from '../../lib/hash.ts';
+import { jobLimits } from '../../lib/limits.ts';
+import type { CommandBody } from '../../model/command.ts';
+import { findHook } from '../../model/jobs/triggers.ts';
+import type { View } from '../../server/state/view.ts';
+import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
+import { provenDelivery } from './signatures.ts';
+import { alwaysContinue, queryOf } from '../../server/api/request.ts';
+import { originOf } from '../../server/api/submit.ts';
+
+type HookCommand = Extract<CommandBody, { kind: 'job.hook' }>;
+
+export const hookRoute = '/hooks/:name';
+
+export function hookRoutes(app: FastifyInstance, context: ApiContext): void {
+  app.register(async (scope) => {
+    // Signatures cover the exact bytes, of any type.
+    scope.removeAllContentTypeParsers();
+    scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+    alwaysContinue(scope);
+    scope.post<{ Params: { name: string }; Body: Buffer | undefined }>(hookRoute, async (request, reply) => {
+      queryOf(request, []);
+      const {
+        headers,
+        params: { name: hook },
+        body = Buffer.alloc(0),
+      } = request;
+      await context.controlPlane.readBarrier();
+      const found = findHook(context.controlPlane.view.table('job').values(), hook);
+      if (found === undefined)
+        throw new OrionError('NOT_FOUND', `No job has a hook "${hook}" among its triggers.`);
+      const { job, secret } = found;
+      const proven = provenDelivery(headers, body, secretText(context, secret));
+      if (proven === undefined) throw unproven();
+      if (proven.event === 'ping') return sendJson(reply, 200, { job });
+      const [delivery, event] = [proven.id, proven.event].map((text) =>
+        text?.slice(0, jobLimits.hookLabelCharsMax),
+      );
+      const command = { kind: 'job.hook', hook, secret, delivery, event, input: inputOf(body) } as const;
+      return sendJson(reply, 201, { job, run: await startRun(context, request, command, proven.identity) });
+    });
+  });
+}
+
+/** Returns the name of the run. */
+async function startRun(
+  { controlPlane }: ApiContext,
+  request: FastifyRequest,
+  command: HookCommand,
+  identity: string = randomId(),
+): Promise<string> {
+  const { hook } = command;
+  const operation = freeOperation(controlPlane.view, `hook\n${hook}\n${identity}`);
+  accepted((await controlPlane.dryRun(command)).result);
+  // With a random digest, apply tells this request from a replay that reaches another peer at the same time.
+  const origin = {
+    ...originOf(request),
+    actor: `hook/${hook}`,
+    operation,
+    bodyDigest: randomId(),
+    since: undefined,
+  };
+  const { result } = await controlPlane.propose(command, origin);
+  if (result.kind === 'refused' && result.code === 'IDEMPOTENCY_MISMATCH') throw replayed();
+  const created = accepted(result);
+  assert(created.kind === 'object', 'a hook answers with its run');
+  return created.object.metadata.name;
+}
+
+/** W1. Throws CONFLICT for a replay. */
+function freeOperation(view: View, identity: string): string {
+  for (let id = hash128(identity); ; id = hash128(id)) {
+    const earlier = view.operation(id);
+    if (earlier === undefined) return id;
+    if (earlier.code === 'OK') throw replayed(earlier.object?.name); // otherwise W2
+  }
+}
+
+function secretText({ controlPlane: { view }, openSecret }: ApiContext, name: string): string {
+  if (view.security.secret(name) === undefined) return view.settings.get(name)?.spec.data ?? '';
+  const text = openSecret?.(name);
+  if (text === undefined)
+    throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
+  return text;
+}
+
+function inputOf(body: Buffer): HookCommand['input'] {
+  const text = body.toString();
+  return Buffer.from(text).equals(body)
+    ? { data: text }
+    : { data: body.toString('base64'), encoding: 'base64' };
+}
+
+const unproven = (): OrionError =>
+  new OrionError(
+    'UNAUTHENTICATED',
+    'The request does not prove the secret of this hook. Send `Authorization: Bearer SECRET`, or enter the same secret at GitHub, GitLab or Gitea.',
+  );
+
+const replayed = (run?: string): OrionError =>
+  new OrionError(
+    'CONFLICT',
+    `This delivery was received before${run === undefined ? '' : `, and started the run ${run}`}.`,
+  );

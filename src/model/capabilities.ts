@@ -1,0 +1,103 @@
+// Capabilities: what agents and peers of different builds can say to each other.
+//
+// C1. Each side names its capabilities in the `capabilitiesHeader` of the request and the answer that open `/ws`. A side of the first
+//     release names none, and ends the session over a field or a message that it does not know.
+// C2. A new field or message goes only to a side that named its capability. A field that may be ignored needs `tolerant` alone.
+
+import type { z } from 'zod';
+
+export const capabilitiesHeader = 'orion-capabilities';
+/** Of an agent that cannot reach the leader: the peer shall connect the two (src/server/dispatcher/relay.ts). Peers of the first release ignore it. */
+export const relayHeader = 'orion-relay';
+/** Of a peer that does so: the address of the agent. */
+export const relayedForHeader = 'orion-relayed-for';
+/** Of a peer that does so, in a locked cluster: the node of whose certificate the agent has proved to have the key. */
+export const relayedNodeHeader = 'orion-relayed-node';
+/** Of an agent that opens a tunnel: which one the leader asked for (tunnel.ts). */
+export const tunnelHeader = 'orion-tunnel';
+/** Of an agent: which build it is, and the highest feature level that it supports (level.ts). For people. */
+export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
+
+/**
+ * Of this build, agents and peers alike. `tolerant`: ignores unknown fields and messages. `previousLogs`: the agent keeps logs of
+ * replicas that were replaced, and takes `logs.previous`. `health`: the agent checks replicas, and peers take `ready` in its reports.
+ * `shutdown`: the agent tells that its machine shuts down, and the leader answers it. `isolation`: the agent stops replicas with
+ * `onIsolation: stop` when it is cut off, and sets ORION_FENCE. `usage`: the agent tells what replicas use, takes `usage.read`,
+ * and keeps replicas within `resources.limits`. `hooks`: the agent runs hooks, and peers take their ends.
+ * `credentials`: the agent takes credentials over its session, while an open cluster is being locked.
+ * `secrets`: the agent opens secrets for replicas; others are not told of services that use them. `network`: the agent runs a proxy for its
+ * machine, and takes what that needs to know. `sources`: the agent fetches, unpacks and builds files of services. `runtimes`: it knows
+ * containers, static sites, WebAssembly and versions of runtimes. `hardware`: it tells of its machine, and assigns graphics processors.
+ * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
+ * `jobs`: it runs attempts of jobs, and keeps their logs.
+ * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
+ * `images`: it reports the images of replicas, runs pinned ones, and uses their stop signals and health checks.
+ * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
+ * `mountRules`: it verifies where the mounts of containers resolve.
+ */
+const capabilities = [
+  'tolerant',
+  'previousLogs',
+  'health',
+  'shutdown',
+  'isolation',
+  'usage',
+  'hooks',
+  'credentials',
+  'secrets',
+  'network',
+  'sources',
+  'runtimes',
+  'hardware',
+  'tunnels',
+  'logQueries',
+  'jobs',
+  'data',
+  'images',
+  'holding',
+  'mountRules',
+] as const;
+
+export type Capability = (typeof capabilities)[number];
+
+export const announcedCapabilities = capabilities.join(',');
+
+/** From the headers of an agent's request: what is absent, or is none, is left out. */
+export function parseBuild(headers: Readonly<Record<string, string | readonly string[] | undefined>>): {
+  readonly version?: string;
+  readonly level?: number;
+} {
+  const version = String(headers[buildHeaders.version] ?? '').slice(0, 64);
+  const level = Number(headers[buildHeaders.level]);
+  return { ...(version !== '' && { version }), ...(Number.isSafeInteger(level) && level > 0 && { level }) };
+}
+
+/** From the value of the header; those that this build does not know are left out. */
+export function parseCapabilities(header: string | readonly string[] | undefined): ReadonlySet<Capability> {
+  const named = String(header ?? '').split(',');
+  return new Set(capabilities.filter((one) => named.includes(one)));
+}
+
+/**
+ * `value` by `schema`, a union by `type`, without the fields that the schema does not know; `unknown` for a message of a type that a
+ * later version may have; undefined when it is not of that shape.
+ */
+export function parseTolerant<T extends z.ZodType>(
+  schema: T,
+  value: unknown,
+): z.infer<T> | 'unknown' | undefined {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const { issues } = parsed.error;
+  if (issues.some(({ code, path }) => code === 'invalid_union' && path.join('.') === 'type')) {
+    return typeof (value as { readonly type?: unknown }).type === 'string' ? 'unknown' : undefined;
+  }
+  if (!issues.every(({ code }) => code === 'unrecognized_keys')) return undefined;
+  const known = structuredClone(value);
+  for (const issue of issues) {
+    if (issue.code !== 'unrecognized_keys') continue;
+    const owner = issue.path.reduce<unknown>((at, key) => (at as Record<PropertyKey, unknown>)[key], known);
+    for (const key of issue.keys) delete (owner as Record<string, unknown>)[key];
+  }
+  return schema.safeParse(known).data;
+}

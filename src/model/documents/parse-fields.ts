@@ -1,0 +1,15 @@
+// The fields of a request's body, judged by their schema.
+
+import type { z } from 'zod';
+import { type Issue, OrionError } from '../../lib/errors.ts';
+
+/** `fields` of a body by `schema`. Throws INVALID with every problem. */
+export function parseFields<T extends z.ZodType>(schema: T, fields: object): z.infer<T> {
+  const parsed = schema.safeParse(fields);
+  if (parsed.success) return parsed.data;
+  const issues = parsed.error.issues.map((issue): Issue => {
+    const nested = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined;
+    return { path: issue.path.join('.'), message: nested ?? issue.message };
+  });
+  throw new OrionError('INVALID', 'The request is not valid: mend what is listed.', { issues });
+}

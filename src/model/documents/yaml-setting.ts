@@ -1,0 +1,20 @@
+// Settings that hold options of the cluster itself, as YAML texts.
+
+import type { z } from 'zod';
+import { OrionError } from '../../lib/errors.ts';
+import { parseDocument } from './document.ts';
+import { inWords, schemaIssues } from '../manifest/manifest.ts';
+
+/** `text` by `schema`. Throws MALFORMED, or INVALID with every problem and its line. */
+export function parseYamlSetting<Schema extends z.ZodType>(
+  name: string,
+  schema: Schema,
+  text: string,
+): z.infer<Schema> {
+  const document = parseDocument(text, 'yaml');
+  const parsed = schema.safeParse(document.value, { error: inWords });
+  if (parsed.success) return parsed.data;
+  throw new OrionError('INVALID', `The setting ${name} is not valid: mend what is listed and set it again.`, {
+    issues: schemaIssues(parsed.error, document),
+  });
+}

@@ -1,0 +1,204 @@
+// A YAML document as a value, with aliases and merge keys (`<<`) resolved, and the place of everything in it.
+//
+// V1. The value is a tree: an anchor that is used twice is there twice, and nothing in it is shared.
+// V2. How large that tree gets is counted while it is made, and bounded: what an alias costs is what it stands for, so that a hundred
+//     services may share one anchor, and aliases that multiply are refused after a moment.
+// V3. No part of it lies deeper than `nestingMax`, whether by brackets or by aliases: whatever reads the value may recurse.
+
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  type LineCounter,
+  type Pair,
+  type Scalar,
+  visit,
+  type YAMLMap,
+} from 'yaml';
+import { type Issue, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { oddCharacterIn } from '../../lib/odd-characters.ts';
+
+/** Keys and positions from the root down, as zod gives them. */
+export type ValuePath = readonly PropertyKey[];
+
+/** Collections within collections. A manifest has seven. */
+export const nestingMax = 64;
+
+export type OddPlace = Required<Pick<Issue, 'line' | 'message'>>;
+
+export class YamlValue {
+  readonly value: unknown;
+  readonly #document: Document;
+  readonly #text: string;
+  readonly #lines: LineCounter;
+  readonly #targets: ReadonlyMap<Alias, unknown>;
+  /** Kept, so that a thousand issues about one map are found fast. */
+  readonly #entries = new Map<YAMLMap, ReadonlyMap<string, Pair>>();
+  #parts = 0;
+  #bytes = 0;
+
+  /** Throws MALFORMED, with the line, for what YAML allows and no value can be; TOO_LARGE (V2). */
+  constructor(document: Document, text: string, lines: LineCounter) {
+    this.#document = document;
+    this.#text = text;
+    this.#lines = lines;
+    this.#targets = this.#resolved();
+    this.value = this.#valueOf(document.contents, 0);
+  }
+
+  /** Line (from 1) of the deepest part of `path` that the text has. */
+  lineOf(path: ValuePath): number {
+    return this.#lines.linePos(this.#find(path).offset).line;
+  }
+
+  /** What stands at `path` without quotes, as it is written: `1.10`, `007`, `~`. Undefined for anything else. */
+  writtenAt(path: ValuePath): string | undefined {
+    const { node, isWhole } = this.#find(path);
+    return isWhole && isScalar(node) && node.type === 'PLAIN' ? node.source : undefined;
+  }
+
+  /** The first character at `path`, in its key or its text, that looks like another one or like nothing. */
+  oddAt(path: ValuePath): OddPlace | undefined {
+    const { offset, node } = this.#find(path);
+    const end = isScalar(node) ? (node.range?.[1] ?? offset) : this.#text.indexOf(':', offset);
+    const found = oddCharacterIn(this.#text.slice(offset, end));
+    if (found === undefined) return undefined;
+    const { line, col } = this.#lines.linePos(offset + found.index);
+    return { line, message: `column ${col}: ${found.name} stands here: ${found.remedy}` };
+  }
+
+  /** What each alias stands for: the last anchor of its name above it. */
+  #resolved(): ReadonlyMap<Alias, unknown> {
+    const anchors = new Map<string, unknown>();
+    const targets = new Map<Alias, unknown>();
+    const issues: Issue[] = [];
+    visit(this.#document, {
+      Value: (_, node) => {
+        if (node.anchor !== undefined) anchors.set(node.anchor, node);
+      },
+      Alias: (_, alias) => {
+        if (anchors.has(alias.source)) targets.set(alias, anchors.get(alias.source));
+        else
+          issues.push(
+            this.#issue(alias, `no &${alias.source} stands above it; a text that begins with * needs quotes`),
+          );
+      },
+    });
+    if (issues.length === 0) return targets;
+    throw notYaml(issues.slice(0, limits.issuesMax));
+  }
+
+  #target(node: unknown): unknown {
+    return isAlias(node) ? this.#targets.get(node) : node;
+  }
+
+  #valueOf(given: unknown, depth: number): unknown {
+    if (depth > nestingMax) throw tooDeep(); // V3
+    const node = this.#target(given);
+    this.#count(1, 0);
+    if (isScalar(node)) {
+      if (typeof node.value === 'string') this.#count(0, node.value.length);
+      return node.value;
+    }
+    if (isSeq(node)) {
+      // Pairs stand in lists of their own kind alone (!!omap).
+      return node.items.map((item) => this.#valueOf(isPair(item) ? item.value : item, depth + 1));
+    }
+    if (!isMap(node)) return null;
+    const pairs = [...this.#entriesOf(node, depth)];
+    return Object.fromEntries(
+      pairs.map(([key, { value }]) => {
+        this.#count(0, key.length);
+        return [key, this.#valueOf(value, depth + 1)];
+      }),
+    );
+  }
+
+  /** V2. Throws TOO_LARGE. */
+  #count(parts: number, bytes: number): void {
+    this.#parts += parts;
+    this.#bytes += bytes;
+    if (this.#parts <= limits.documentPartsMax && this.#bytes <= limits.commandBytesMax) return;
+    throw new OrionError(
+      'TOO_LARGE',
+      `With its aliases resolved, the text has more than ${limits.documentPartsMax} parts or ${limits.commandBytesMax} bytes: split it.`,
+    );
+  }
+
+  /** The pairs of a map by their keys: its own, then those of its merge keys that it has not, where the first source wins. */
+  #entriesOf(map: YAMLMap, depth: number): ReadonlyMap<string, Pair> {
+    const known = this.#entries.get(map);
+    if (known !== undefined) return known;
+    if (depth > nestingMax) throw tooDeep();
+    const entries = new Map<string, Pair>();
+    const merged: unknown[] = [];
+    for (const pair of map.items) {
+      if (isMergeKey(pair.key)) merged.push(pair.value);
+      else entries.set(this.#keyOf(pair.key), pair);
+    }
+    for (const source of merged) {
+      const given = this.#target(source);
+      for (const one of isSeq(given) ? given.items : [given]) {
+        const from = this.#target(one);
+        if (!isMap(from)) {
+          throw notYaml([
+            this.#issue(source ?? map, 'a merge key takes a map, or a list of maps: <<: *name'),
+          ]);
+        }
+        for (const [key, pair] of this.#entriesOf(from, depth + 1)) {
+          this.#count(1, 0);
+          if (!entries.has(key)) entries.set(key, pair);
+        }
+      }
+    }
+    this.#entries.set(map, entries);
+    return entries;
+  }
+
+  #keyOf(given: unknown): string {
+    const key = this.#target(given);
+    if (isScalar(key)) return String(key.value);
+    if (key === null || key === undefined) return '';
+    throw notYaml([this.#issue(given, 'a key is a text; a value that begins with { or [ needs quotes')]);
+  }
+
+  #issue(node: unknown, message: string): Issue {
+    return { path: '', line: this.#lines.linePos(offsetOf(node) ?? 0).line, message };
+  }
+
+  #find(path: ValuePath): { readonly offset: number; readonly node: unknown; readonly isWhole: boolean } {
+    const { contents, range } = this.#document;
+    let node: unknown = this.#target(contents);
+    let offset = offsetOf(contents) ?? range?.[0] ?? 0;
+    for (const part of path) {
+      let next: unknown;
+      if (isMap(node)) {
+        const pair = this.#entriesOf(node, 0).get(String(part));
+        if (pair === undefined) return { offset, node, isWhole: false };
+        offset = offsetOf(pair.key) ?? offset;
+        next = pair.value;
+      } else {
+        next = isSeq(node) ? node.items[Number(part)] : undefined;
+        if (next === undefined) return { offset, node, isWhole: false };
+        offset = offsetOf(next) ?? offset;
+      }
+      node = this.#target(next);
+    }
+    return { offset, node, isWhole: true };
+  }
+}
+
+const isMergeKey = (key: unknown): boolean => isScalar(key) && key.type === 'PLAIN' && key.source === '<<';
+
+const offsetOf = (node: unknown): number | undefined =>
+  (node as Partial<Scalar> | null | undefined)?.range?.[0];
+
+export const tooDeep = (): OrionError => new OrionError('MALFORMED', 'The text is nested too deeply.');
+
+export const notYaml = (issues: readonly Issue[]): OrionError =>
+  new OrionError('MALFORMED', 'The text is not valid YAML.', { issues });

@@ -1,0 +1,167 @@
+// The fields that jobs and runs have beside those that they share with services. objects.ts puts the two kinds together.
+
+import { z } from 'zod';
+import { jobLimits } from '../../lib/limits.ts';
+import { bindingsSchema } from '../services/data-schema.ts';
+import { nameSchema } from '../name-schema.ts';
+import { triggerSchema } from './trigger-schema.ts';
+
+const timestamp = z.iso.datetime();
+const seconds = z.int().min(1).max(jobLimits.secondsMax);
+
+/** A field at its default (jobs.ts) is not stored. */
+export const jobShape = {
+  schedule: z
+    .array(z.string())
+    .min(1)
+    .max(jobLimits.expressionsMax)
+    .optional()
+    .describe('Cron expressions, as `0 3 * * *` or `@daily`; of six fields, the first is for seconds.'),
+  timeZone: z.string().optional().describe('Time zone of the schedule, as Europe/Berlin. Absent: UTC.'),
+  overlap: z
+    .enum(['allow', 'forbid', 'replace'])
+    .optional()
+    .describe(
+      'While a run is active, allow starts another; forbid skips ticks, and other runs wait; replace cancels it. Absent: forbid with a schedule, otherwise allow.',
+    ),
+  onIsolation: z
+    .enum(['keep', 'stop'])
+    .optional()
+    .describe('Whether runs go on when their node loses contact. Absent: stop, unless runs may overlap.'),
+  startWithinSeconds: seconds.optional().describe('How late the run of a tick may start. Absent: no limit.'),
+  retries: z
+    .int()
+    .min(0)
+    .max(jobLimits.retriesMax)
+    .optional()
+    .describe(
+      "Further attempts after one that failed, or whose result is unknown. Absent: 0, or those of a queue's message.",
+    ),
+  timeoutSeconds: seconds.optional().describe('An attempt that takes longer is stopped, and fails.'),
+  parallel: z
+    .int()
+    .min(1)
+    .max(jobLimits.parallelMax)
+    .optional()
+    .describe('Tasks of a run: copies of its command. For a queue: runs at a time. Absent: 1.'),
+  after: z
+    .array(nameSchema)
+    .max(32)
+    .optional()
+    .describe('Starts a run each time that all of these jobs have succeeded.'),
+  keep: z
+    .int()
+    .min(1)
+    .max(jobLimits.keepMax)
+    .optional()
+    .describe('Finished runs that are kept, with their logs. Absent: 10.'),
+  triggers: z.array(triggerSchema).max(16).optional().describe('Webhooks and queues that start runs.'),
+};
+
+const runStateSchema = z.enum(['pending', 'running', 'succeeded', 'failed', 'cancelled', 'unknown']);
+
+const missedTickSchema = z.strictObject({
+  tick: timestamp.describe('When it was due.'),
+  reason: z
+    .enum(['Overlap', 'TooLate', 'Superseded', 'TooManyRuns'])
+    .describe(
+      'Overlap: a run was active; TooLate: `startWithinSeconds` had passed; Superseded: a later tick was due, too; TooManyRuns: the job was at its limit of active runs.',
+    ),
+  since: timestamp.optional().describe('All ticks from this one up to `tick` were missed: too many to list.'),
+});
+
+const periodSchema = z.strictObject({
+  from: timestamp.describe('Its first moment.'),
+  to: timestamp.describe('Its last moment.'),
+});
+
+export const jobStatusSchema = z.strictObject({
+  runs: z.int().min(0).describe('Runs created so far.'),
+  active: z.int().min(0).describe('Runs that are pending or running.'),
+  lastRun: z
+    .strictObject({
+      name: z.string().describe('Its name.'),
+      state: runStateSchema.describe('Its state.'),
+      createdAt: timestamp.describe('When it was created.'),
+    })
+    .optional()
+    .describe('The newest run.'),
+  bindings: bindingsSchema,
+  nextTick: timestamp.optional().describe('When the schedule is due next.'),
+  missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
+  missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),
+  settled: z
+    .array(periodSchema)
+    .optional()
+    .describe('Periods whose ticks create no further run, whatever a clock says.'),
+  succeeded: z
+    .array(z.string())
+    .optional()
+    .describe('Jobs in `after` that have succeeded since they last started this one.'),
+});
+
+const runInputSchema = z.strictObject({
+  data: z.string().describe('The text, or the encoded bytes.'),
+  encoding: z.literal('base64').optional().describe('Absent: `data` is the text itself.'),
+});
+
+export const runSpecSchema = z.strictObject({
+  job: z.string().describe('Name of its job.'),
+  jobUid: z.string().describe('Uid of its job.'),
+  number: z.int().min(1).describe('Counts the runs of the job, from 1.'),
+  startedBy: z
+    .strictObject({
+      kind: z.enum(['user', 'schedule', 'after', 'hook', 'queue']).describe('The kind of cause.'),
+      name: z.string().optional().describe('The token, the run that succeeded, the hook or the queue.'),
+      id: z.string().optional().describe('The delivery of the hook, or the message of the queue.'),
+    })
+    .describe('Who started it.'),
+  tick: timestamp.optional().describe('The tick of the schedule that it belongs to.'),
+  tasks: z.int().min(1).describe('Copies of the command; all must succeed.'),
+  retries: z.int().min(0).describe('Further attempts that each task may have.'),
+  env: z.record(z.string(), z.string()).optional().describe("Variables that override the job's."),
+  args: z.array(z.string()).optional().describe("Arguments after the job's."),
+  input: runInputSchema.optional().describe('Its standard input. Absent: empty.'),
+  cancelledBy: z.string().optional().describe('The token that cancelled it, or the run that replaced it.'),
+});
+
+const resultShape = {
+  state: runStateSchema.describe('unknown: its node went silent, or nothing recorded how it ended.'),
+  exitCode: z.int().optional().describe('128 + number for a signal.'),
+  reason: z
+    .string()
+    .optional()
+    .describe('One word in capitals, as CRASHED, TIMED_OUT, NODE_DOWN, TOO_LATE, UNPLACED or OVERLAP.'),
+  message: z.string().optional().describe('One sentence: how it ended, or why it waits.'),
+  startedAt: timestamp.optional().describe('When its command started, by the clock of the node.'),
+  finishedAt: timestamp.optional().describe('When it ended.'),
+};
+
+const attemptSchema = z.strictObject({
+  assignment: z.string().describe('Id of the assignment, which exists until the attempt ends.'),
+  task: z.int().min(0).describe('Index of its task, from 0.'),
+  number: z.int().min(1).describe('Counts the attempts of the task, from 1.'),
+  node: z.string().describe('Where it runs, and where its log is.'),
+  ...resultShape,
+});
+
+export const runStatusSchema = z.strictObject({
+  ...resultShape,
+  attempts: z.int().min(0).describe('Attempts so far, of the task with the most.'),
+  durationSeconds: z.number().min(0).optional().describe('From the first start to the last end.'),
+  lastLines: z.array(z.string()).optional().describe('The end of its output.'),
+  history: z.array(attemptSchema).describe('All attempts, oldest first.'),
+});
+
+/** In the workload of an attempt. */
+export const workloadRunSchema = z.strictObject({
+  name: z.string().describe('Name of the run.'),
+  input: runSpecSchema.shape.input,
+  timeoutSeconds: jobShape.timeoutSeconds,
+  startBy: timestamp.optional().describe('The agent does not start it later.'),
+});
+
+export type RunState = z.infer<typeof runStateSchema>;
+export type Attempt = z.infer<typeof attemptSchema>;
+export type MissedTick = z.infer<typeof missedTickSchema>;
+export type Period = z.infer<typeof periodSchema>;

@@ -1,0 +1,56 @@
+// The kinds of objects, one table. Rows, tables of the state, routes, watches, the client, the command line and the terminal UI derive from
+// it. A new kind needs an entry here and its schema in objects.ts; src/cli/output/columns.ts may give it columns of its own.
+// Without zod: the command line, which starts in a moment, goes by this table, too.
+
+import type { ObjectOf } from './objects.ts';
+
+interface KindFacts {
+  /** Of the table in the state, and of a row's key on disk: never changed. */
+  readonly table: string;
+  /** In routes and commands. */
+  readonly plural: string;
+  /** In commands, beside singular and plural. */
+  readonly short: readonly string[];
+}
+
+export const kinds = {
+  Service: { table: 'service', plural: 'services', short: ['svc'] },
+  Node: { table: 'node', plural: 'nodes', short: ['no'] },
+  Assignment: { table: 'assignment', plural: 'assignments', short: ['asg', 'replicas', 'replica'] },
+  Setting: { table: 'setting', plural: 'settings', short: ['set', 'cfg'] },
+  Event: { table: 'event', plural: 'events', short: ['ev'] },
+  Token: { table: 'token', plural: 'tokens', short: ['tok'] },
+  Secret: { table: 'secret', plural: 'secrets', short: ['sec'] },
+  Route: { table: 'route', plural: 'routes', short: ['rt'] },
+  Certificate: { table: 'certificate', plural: 'certificates', short: ['cert'] },
+  Job: { table: 'job', plural: 'jobs', short: [] },
+  Run: { table: 'run', plural: 'runs', short: [] },
+  Plugin: { table: 'plugin', plural: 'plugins', short: [] },
+} as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
+
+export type ObjectKind = keyof ObjectOf;
+
+export type TableName = (typeof kinds)[ObjectKind]['table'];
+
+/** The last part of a route: `/api/COLLECTION`. */
+export type Collection = (typeof kinds)[ObjectKind]['plural'];
+
+/** By the name of a table. */
+export type RowOf = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]['table']]: ObjectOf[Kind] };
+
+/** By the last part of a route. */
+export type Collections = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]['plural']]: ObjectOf[Kind] };
+
+export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
+
+/** What a watch without `kind` tells of: clients of the first release fail on any other kind, and its peers know no other. */
+export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
+
+export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);
+
+export const tableOf = ({ kind }: { readonly kind: ObjectKind }): TableName => kinds[kind].table;
+
+/** False for a kind that a later version has. */
+export const isKind = (text: string): text is ObjectKind => Object.hasOwn(kinds, text);
+
+export const collectionOf = (kind: ObjectKind): Collection => kinds[kind].plural;

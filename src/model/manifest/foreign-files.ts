@@ -1,0 +1,64 @@
+// Files that people hand to orion and that are another program's: named as what they are, with the form that orion reads, instead of
+// a list of unknown keys.
+
+import { isRaw, type Raw } from '../documents/raw.ts';
+import { namePattern } from '../names.ts';
+
+/** What `value`, one document of a text, is if it is no manifest: `a Compose file`. Undefined: it may be one. */
+export function foreignKind(value: unknown): string | undefined {
+  if (!isRaw(value)) return undefined;
+  const { apiVersion, kind, metadata, status, services, apps, spec } = value;
+  if (typeof apiVersion === 'string' && typeof kind === 'string' && !apiVersion.startsWith('orion')) {
+    if (kind === 'Config') return isRaw(spec) ? undefined : 'a configuration of kubectl';
+    return `a Kubernetes ${kind}`;
+  }
+  if (apiVersion !== undefined) return undefined;
+  if (isRaw(metadata) && status !== undefined) return 'an object as orion get prints it';
+  if (kind !== undefined || metadata !== undefined || spec !== undefined) return undefined;
+  if (isRaw(services) && Object.values(services).every(isRaw)) return 'a Compose file';
+  const [app] = Array.isArray(apps) ? apps : [apps];
+  if (isRaw(app) && ('script' in app || 'exec_mode' in app)) return 'an ecosystem file of PM2';
+  return isProcfile(value) ? 'a Procfile' : undefined;
+}
+
+/** `web: node server.js`, a line for each process. */
+function isProcfile(value: Raw): boolean {
+  return ['web', 'worker', 'release'].some((name) => name in value) && Object.entries(value).every(isProcess);
+}
+
+const isProcess = ([name, command]: [string, unknown]): boolean =>
+  /^[A-Za-z][\w-]*$/.test(name) && typeof command === 'string' && /^\S+\s+\S/.test(command);
+
+/** What `text` is if it is a program that holds a configuration, and no YAML or JSON. */
+export function foreignProgram(text: string): string | undefined {
+  const isModule = /^\s*(?:module\.exports|export\s+default|exports\.\w+)\b/m.test(text);
+  return isModule && /\bapps\b\s*:/.test(text) ? 'an ecosystem file of PM2' : undefined;
+}
+
+/** Of which `orion import` makes manifests. */
+const importable = new Set(['a Compose file', 'an ecosystem file of PM2', 'a Procfile']);
+
+/** What to do with a file that is `kind`: the form that orion reads, with the name of the first service if `value` tells it. */
+export function formFor(kind: string, value?: unknown): string {
+  if (importable.has(kind)) {
+    return `This is ${kind}. Make a manifest of it: orion import FILE > orion.yaml`;
+  }
+  return `This is ${kind}. orion reads manifests of its own; orion init writes one, and each service looks like this:
+  apiVersion: orion/v1
+  kind: Config
+  metadata: { name: my-app }
+  spec:
+    services:
+      - name: ${firstName(value)}
+        runtime: command
+        command: node server.js
+        ports: [8080]
+        env: { KEY: value }`;
+}
+
+function firstName(value: unknown): string {
+  if (!isRaw(value)) return 'web';
+  const { metadata } = value;
+  const name = isRaw(metadata) ? metadata['name'] : undefined;
+  return typeof name === 'string' && namePattern.test(name) ? name : 'web';
+}

@@ -1,0 +1,376 @@
+// Short forms of a manifest, as people write them, put into the long form that the schema judges and the cluster stores.
+//
+// S1. A form is taken where it can mean one thing only. Where it could mean two, the error gives the form to write.
+// S2. The long form stays as it is, so that the manifest of an older build means the same.
+// S3. What has no short form, or is wrong in some other way, is left to the schema.
+
+import type { Issue } from '../../lib/errors.ts';
+import type { SourceDocument } from '../documents/document.ts';
+import { checkSchema, healthSchema } from '../services/health.ts';
+import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
+import { type FormTools, hookForms } from './hooks.ts';
+import { jobForms } from './jobs.ts';
+import { routeForms } from './routes.ts';
+import { issueAt } from './rules.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import { rolloutPolicySchema } from '../services/rollout-policy.ts';
+import { routeSpecSchema } from '../network/route-schema.ts';
+import { scaleSchema } from '../services/scaling.ts';
+import { splitShellWords } from './shell-words.ts';
+import { completed } from './workload-rules.ts';
+import type { ValuePath } from '../documents/yaml-value.ts';
+
+/** The keys that a manifest may have, by what they are keys of: one that is left empty counts as absent. */
+export interface KnownKeys {
+  readonly metadata: ReadonlySet<string>;
+  readonly service: ReadonlySet<string>;
+  readonly job: ReadonlySet<string>;
+}
+
+export interface LongForm {
+  /** As it was, with the long form as its value. */
+  readonly document: SourceDocument;
+  /** Of forms that could mean several things (S1). */
+  readonly issues: readonly Issue[];
+}
+
+export function longFormOf(document: SourceDocument, known: KnownKeys): LongForm {
+  const { value } = document;
+  if (!isRaw(value)) return { document, issues: [] };
+  const forms = new Forms(document, known);
+  const long = forms.manifest(value);
+  const lineOf: SourceDocument['lineOf'] = (path) => document.lineOf(forms.placeOf(path));
+  return { document: { ...document, value: long, lineOf }, issues: forms.issues };
+}
+
+class Forms {
+  readonly issues: Issue[] = [];
+  readonly #document: SourceDocument;
+  readonly #known: KnownKeys;
+  /** Where a variable stands in a list: by service, then by name. */
+  readonly #listed = new Map<string, ValuePath>();
+
+  constructor(document: SourceDocument, known: KnownKeys) {
+    this.#document = document;
+    this.#known = known;
+  }
+
+  /** Where that which stands at `path` of the long form stands in the text. */
+  placeOf(path: ValuePath): ValuePath {
+    const [spec, services, index, env, name] = path;
+    if (path.length !== 5 || env !== 'env') return path;
+    return this.#listed.get([spec, services, index, env, name].join('\0')) ?? path;
+  }
+
+  manifest(value: Raw): Raw {
+    const { metadata, spec } = value;
+    const long: Record<string, unknown> = { ...value };
+    if (isRaw(metadata)) {
+      long['metadata'] = this.#fields(this.#filled(metadata, this.#known.metadata), ['metadata'], {
+        name: this.#text,
+        description: this.#text,
+      });
+    }
+    if (!isRaw(spec)) return long;
+    const path = ['spec', 'services'];
+    if (isRaw(spec['services'])) {
+      const [name = 'web'] = Object.keys(spec['services']);
+      this.#refuse(path, `it is a list: write each service as - name: ${name}`);
+    }
+    const { services, routes, jobs } = spec;
+    if (isRaw(jobs))
+      this.#refuse(
+        ['spec', 'jobs'],
+        `it is a list: write each job as - name: ${Object.keys(jobs)[0] ?? 'backup'}`,
+      );
+    return {
+      ...long,
+      spec: {
+        ...this.#filled(spec, new Set(['routes', 'jobs'])),
+        ...(jobs !== undefined && jobs !== null && { services: services ?? [] }),
+        ...(Array.isArray(jobs) && {
+          jobs: jobs.map((job: unknown, index) => this.#job(job, ['spec', 'jobs', index])),
+        }),
+        ...(Array.isArray(services) && {
+          services: services.map((service: unknown, index) => this.#service(service, [...path, index])),
+        }),
+        ...(Array.isArray(routes) && { routes: this.#each(routes, ['spec', 'routes'], this.#routes) }),
+      },
+    };
+  }
+
+  #job(given: unknown, path: ValuePath): unknown {
+    const job = this.#service(given, path);
+    return isRaw(job) ? this.#fields(this.#filled(job, this.#known.job), path, jobForms(this.#tools)) : job;
+  }
+
+  #service(given: unknown, path: ValuePath): unknown {
+    if (!isRaw(given)) return given;
+    this.#refuseHome(given, path);
+    return this.#fields(completed(this.#filled(given, this.#known.service)), path, {
+      name: this.#text,
+      path: this.#text,
+      source: (source, at) => (typeof source === 'object' ? source : this.#text(source, at)),
+      runtimeVersion: this.#text,
+      image: this.#text,
+      entry: this.#text,
+      command: this.#words,
+      args: this.#arguments,
+      replicas: whole,
+      priority: whole,
+      ports: this.#ports,
+      env: this.#pairs,
+      envFile: (file, at) => (Array.isArray(file) ? file : this.#text(file, at)),
+      labels: this.#pairs,
+      files: (files, at) =>
+        this.#each(files, at, { setting: this.#text, secret: this.#text, path: this.#text }),
+      resources: (resources, at) =>
+        this.#object(resources, at, {
+          cpu: cores,
+          limits: (most, place) => this.#object(most, place, { cpu: cores }),
+        }),
+      placement: (placement, at) => this.#object(placement, at, { labels: this.#pairs }),
+      stop: (stop, at) => this.#object(stop, at, { signal: signalName, graceSeconds: whole }),
+      dependsOn: (names, at) =>
+        Array.isArray(names) || names === undefined ? names : [this.#text(names, at)],
+      health: (health, at) =>
+        this.#object(health, at, { ready: this.#check, live: this.#check, startSeconds: whole }),
+      rollout: (rollout, at) =>
+        this.#object(rollout, at, {
+          surge: whole,
+          unavailable: whole,
+          healthySeconds: whole,
+          deadlineSeconds: whole,
+          canary: (canary, place) => this.#object(canary, place, { replicas: whole, seconds: whole }),
+        }),
+      hooks: (hooks, at) => this.#object(hooks, at, this.#hooks),
+    });
+  }
+
+  readonly #check = (check: unknown, path: ValuePath): unknown =>
+    this.#object(check, path, {
+      http: this.#text,
+      tcp: this.#text,
+      command: this.#words,
+      message: this.#text,
+      port: whole,
+      headers: this.#pairs,
+      everySeconds: whole,
+      timeoutSeconds: whole,
+      failures: whole,
+      successes: whole,
+    });
+
+  /** `fields` of `object`, each by its function; the others as they are. */
+  #fields(object: Raw, path: ValuePath, fields: Readonly<Record<string, Form>>): Raw {
+    return Object.fromEntries(
+      Object.entries(object).map(([key, value]) => {
+        const form = Object.hasOwn(fields, key) ? fields[key] : undefined;
+        return [key, form === undefined ? value : form(value, [...path, key])];
+      }),
+    );
+  }
+
+  /** Without the keys that are left empty; one that nobody knows stays, to be told. */
+  #filled(object: Raw, known: ReadonlySet<string>): Raw {
+    return Object.fromEntries(
+      Object.entries(object).filter(([key, value]) => value !== null || !known.has(key)),
+    );
+  }
+
+  #object(given: unknown, path: ValuePath, fields: Readonly<Record<string, Form>>): unknown {
+    if (!isRaw(given)) return given;
+    return this.#fields(this.#filled(given, nestedKeys), path, fields);
+  }
+
+  #each(given: unknown, path: ValuePath, fields: Readonly<Record<string, Form>>): unknown {
+    return Array.isArray(given) ? given.map((item, at) => this.#object(item, [...path, at], fields)) : given;
+  }
+
+  /** `1.10`, `007` and `true` are texts where a text is asked for, as they are written. JSON's are as JavaScript writes them. */
+  readonly #text = (value: unknown, path: ValuePath): unknown => {
+    if (typeof value !== 'number' && typeof value !== 'boolean') return value;
+    return this.#document.writtenAt(path) ?? String(value);
+  };
+
+  readonly #words = (value: unknown, path: ValuePath): unknown => {
+    if (!Array.isArray(value)) return this.#text(value, path);
+    return value.map((given: unknown, at) => {
+      const word = this.#text(given, [...path, at]);
+      if (typeof word !== 'string') this.#refuse([...path, at], 'a word is a text: write it in quotes');
+      return word;
+    });
+  };
+
+  readonly #arguments = (value: unknown, path: ValuePath): unknown => {
+    if (typeof value !== 'string') return this.#words(value, path);
+    const split = splitShellWords(value);
+    const words = split.kind === 'words' ? split.words : [value];
+    this.#refuse(path, `it is a list: write args: ${JSON.stringify(words)}`);
+    return value;
+  };
+
+  /** `8080` stands for a port of that number, which the first one calls `http`. */
+  readonly #ports = (value: unknown, path: ValuePath): unknown => {
+    if (isRaw(value)) {
+      const [[name, port] = ['http', 8080]] = Object.entries(value);
+      const one = 'name' in value || 'port' in value ? value : { name, port };
+      const { name: its = 'http', port: number } = one;
+      const fixed = typeof number === 'number' ? `, port: ${number}` : '';
+      this.#refuse(path, `it is a list: write - { name: ${String(its)}${fixed} }`);
+      return value;
+    }
+    if (value === undefined) return value;
+    return (Array.isArray(value) ? value : [value]).map((port: unknown, at) => {
+      const place = Array.isArray(value) ? [...path, at] : path;
+      const given = this.#object(port, place, {
+        name: this.#text,
+        port: whole,
+        publish: whole,
+        target: whole,
+      });
+      const number = whole(isRaw(given) ? (given['port'] ?? given['publish']) : given);
+      if (typeof number === 'number') {
+        const name = at === 0 ? 'http' : `port-${number}`;
+        return isRaw(given) ? Object.assign({ name }, given) : { name, port: number };
+      }
+      if (typeof given === 'string') this.#refuse(place, portRemedy(given));
+      return given;
+    });
+  };
+
+  /** Variables or labels: a map, or a list of `KEY=value` or of maps. */
+  readonly #pairs = (value: unknown, path: ValuePath): unknown => {
+    if (isRaw(value)) {
+      return Object.fromEntries(
+        Object.entries(value).map(([key, one]) => [key, this.#text(one, [...path, key])]),
+      );
+    }
+    if (!Array.isArray(value)) return value;
+    const pairs = new Map<string, unknown>();
+    for (const [at, item] of value.entries()) {
+      const place = [...path, at];
+      for (const [key, one] of this.#listedPairs(item, place)) {
+        if (pairs.has(key)) this.#refuse(place, `${key} stands twice`);
+        pairs.set(key, one);
+        this.#listed.set([...path, key].join('\0'), place);
+      }
+    }
+    return Object.fromEntries(pairs);
+  };
+
+  #listedPairs(item: unknown, place: ValuePath): readonly (readonly [string, unknown])[] {
+    if (isRaw(item)) {
+      const { name, value } = item;
+      if (typeof name !== 'string' || Object.keys(item).length !== 2 || !('value' in item)) {
+        return Object.entries(item).map(([key, one]) => [key, this.#text(one, [...place, key])]);
+      }
+      this.#refuse(place, `write ${name}: ${JSON.stringify(value)}`); // S1: two variables, or one as Kubernetes has it
+      return [];
+    }
+    const [, key, value] = typeof item === 'string' ? (/^([^=]+)=([^]*)$/.exec(item) ?? []) : [];
+    if (key === undefined || value === undefined) {
+      const name = typeof item === 'string' && /^\w+$/.test(item) ? item : 'KEY';
+      this.#refuse(place, `write ${name}: VALUE; nothing is taken from the environment of a shell`);
+      return [];
+    }
+    if (/^(["'])[^]*\1$/.test(value)) {
+      this.#refuse(place, `the quotes would be part of the value: write ${key}: ${value}`);
+      return [];
+    }
+    return [[key, value]];
+  }
+
+  /** What only a shell resolves: a service would look for a directory of that name. */
+  #refuseHome(service: Raw, path: ValuePath): void {
+    const refuse = (value: unknown, place: ValuePath): void => {
+      const written = value === null ? this.#document.writtenAt(place) : value;
+      if (typeof written !== 'string') return;
+      const start = /^(?:~[^/]*(?=\/)|~$|\$\{?[A-Za-z_]\w*\}?(?=\/|$))/.exec(written)?.[0];
+      if (start !== undefined) this.#refuse(place, `${start} is not resolved: write the absolute path`);
+      else if (/^[A-Za-z]:[\\/]/.test(written)) this.#refuse(place, 'a node has no drives: write /...');
+    };
+    refuse(service['path'], [...path, 'path']);
+    refuse(service['entry'], [...path, 'entry']);
+    const { files } = service;
+    for (const [at, file] of (Array.isArray(files) ? files : []).entries()) {
+      if (isRaw(file)) refuse(file['path'], [...path, 'files', at, 'path']);
+    }
+  }
+
+  /** After the forms that they use. */
+  readonly #tools: FormTools = {
+    text: this.#text,
+    words: this.#words,
+    pairs: this.#pairs,
+    whole,
+    object: (given, path, fields) => this.#object(given, path, fields),
+    refuse: (path, message) => this.#refuse(path, message),
+  };
+
+  readonly #hooks = hookForms(this.#tools);
+  readonly #routes = routeForms(this.#tools);
+
+  #refuse(path: ValuePath, message: string): void {
+    this.issues.push(issueAt(this.#document, path, message));
+  }
+}
+
+type Form = (value: unknown, path: ValuePath) => unknown;
+
+/** Of the objects within a service. */
+const nestedKeys: ReadonlySet<string> = new Set([
+  'name',
+  'port',
+  'publish',
+  'protocol',
+  'target',
+  'setting',
+  'secret',
+  'path',
+  'cpu',
+  'memory',
+  'limits',
+  'labels',
+  'strategy',
+  'signal',
+  'graceSeconds',
+  ...Object.keys(healthSchema.shape),
+  ...Object.keys(checkSchema.shape),
+  ...Object.keys(rolloutPolicySchema.shape),
+  ...Object.keys(hooksSchema.shape),
+  ...Object.keys(scaleSchema.shape),
+  ...Object.keys(hookActionSchema.shape),
+  ...Object.keys(routeSpecSchema.shape),
+]);
+
+/** A number in quotes is that number. */
+function whole(value: unknown): unknown {
+  return typeof value === 'string' && /^\d{1,9}$/.test(value) ? Number(value) : value;
+}
+
+/** `500m` is half a core, as Kubernetes has it. */
+function cores(value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  const [, number, milli] = /^(\d{1,9}(?:\.\d{1,9})?)(m?)$/.exec(value.trim()) ?? [];
+  if (number === undefined) return value;
+  return milli === 'm' ? Number(number) / 1_000 : Number(number);
+}
+
+/** `TERM` is SIGTERM. */
+function signalName(value: unknown): unknown {
+  const [, name] = typeof value === 'string' ? (/^(?:SIG)?([A-Z]+\d?)$/i.exec(value) ?? []) : [];
+  return name === undefined ? value : `SIG${name.toUpperCase()}`;
+}
+
+/** `8080:80` is how Compose publishes port 80 of a program. */
+function portRemedy(written: string): string {
+  const [inner = '', outer = ''] = written
+    .replace(/\/\w+$/, '')
+    .split(':')
+    .toReversed();
+  if (!/^\d+$/.test(inner))
+    return 'write the number of a port, or { name: http } for one that the agent chooses';
+  if (!/^\d+$/.test(outer)) return `write ${inner}`;
+  return `write ${outer === inner ? '' : `{ port: ${inner}, publish: ${outer} }, or `}{ publish: ${outer} } if the program reads PORT`;
+}

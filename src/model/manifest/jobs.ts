@@ -1,0 +1,86 @@
+// `spec.jobs` of a manifest: the short forms, rules and defaults of the fields that services do not have.
+
+import { jobLimits } from '../../lib/limits.ts';
+import { jobShape } from '../jobs/job-schema.ts';
+import { isolationOf, jobDefaults, overlapOf } from '../jobs/jobs.ts';
+import type { FormTools } from './hooks.ts';
+import type { JobSpec } from '../objects.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import { scheduleProblem, timeZoneProblem } from '../jobs/schedule.ts';
+import type { RuleIssue } from './service-rules.ts';
+
+type OwnFields = Pick<JobSpec, keyof typeof jobShape>;
+
+/** The variables that an attempt has beside those of every replica. */
+export const jobVariables = [
+  'ORION_JOB_NAME',
+  'ORION_RUN_NAME',
+  'ORION_ATTEMPT',
+  'ORION_TASKS',
+  'ORION_TICK',
+];
+
+export function jobForms({ text, whole }: FormTools): Readonly<Record<string, FormTools['text']>> {
+  const list: FormTools['text'] = (value, path) => (Array.isArray(value) ? value : [text(value, path)]);
+  return {
+    schedule: list,
+    after: list,
+    startWithinSeconds: whole,
+    retries: whole,
+    timeoutSeconds: whole,
+    parallel: whole,
+    keep: whole,
+  };
+}
+
+export function jobIssues(job: Raw): readonly RuleIssue[] {
+  const { name, runtime, schedule, timeZone, env, parallel = 1, retries = 0 } = job;
+  const issues: RuleIssue[] = [];
+  const add = (path: readonly PropertyKey[], message: string | undefined): void => {
+    if (message !== undefined) issues.push({ path, message });
+  };
+  if (typeof name === 'string' && name.length > jobLimits.nameCharsMax) {
+    add(['name'], `at most ${jobLimits.nameCharsMax} characters: the names of its runs add a number`);
+  }
+  if (runtime === 'static') add(['runtime'], 'a static site never ends: list it under services');
+  const expressions: readonly unknown[] = Array.isArray(schedule) ? schedule : [];
+  for (const [at, expression] of expressions.slice(0, jobLimits.expressionsMax).entries()) {
+    if (typeof expression === 'string')
+      add(expressions.length === 1 ? ['schedule'] : ['schedule', at], scheduleProblem(expression));
+  }
+  if (typeof timeZone === 'string') add(['timeZone'], timeZoneProblem(timeZone));
+  for (const field of ['timeZone', 'startWithinSeconds']) {
+    if (schedule === undefined && job[field] !== undefined)
+      add([field], 'it applies to a schedule: add one, or remove it');
+  }
+  if (
+    typeof parallel === 'number' &&
+    typeof retries === 'number' &&
+    parallel * (retries + 1) > jobLimits.attemptsMax
+  ) {
+    add([], `parallel × (retries + 1) is at most ${jobLimits.attemptsMax}: lower one of them`);
+  }
+  for (const variable of jobVariables) {
+    if (isRaw(env) && Object.hasOwn(env, variable))
+      add(['env', variable], 'orion sets this variable for each attempt: choose another name');
+  }
+  return issues;
+}
+
+/** Of the fields of `job` those that services do not have, unless they are at their defaults. */
+export function storedJobFields(job: OwnFields): OwnFields {
+  const { schedule, overlap, after = [], triggers = [] } = job;
+  const defaults: Raw = {
+    ...jobDefaults,
+    // Without `retries`, those of each message count.
+    ...(triggers.some((trigger) => 'queue' in trigger) && { retries: undefined }),
+    overlap: overlapOf({ schedule }),
+    onIsolation: isolationOf({ schedule, overlap }),
+  };
+  const isStored = ([key, value]: [string, unknown]): boolean =>
+    Object.hasOwn(jobShape, key) &&
+    value !== undefined &&
+    value !== defaults[key] &&
+    !(Array.isArray(value) && value.length === 0);
+  return Object.fromEntries(Object.entries({ ...job, after: [...new Set(after)] }).filter(isStored));
+}

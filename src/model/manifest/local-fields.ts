@@ -1,0 +1,41 @@
+// Fields of a service that name something beside the manifest: `source` and `envFile`. The command line, which can read it, puts in their
+// place what they stand for, before the manifest is judged.
+
+import { isOrionError, type Issue } from '../../lib/errors.ts';
+import type { SourceDocument } from '../documents/document.ts';
+import { issueAt, programsOf } from './rules.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import type { Source } from '../services/source-schema.ts';
+
+/** What the command line does for them. Each throws an OrionError for what it cannot read. */
+export interface LocalReader {
+  /** The archive of a folder, or of a git repository. */
+  readonly readSource?: ((source: string) => Source) | undefined;
+  readonly readEnvFile?: ((path: string) => Readonly<Record<string, string>>) | undefined;
+}
+
+/** Changes the services and jobs of `document`. */
+export function resolveLocalFields(document: SourceDocument, reader: LocalReader): readonly Issue[] {
+  const { readSource, readEnvFile } = reader;
+  const issues: Issue[] = [];
+  for (const { path, fields: service } of programsOf(document.value)) {
+    const replace = (field: string, fields: () => Raw): void => {
+      try {
+        Object.assign(service, fields());
+      } catch (error) {
+        if (!isOrionError(error)) throw error;
+        issues.push(issueAt(document, [...path, field], error.message));
+      }
+    };
+    const { source, envFile, env = {} } = service;
+    if (typeof source === 'string' && readSource !== undefined) {
+      replace('source', () => ({ source: readSource(source) }));
+    }
+    const files = typeof envFile === 'string' ? [envFile] : envFile;
+    if (readEnvFile === undefined || !isRaw(env) || !Array.isArray(files)) continue;
+    if (!files.every((file) => typeof file === 'string')) continue;
+    replace('envFile', () => ({ env: Object.assign({}, ...files.map(readEnvFile), env) as Raw }));
+    delete (service as Record<string, unknown>)['envFile'];
+  }
+  return issues;
+}

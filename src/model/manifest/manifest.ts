@@ -1,0 +1,394 @@
+// orion.yaml: what people write, checked and normalised into what commands carry.
+//
+// M1. Nothing is accepted that has no effect: an unknown key is an error with its path and line.
+// M2. All problems are told at once.
+// M3. The normal form is itself a manifest: `renderManifests` gives text that parses to the same.
+// M4. No string holds what a process or the log cannot: NUL, or half of a surrogate pair.
+
+import type { z } from 'zod';
+import { isOrionError, type Issue, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { oddCharacterIn, withoutOddCharacters } from '../../lib/odd-characters.ts';
+import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
+import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
+import { compactYaml } from '../documents/compact-yaml.ts';
+import type { Mount } from '../services/container-schema.ts';
+import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
+import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
+import { longFormOf } from './forms.ts';
+import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
+import { storedHooks } from './hooks.ts';
+import { issueAt, programsOf, ruleIssues } from './rules.ts';
+import { type LocalReader, resolveLocalFields } from './local-fields.ts';
+import { storedJobFields } from './jobs.ts';
+import { resolvePages, storedRoute, writtenRoute } from './routes.ts';
+import {
+  manifestJobSchema,
+  type manifestMountSchema,
+  manifestSchema,
+  manifestServiceSchema,
+} from './schema.ts';
+import { storedPlacement } from '../scheduling/placement.ts';
+import { storedPorts, writtenPorts } from '../network/published-ports.ts';
+import { rolloutDefaults } from '../services/rollout-policy.ts';
+import { scaleDefaults } from '../services/scaling.ts';
+import { storedFields, writtenFields } from '../security/secret-references.ts';
+import { storedStop, writtenStop } from '../services/stop-signal.ts';
+import { hasOwnFiles, pathWithin } from './workload-rules.ts';
+
+/** Leaves room for the command around it. */
+const manifestBytesMax = (limits.commandBytesMax / 4) * 3;
+
+export interface ParseOptions extends LocalReader {
+  /** What a service's `path` (undefined: it has none) stands for; absent, it must be there and absolute. */
+  readonly resolvePath?: (path: string | undefined) => string;
+  /** The text of the file that a route names as its error page; absent, the text itself stands there. Throws an OrionError. */
+  readonly readPage?: (path: string) => string;
+}
+
+/**
+ * The manifests in `source`, normalised: one for each document of a YAML stream, or for each item of a list. Throws
+ * MALFORMED (no YAML or JSON), INVALID (with every issue; where there are several documents its path begins with the
+ * document's number, as `[1].spec`) or TOO_LARGE (more documents or services than one request may hold, or aliases that
+ * make more of it than a command holds).
+ */
+export function parseManifests(
+  source: string,
+  format: DocumentFormat,
+  options: ParseOptions = {},
+): readonly Manifest[] {
+  return readManifests(source, format, options).map(({ manifest }) => manifest);
+}
+
+/** A manifest, and the document that it was read from. */
+export interface SourceManifest {
+  readonly manifest: Manifest;
+  readonly document: SourceDocument;
+}
+
+/** As {@link parseManifests}, for whoever has to say later where something stands. */
+export function readManifests(
+  source: string,
+  format: DocumentFormat,
+  { resolvePath, readPage, ...local }: ParseOptions,
+): readonly SourceManifest[] {
+  const documents = documentsOf(source, format);
+  if (documents.length > limits.manifestDocumentsMax) {
+    const message = `There are ${documents.length} documents, and one request holds at most ${limits.manifestDocumentsMax}: split the text.`;
+    throw new OrionError('TOO_LARGE', message);
+  }
+  refuseForeign(documents);
+  const issues: Issue[] = [];
+  const read: SourceManifest[] = [];
+  for (const written of documents) {
+    const { document, issues: ofShortForms } = longFormOf(written, knownKeys);
+    const ofForms = [
+      ...ofShortForms,
+      ...resolvePages(document, readPage),
+      ...resolveLocalFields(document, local),
+    ];
+    if (resolvePath !== undefined) resolvePaths(document.value, resolvePath);
+    const parsed = manifestSchema.safeParse(document.value, { error: inWords });
+    const others = [...(parsed.success ? [] : schemaIssues(parsed.error, document)), ...ruleIssues(document)];
+    const isTold = ({ path }: Issue): boolean => ofForms.some((told) => isWithin(path, told.path));
+    issues.push(...ofForms, ...others.filter((issue) => !isTold(issue)));
+    if (!parsed.success) continue;
+    const { metadata, spec } = parsed.data;
+    const { routes = [], jobs = [] } = spec;
+    read.push({
+      manifest: {
+        owner: metadata.name,
+        services: spec.services.map(normalised),
+        ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
+        ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob) }),
+      },
+      document,
+    });
+  }
+  if (issues.length > 0) {
+    throw new OrionError('INVALID', 'The manifest is not valid: mend what is listed and apply it again.', {
+      issues: issues.slice(0, limits.issuesMax),
+    });
+  }
+  assertFits(read.map(({ manifest }) => manifest));
+  return read;
+}
+
+/** Throws MALFORMED; INVALID for a program that holds a configuration. */
+function documentsOf(source: string, format: DocumentFormat): readonly SourceDocument[] {
+  try {
+    return parseDocuments(source, format);
+  } catch (error) {
+    const kind = isOrionError(error, 'MALFORMED') ? foreignProgram(source) : undefined;
+    throw kind === undefined ? error : new OrionError('INVALID', formFor(kind), { cause: error });
+  }
+}
+
+/** Throws INVALID where one of `documents` is of another program, with the form of a manifest. */
+function refuseForeign(documents: readonly SourceDocument[]): void {
+  const kinds = documents.map(({ value }) => foreignKind(value));
+  const first = kinds.findIndex((kind) => kind !== undefined);
+  const kind = kinds[first];
+  if (kind === undefined) return;
+  const issues = documents.flatMap((document, at) =>
+    kinds[at] === undefined ? [] : [issueAt(document, [], `this is ${kinds[at]}`)],
+  );
+  throw new OrionError('INVALID', formFor(kind, documents[first]?.value), {
+    issues: documents.length === 1 ? [] : issues,
+  });
+}
+
+/** Throws TOO_LARGE. */
+function assertFits(manifests: readonly Manifest[]): void {
+  const services = manifests.reduce((sum, manifest) => sum + manifest.services.length, 0);
+  if (services > limits.manifestServicesMax) {
+    const message = `There are ${services} services, and one request holds at most ${limits.manifestServicesMax}: split them.`;
+    throw new OrionError('TOO_LARGE', message);
+  }
+  const bytes = Buffer.byteLength(JSON.stringify(manifests));
+  if (bytes > manifestBytesMax) {
+    const message = `With its defaults and aliases written out, the manifest has ${bytes} bytes, and one request holds at most ${manifestBytesMax}: split it.`;
+    throw new OrionError('TOO_LARGE', message);
+  }
+}
+
+/** Manifests as orion.yaml in JSON, with every default written out: an object, or a list of several. */
+export function renderManifests(manifests: readonly Manifest[]): string {
+  return JSON.stringify(documentsFor(manifests));
+}
+
+/**
+ * The body of a request that applies `manifests`: JSON, or YAML with aliases where JSON would be too large for one. So every text that
+ * a peer takes can be sent in its normal form, too. Throws TOO_LARGE.
+ */
+export function requestFor(manifests: readonly Manifest[]): {
+  readonly text: string;
+  readonly format: DocumentFormat;
+} {
+  const json = renderManifests(manifests);
+  if (Buffer.byteLength(json) <= limits.bodyBytesMax) return { text: json, format: 'json' };
+  const text = compactYaml(documentsFor(manifests));
+  const bytes = Buffer.byteLength(text);
+  if (bytes <= limits.bodyBytesMax) return { text, format: 'yaml' };
+  const message = `The manifests make a request of ${bytes} bytes, and one has at most ${limits.bodyBytesMax}: apply them in parts.`;
+  throw new OrionError('TOO_LARGE', message);
+}
+
+function documentsFor(manifests: readonly Manifest[]): object {
+  const [first] = manifests;
+  return first !== undefined && manifests.length === 1 ? documentOf(first) : manifests.map(documentOf);
+}
+
+/** The document that says what `manifest` holds. */
+export function documentOf({ owner, services, routes, jobs }: Manifest): object {
+  return {
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: owner },
+    spec: {
+      services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })),
+      ...(routes !== undefined && { routes: routes.map(writtenRoute) }),
+      ...(jobs !== undefined && {
+        jobs: jobs.map(({ name, labels, spec }) => ({ name, labels, ...askedInJob(spec) })),
+      }),
+    },
+  };
+}
+
+/** The fields of `spec` as a manifest has them. */
+export function askedIn(spec: ServiceSpec): object {
+  const { replicas, env, files, secrets, ports, publish, stopped: _stopped, ...rest } = spec;
+  const fields = {
+    ...rest,
+    stop: writtenStop(spec),
+    ports: writtenPorts({ ports, publish }),
+    ...writtenFields({ env, files, secrets }),
+  };
+  return rest.everyNode === true ? fields : { replicas, ...fields };
+}
+
+/** The same for a job. */
+export function askedInJob({ env, files, secrets, ...rest }: ManifestJob['spec']): object {
+  return { ...rest, stop: writtenStop(rest), ...writtenFields({ env, files, secrets }) };
+}
+
+function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {
+  for (const { fields: service } of programsOf(value)) {
+    const path = service['path'];
+    if (path !== undefined && typeof path !== 'string') continue;
+    Object.assign(service, {
+      path: hasOwnFiles(service) ? pathWithin(path) : resolvePath(path),
+    });
+  }
+}
+
+function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestService {
+  const {
+    name,
+    labels,
+    env,
+    files,
+    entry,
+    command,
+    ports,
+    placement,
+    resources: { limits: most, ...reserved },
+    health,
+    onIsolation,
+    dependsOn = [],
+    rollout,
+    scale,
+    priority,
+    everyNode,
+    replicas,
+    hooks,
+    mounts = [],
+    stop,
+    envFile: _,
+    ...rest
+  } = service;
+  return {
+    name,
+    labels,
+    spec: {
+      ...rest,
+      ...(entry === undefined ? {} : { entry }),
+      ...(command === undefined ? {} : { command }),
+      stop: storedStop(stop, rest.image),
+      ...storedPorts(ports),
+      ...storedFields({
+        env: Object.fromEntries(Object.entries(env).map(([key, value]) => [key, String(value)])),
+        files,
+      }),
+      placement: storedPlacement(placement),
+      resources: { ...reserved, ...ownPart('limits', most && withoutDefaults(most, {})) },
+      ...ownPart(
+        'health',
+        health && withoutDefaults(healthWithout(health), { startSeconds: startSecondsDefault }),
+      ),
+      ...(dependsOn.length > 0 && { dependsOn: [...new Set(dependsOn)] }),
+      ...(onIsolation === 'stop' && { onIsolation }),
+      ...ownPart('rollout', rollout && withoutDefaults(rollout, rolloutDefaults)),
+      ...ownPart('scale', scale && withoutDefaults(scale, scaleDefaults)),
+      replicas: everyNode === true ? 0 : replicas,
+      ...ownPart('everyNode', everyNode === true ? everyNode : undefined),
+      ...ownPart('priority', priority === 0 ? undefined : priority),
+      ...ownPart('hooks', storedHooks(hooks)),
+      ...(mounts.length > 0 && { mounts: mounts.map(storedMount) }),
+    },
+  };
+}
+
+/** The fields that a job shares with services are stored in the same way. */
+function normalisedJob(job: z.infer<typeof manifestJobSchema>): ManifestJob {
+  const { name, labels, spec } = normalised({ ...job, replicas: 1, ports: [], restart: 'never' });
+  const shared = Object.entries(spec).filter(
+    ([key]) => key === 'secrets' || Object.hasOwn(sharedWithJobs, key),
+  );
+  return { name, labels, spec: { ...(Object.fromEntries(shared) as JobSpec), ...storedJobFields(job) } };
+}
+
+const storedMount = ({ source, target, readOnly, shared }: z.infer<typeof manifestMountSchema>): Mount => ({
+  source,
+  target,
+  ...(readOnly === true && { readOnly }),
+  ...(shared === true && { shared }),
+});
+
+/** `fields` without those that are absent, or say what applies anyway; undefined when nothing is left. */
+function withoutDefaults<T extends object>(fields: T, defaults: Partial<T>): T | undefined {
+  const own = Object.entries(fields).filter(
+    ([key, value]) => value !== undefined && value !== defaults[key as keyof T],
+  );
+  return own.length === 0 ? undefined : (Object.fromEntries(own) as T);
+}
+
+function healthWithout({ ready, live, startSeconds }: Health): Health {
+  return { ready: checkWithout(ready), live: checkWithout(live), startSeconds };
+}
+
+const checkWithout = (check: Check | undefined): Check | undefined =>
+  check && withoutDefaults(check, checkDefaults);
+
+const ownPart = <Key extends string, T>(key: Key, part: T | undefined): { readonly [K in Key]?: T } =>
+  part === undefined ? {} : ({ [key]: part } as { readonly [K in Key]?: T });
+
+const knownKeys = {
+  metadata: new Set(Object.keys(manifestSchema.shape.metadata.shape)),
+  service: new Set(Object.keys(manifestServiceSchema.shape)),
+  job: new Set(Object.keys(manifestJobSchema.shape)),
+};
+
+const isWithin = (path: string, outer: string): boolean =>
+  path.startsWith(outer) && ['', '.', '['].includes(path.charAt(outer.length));
+
+/** What is expected where a value has the wrong type, for people who write YAML. */
+const typeWords: Readonly<Record<string, string>> = {
+  string: 'a text',
+  number: 'a number',
+  int: 'a whole number',
+  boolean: 'true or false',
+  array: 'a list',
+  object: 'a map of keys and values',
+  record: 'a map of keys and values',
+};
+
+export function inWords(issue: z.core.$ZodRawIssue): string | undefined {
+  const { code, input } = issue;
+  if (input === undefined) {
+    if (code === 'invalid_type') return 'it is required';
+    if (code !== 'invalid_value') return undefined;
+    return `it is required: ${issue.values.map((value) => JSON.stringify(value)).join(', ')}`;
+  }
+  if (code !== 'invalid_type') return undefined;
+  const expected = typeWords[issue.expected] ?? issue.expected;
+  if (input === null)
+    return (issue.path ?? []).length === 0 ? 'it is empty' : `it is empty: write ${expected}`;
+  return `${expected} is expected here, not ${typeWords[Array.isArray(input) ? 'array' : typeof input] ?? 'this'}`;
+}
+
+export function schemaIssues(error: z.ZodError, document: SourceDocument): readonly Issue[] {
+  return error.issues.slice(0, limits.issuesMax).flatMap((issue) => {
+    if (issue.code === 'unrecognized_keys') {
+      const keys = issue.keys.slice(0, limits.issuesMax);
+      return keys.map((key) => oddOr(document, [...issue.path, key], unknownKey(key)));
+    }
+    // A key that is not valid has its own issues: what the record says of it helps nobody.
+    const message = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined;
+    return [oddOr(document, issue.path, message ?? issue.message)];
+  });
+}
+
+/** An issue at `path`; where a character stands there that nobody can see, that is what is wrong. */
+function oddOr(document: SourceDocument, path: readonly PropertyKey[], message: string): Issue {
+  const odd = document.oddAt(path);
+  if (odd !== undefined) {
+    const readable = path.map((part) => (typeof part === 'string' ? withoutOddCharacters(part) : part));
+    return { ...issueAt(document, readable, odd.message), line: odd.line };
+  }
+  const value = path.reduce<unknown>((outer, key) => Object(outer)[key], document.value);
+  const found = oddCharacterIn(typeof value === 'string' ? value : String(path.at(-1) ?? ''));
+  return issueAt(document, path, found === undefined ? message : `${message}: it holds ${found.name}`);
+}
+
+/** What other programs call a key that orion has, too. */
+const otherNames: Readonly<Record<string, string>> = {
+  environment: 'env',
+  port: 'ports',
+  cmd: 'command',
+  cron: 'schedule',
+  timezone: 'timeZone',
+  script: 'entry',
+  instances: 'replicas',
+  scale: 'replicas',
+  cwd: 'path',
+  working_dir: 'path',
+  workingDir: 'path',
+  cpu: 'resources.cpu',
+  memory: 'resources.memory',
+};
+
+function unknownKey(key: string): string {
+  const meant = Object.hasOwn(otherNames, key) ? otherNames[key] : undefined;
+  return meant === undefined ? 'unknown key' : `unknown key; did you mean ${meant}?`;
+}

@@ -1,0 +1,65 @@
+// The schema of a route in a manifest: `spec.routes`. Rules that concern several of its fields are in route-rules.ts.
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import { describedAs, sizeSchema, textSchema, withoutProto } from './values.ts';
+import { nameSchema } from '../name-schema.ts';
+import { clientAddressProblem, hostProblem, pathProblem, redirectProblem } from './route-rules.ts';
+import { routeSpecSchema } from '../network/route-schema.ts';
+
+const stored = routeSpecSchema.shape;
+
+/** A text in which `problemOf` finds nothing wrong. */
+const checked = (problemOf: (text: string) => string | undefined) =>
+  textSchema.superRefine((text, context) => {
+    const message = problemOf(text);
+    if (message !== undefined) context.addIssue({ code: 'custom', message });
+  });
+
+/** Those of a single connection. */
+const ownHeaders = /^(connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade)$/i;
+
+/** RFC 9110, 5.1. */
+const headerName = z
+  .string()
+  .regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, 'not the name of a header')
+  .refine((name) => !ownHeaders.test(name), {
+    message: 'nodes set this header themselves: it says how a message ends',
+  });
+const headerValue = z
+  .string('a header is text: write it in quotes')
+  .regex(/^[\t\x20-\x7e\x80-\xff]*$/, 'a header has one line, of visible characters');
+
+const headers = withoutProto.pipe(z.record(headerName, headerValue));
+const flag = z.boolean().optional();
+
+export const manifestRouteSchema = z.strictObject({
+  name: nameSchema
+    .optional()
+    .describe('Name of the route in the cluster. Absent: it follows from host and path.'),
+  host: describedAs(stored.host, checked(hostProblem).optional()),
+  path: describedAs(stored.path, checked(pathProblem).default('/')),
+  service: stored.service,
+  port: stored.port,
+  tls: describedAs(stored.tls, nameSchema.default('off')),
+  strip: describedAs(stored.strip, flag),
+  redirect: describedAs(stored.redirect, checked(redirectProblem).optional()),
+  headers: describedAs(stored.headers, headers.optional()),
+  requestHeaders: describedAs(stored.requestHeaders, headers.optional()),
+  auth: stored.auth,
+  allow: describedAs(stored.allow, z.array(checked(clientAddressProblem)).max(1_000).optional()),
+  bodyMax: describedAs(stored.bodyMax, sizeSchema.optional()),
+  timeoutSeconds: stored.timeoutSeconds,
+  sticky: describedAs(stored.sticky, flag),
+  compress: describedAs(stored.compress, flag),
+  canary: stored.canary,
+  errorPage: textSchema
+    .refine((page) => page.length <= limits.errorPageCharsMax, {
+      message: `an error page has at most ${limits.errorPageCharsMax} characters`,
+    })
+    .optional()
+    .describe('HTML that is sent when no replica answers. For `orion apply`, the path of a file with it.'),
+  maintenance: describedAs(stored.maintenance, flag),
+});
+
+export type WrittenRoute = z.infer<typeof manifestRouteSchema>;

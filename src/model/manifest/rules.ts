@@ -1,0 +1,178 @@
+// What joins several fields of a manifest, and so cannot stand in its schema.
+// Judged on the raw value, whatever else is wrong with it, so that all problems are told at once; a field of the wrong
+// type is the schema's to tell of, and passed over here.
+
+import type { Issue } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { pathText, type SourceDocument } from '../documents/document.ts';
+import { hookIssues } from './hooks.ts';
+import { jobIssues } from './jobs.ts';
+import { notWritable } from './values.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import { routeIssues } from './route-rules.ts';
+import { limitIssues } from '../services/resource-limits.ts';
+import { scaleIssues } from '../services/scaling.ts';
+import { urlVariableOf } from '../network/service-address.ts';
+import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
+import { partsOf } from '../services/reference-parts.ts';
+import { malformedReference } from '../services/references.ts';
+import { workloadIssues } from './workload-rules.ts';
+
+/** By these variables an agent finds the processes that it started, also after a restart of its own. */
+const supervisionEnv: ReadonlySet<string> = new Set(['ORION_AGENT_ID', 'ORION_ASSIGNMENT_ID']);
+
+/** What the agent tells every workload. `PORT` and `PORT_<NAME>` join them where ports are asked for. */
+const toldEnv = [
+  'ORION_MANAGED',
+  'ORION_SERVICE_NAME',
+  'ORION_REPLICA_ID',
+  'ORION_REPLICA_INDEX',
+  'ORION_NODE_ID',
+];
+
+export const agentVariables: readonly string[] = [...supervisionEnv, ...toldEnv];
+
+/** Every broken rule, with its path and line. */
+export function ruleIssues(document: SourceDocument): readonly Issue[] {
+  return [
+    ...programLists.flatMap((list) =>
+      duplicateIssues(listOf(document.value, list), ['spec', list], document),
+    ),
+    ...programsOf(document.value).flatMap((program) => programIssues(program, document)),
+    ...routesOf(document.value).flatMap((route, index) =>
+      (isRaw(route) ? routeIssues(route) : []).map(({ path, message }) =>
+        issueAt(document, ['spec', 'routes', index, ...path], message),
+      ),
+    ),
+  ];
+}
+
+/** An issue where `path` stands in the text. */
+export function issueAt(document: SourceDocument, path: readonly PropertyKey[], message: string): Issue {
+  const line = document.lineOf(path);
+  return { path: pathText([...document.root, ...path]), ...(line === undefined ? {} : { line }), message };
+}
+
+const programLists = ['services', 'jobs'] as const;
+
+/** A service or a job, as it stands in a manifest. */
+interface Program {
+  readonly path: readonly ['spec', (typeof programLists)[number], number];
+  readonly fields: Raw;
+}
+
+/** A list in the `spec` of what may be a manifest. */
+function listOf(value: unknown, key: string): readonly unknown[] {
+  const list = isRaw(value) && isRaw(value['spec']) ? value['spec'][key] : undefined;
+  return Array.isArray(list) ? list : [];
+}
+
+/** The services and jobs of what may be a manifest. */
+export const programsOf = (value: unknown): readonly Program[] =>
+  programLists.flatMap((list) =>
+    listOf(value, list).flatMap((fields, index): Program[] =>
+      isRaw(fields) ? [{ path: ['spec', list, index], fields }] : [],
+    ),
+  );
+
+export const routesOf = (value: unknown): readonly unknown[] => listOf(value, 'routes');
+
+function programIssues({ path, fields: service }: Program, document: SourceDocument): readonly Issue[] {
+  const issues: Issue[] = [];
+  const add = (field: readonly PropertyKey[], message: string): void => {
+    issues.push(issueAt(document, [...path, ...field], message));
+  };
+  const { env, files, ports } = service;
+  const portList: readonly unknown[] = Array.isArray(ports) ? ports : [];
+  issues.push(...duplicateIssues(portList, [...path, 'ports'], document));
+  const fixed = new Set<unknown>();
+  for (const [at, port] of portList.entries()) {
+    if (!isRaw(port) || port['port'] === undefined) continue;
+    if (fixed.has(port['port'])) add(['ports', at, 'port'], 'another port of this service has this number');
+    fixed.add(port['port']);
+  }
+  const taken = new Set<string>();
+  for (const [at, file] of (Array.isArray(files) ? files : []).entries()) {
+    if (isRaw(file) && (file['setting'] === undefined) === (file['secret'] === undefined))
+      add(['files', at], 'exactly one of setting and secret is needed');
+    const place = isRaw(file) ? placeOf(service['path'], file['path']) : undefined;
+    if (place === undefined) continue;
+    if (taken.has(place)) add(['files', at, 'path'], 'another file of this service has this path');
+    taken.add(place);
+  }
+  if (isRaw(env)) {
+    const told = new Set([...toldEnv, ...portVariables(portList), ...urlVariables(service['dependsOn'])]);
+    for (const [name, value] of Object.entries(env)) {
+      const problem = supervisionEnv.has(name)
+        ? 'agents set this variable, and find the processes of a replica by it'
+        : told.has(name)
+          ? 'orion sets this variable for each replica: a value from here would never reach it'
+          : (envProblem(name, value) ?? secretProblem(name, value));
+      if (problem !== undefined) add(['env', name], problem);
+    }
+  }
+  for (const { path: field, message } of [
+    ...workloadIssues(service),
+    ...(path[1] === 'jobs' ? jobIssues(service) : []),
+    ...healthIssues(service),
+    ...rolloutIssues(service),
+    ...everyNodeIssues(service),
+    ...limitIssues(service),
+    ...scaleIssues(service),
+    ...hookIssues(service),
+  ])
+    add(field, message);
+  return issues;
+}
+
+/** Where a file of a service comes to stand. */
+function placeOf(servicePath: unknown, filePath: unknown): string | undefined {
+  if (typeof servicePath !== 'string' || typeof filePath !== 'string') return undefined;
+  return (filePath.startsWith('/') ? filePath : `${servicePath}/${filePath}`).replaceAll(/\/+/g, '/');
+}
+
+function portVariables(ports: readonly unknown[]): readonly string[] {
+  if (ports.length === 0) return [];
+  const names = ports.flatMap((port) => (isRaw(port) ? [String(port['name'])] : []));
+  return ['PORT', ...names.map((name) => `PORT_${name.toUpperCase().replaceAll('-', '_')}`)];
+}
+
+const urlVariables = (dependsOn: unknown): readonly string[] =>
+  Array.isArray(dependsOn) ? dependsOn.map((service) => urlVariableOf(String(service))) : [];
+
+function envProblem(name: string, value: unknown): string | undefined {
+  if (typeof value !== 'string') return undefined;
+  if (notWritable.test(value)) return 'it holds NUL or half of a surrogate pair';
+  const malformed = malformedReference(value);
+  if (malformed !== undefined) return malformed;
+  const bytes = Buffer.byteLength(name) + 1 + Buffer.byteLength(value);
+  if (bytes > limits.environmentBytesMax) return `NAME=value is above ${limits.environmentBytesMax} bytes`;
+  return undefined;
+}
+
+/** Names that some shells do not let a script set. A shell puts secrets into variables (agent/secrets/opening.ts). */
+export const shellNames =
+  /^(BASH.*|DIRSTACK|E?UID|FUNCNAME|GROUPS|IFS|LINENO|OPTARG|OPTIND|PPID|RANDOM|SECONDS|SHELLOPTS|_)$/;
+
+const secretProblem = (name: string, value: unknown): string | undefined =>
+  typeof value === 'string' &&
+  shellNames.test(name) &&
+  partsOf(value, true).some(({ kind }) => kind === 'secret')
+    ? 'shells use this variable, so it cannot hold a secret: choose another name'
+    : undefined;
+
+function duplicateIssues(
+  items: readonly unknown[],
+  path: readonly PropertyKey[],
+  document: SourceDocument,
+): readonly Issue[] {
+  const seen = new Set<unknown>();
+  const issues: Issue[] = [];
+  for (const [index, item] of items.entries()) {
+    if (!isRaw(item) || item['name'] === undefined) continue;
+    if (seen.has(item['name']))
+      issues.push(issueAt(document, [...path, index, 'name'], 'this name stands twice'));
+    seen.add(item['name']);
+  }
+  return issues;
+}

@@ -1,0 +1,302 @@
+// The schema of orion.yaml: the permitted values, the default and the meaning of each key.
+// `orion explain config` and the OpenAPI document show the descriptions. Rules that concern several keys are in manifest-rules.ts.
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import { mountSchema } from '../services/container-schema.ts';
+import { checkSchema, healthSchema } from '../services/health.ts';
+import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
+import { jobShape } from '../jobs/job-schema.ts';
+import { manifestRouteSchema } from './route-schema.ts';
+import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
+import { nameSchema } from '../name-schema.ts';
+import { labelsSchema, serviceSpecSchema, sharedWithJobs } from '../objects.ts';
+import { manifestPlacementShape } from '../scheduling/placement-schema.ts';
+import { publishedPortSchema } from '../network/published-port-schema.ts';
+import { resourceLimitsSchema } from '../services/resource-limits.ts';
+import { sourceSchema } from '../services/source-schema.ts';
+import { splitShellWords } from './shell-words.ts';
+
+const commandForm = 'a text, or a list of texts: [node, server.js]';
+
+const commandSchema = z
+  .union([z.string(), z.array(textSchema).min(1, 'a command names at least a program')], {
+    error: commandForm,
+  })
+  .transform((command, context) => {
+    if (typeof command !== 'string') return command;
+    const split = splitShellWords(command);
+    if (split.kind === 'unterminated') {
+      context.addIssue({ code: 'custom', message: `the quote ${split.quote} is never closed` });
+      return z.NEVER;
+    }
+    if (split.words.length === 0 || split.words.some((word) => notWritable.test(word))) {
+      context.addIssue({ code: 'custom', message: 'a command names at least a program, and holds no NUL' });
+      return z.NEVER;
+    }
+    return [...split.words];
+  });
+
+const envValueSchema = z.union([z.string(), z.number(), z.boolean()], {
+  error: ({ input }) =>
+    input === null
+      ? 'it is empty: write "" for an empty text, or remove it'
+      : 'a variable is text: write it in quotes',
+});
+
+export const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
+  error: ({ input }) => {
+    const name = String(input)
+      .replaceAll(/\W/g, '_')
+      .replace(/^(?=\d)/, '_');
+    return `not the name of a variable, which has letters, digits and _ alone: write ${name}`;
+  },
+});
+
+const envSchema = withoutProto.pipe(z.record(envNameSchema, envValueSchema));
+
+const cpuSchema = z
+  .number('a number of cores, as 0.5, or thousandths of one, as 500m')
+  .min(0)
+  .max(1_000_000)
+  .refine((cores) => Math.abs(cores * 1_000 - Math.round(cores * 1_000)) < 1e-6, {
+    message: 'cpu is counted in steps of 0.001 cores',
+  })
+  .transform((cores) => Math.round(cores * 1_000) / 1_000);
+
+const labels = withoutProto.pipe(labelsSchema);
+
+/** Names between slashes, none of which is empty, `.` or `..`. */
+const filePathPattern = /^\/?(?:(?!\.\.?(?:\/|$))[^/]+(?:\/(?=[^/])|$))+$/;
+
+const filePathSchema = textSchema.refine((path) => filePathPattern.test(path), {
+  message: 'the path of a file, absolute or below the path of the service, without . and .. in it',
+});
+
+/** The fields of a stored service. A manifest takes most of them in the same form, with defaults or more ways to write them. */
+const stored = serviceSpecSchema.shape;
+
+const manifestCheckSchema = z.strictObject({
+  ...checkSchema.shape,
+  command: describedAs(checkSchema.shape.command, commandSchema.optional()),
+});
+
+const manifestActionsSchema = z
+  .array(
+    z.strictObject({
+      ...hookActionSchema.shape,
+      command: describedAs(hookActionSchema.shape.command, commandSchema.optional()),
+    }),
+  )
+  .max(limits.hookActionsMax)
+  .optional();
+
+export const manifestPortSchema = z.strictObject({
+  ...stored.ports.element.shape,
+  publish: describedAs(publishedPortSchema.shape.port, publishedPortSchema.shape.port),
+  protocol: z.enum(['tcp', 'udp']).optional().describe('What replicas speak on this port. Absent: tcp.'),
+});
+
+/** Podman takes mounts as texts with commas between their parts. */
+const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$/.test(path), {
+  message: 'an absolute path, without .. and without commas',
+});
+
+export const manifestMountSchema = z.strictObject({
+  ...mountSchema.shape,
+  source: describedAs(mountSchema.shape.source, mountPathSchema),
+  target: describedAs(
+    mountSchema.shape.target,
+    mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'a folder below /' }),
+  ),
+  readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
+  shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
+});
+
+export const manifestServiceSchema = z.strictObject({
+  name: nameSchema.describe('Name of the service in the cluster: no other manifest may use it.'),
+  path: textSchema
+    .refine((path) => path.startsWith('/'), { message: 'the path is absolute, on the node' })
+    .describe(
+      'Working directory on the node, absolute. The command line resolves it against the file, whose folder is the default.',
+    ),
+  source: describedAs(
+    stored.source,
+    z
+      .union([z.string(), sourceSchema], {
+        error: 'a folder, or the URL of a git repository with #REVISION',
+      })
+      .optional()
+      .transform((source, context) => {
+        if (typeof source !== 'string') return source;
+        // The command line has put an archive in its place.
+        const message =
+          'a folder is packed by `orion apply`; over the API, upload its archive and write { digest, bytes }';
+        context.addIssue({ code: 'custom', message });
+        return z.NEVER;
+      }),
+  ),
+  build: stored.build,
+  runtime: stored.runtime,
+  runtimeVersion: stored.runtimeVersion,
+  image: stored.image,
+  container: stored.container,
+  mounts: describedAs(stored.mounts, z.array(manifestMountSchema).optional()),
+  static: stored.static,
+  entry: describedAs(stored.entry, textSchema.min(1).optional()),
+  command: commandSchema
+    .optional()
+    .describe(
+      'Program and arguments, never through a shell; a text is split once by the quoting rules of the shell.',
+    ),
+  args: describedAs(stored.args, z.array(textSchema).default([])),
+  replicas: stored.replicas.max(limits.replicasMax).default(1),
+  everyNode: stored.everyNode,
+  ports: z
+    .array(manifestPortSchema)
+    .default([])
+    .describe(
+      'Ports that each replica listens on; the variable PORT holds the first. `8080` is short for a fixed port: the first is named http, others port-8080.',
+    ),
+  env: envSchema
+    .default({})
+    .describe(
+      'Variables of the environment, as a map or a list of KEY=value. Numbers and booleans are taken as written. `${settings.NAME}` anywhere in a value stands for that setting, `${secrets.NAME}` for that secret, `$${settings.` and `$${secrets.` for the text itself.',
+    ),
+  envFile: z
+    .union([z.string(), z.array(z.string())], { error: 'the path of a file, or a list of such' })
+    .optional()
+    .transform((file, context) => {
+      if (file === undefined) return undefined;
+      // The command line has put its variables into `env`.
+      const message = 'only the command line reads files: write its variables under env';
+      context.addIssue({ code: 'custom', message });
+      return z.NEVER;
+    })
+    .describe(
+      'A file with further variables, as .env, relative to the manifest; of several, the last one counts. `env` takes precedence.',
+    ),
+  files: z
+    .array(
+      z.strictObject({
+        setting: nameSchema.optional().describe('Name of the setting that the file holds.'),
+        secret: nameSchema
+          .optional()
+          .describe('Name of the secret that the file holds, instead of a setting.'),
+        path: filePathSchema.describe('Absolute, or below `path`. Its directory exists.'),
+      }),
+    )
+    .default([])
+    .describe(
+      'Settings and secrets that are written to files, readable by their owner alone, before each start of a replica.',
+    ),
+  resources: describedAs(
+    stored.resources,
+    z
+      .strictObject({
+        cpu: cpuSchema
+          .default(0)
+          .describe('Cores, in steps of 0.001, or `500m` for thousandths; 0 reserves nothing.'),
+        memory: sizeSchema
+          .default(0)
+          .describe('Bytes, or a number with Ki, Mi, Gi or Ti; 0 reserves nothing.'),
+        limits: describedAs(
+          stored.resources.shape.limits,
+          z
+            .strictObject({
+              cpu: describedAs(resourceLimitsSchema.shape.cpu, cpuSchema.optional()),
+              memory: describedAs(resourceLimitsSchema.shape.memory, sizeSchema.optional()),
+            })
+            .optional(),
+        ),
+      })
+      .prefault({}),
+  ),
+  labels: labels.default({}).describe('For selectors.'),
+  placement: describedAs(
+    stored.placement,
+    z
+      .strictObject({
+        labels: describedAs(stored.placement.shape.labels, labels.default({})),
+        strategy: stored.placement.shape.strategy.default('spread'),
+        ...manifestPlacementShape,
+      })
+      .prefault({}),
+  ),
+  restart: stored.restart.default('always'),
+  stop: describedAs(
+    stored.stop,
+    z
+      .strictObject({
+        signal: stored.stop.shape.signal
+          .optional()
+          .describe("How a replica is asked to stop. Absent: its image's STOPSIGNAL, or SIGTERM."),
+        graceSeconds: stored.stop.shape.graceSeconds.default(10),
+      })
+      .prefault({}),
+  ),
+  health: describedAs(
+    stored.health,
+    z
+      .strictObject({
+        ...healthSchema.shape,
+        ready: describedAs(healthSchema.shape.ready, manifestCheckSchema.optional()),
+        live: describedAs(healthSchema.shape.live, manifestCheckSchema.optional()),
+      })
+      .optional(),
+  ),
+  priority: stored.priority,
+  dependsOn: describedAs(stored.dependsOn, z.array(nameSchema).max(32).optional()),
+  onIsolation: describedAs(stored.onIsolation, z.enum(['keep', 'stop']).optional()),
+  rollout: stored.rollout,
+  scale: stored.scale,
+  hooks: describedAs(
+    stored.hooks,
+    z
+      .strictObject({
+        beforeStart: describedAs(hooksSchema.shape.beforeStart, manifestActionsSchema),
+        afterDeploy: describedAs(hooksSchema.shape.afterDeploy, manifestActionsSchema),
+        onFailure: describedAs(hooksSchema.shape.onFailure, manifestActionsSchema),
+      })
+      .optional(),
+  ),
+});
+
+export const manifestJobSchema = z.strictObject({
+  name: nameSchema.describe('Name of the job in the cluster: no other manifest may use it.'),
+  ...manifestServiceSchema.pick({ ...sharedWithJobs, labels: true, envFile: true }).shape,
+  ...jobShape,
+});
+
+export const manifestSchema = z.strictObject({
+  apiVersion: z.literal('orion/v1').describe('The form of this file.'),
+  kind: z.literal('Config').describe('A list of services, routes to them, and jobs.'),
+  metadata: z
+    .strictObject({
+      name: nameSchema.describe(
+        'Owner of the services, routes and jobs below: no other manifest touches them.',
+      ),
+      description: z.string().optional().describe('For people.'),
+    })
+    .describe('Whose services these are.'),
+  spec: z
+    .strictObject({
+      services: z
+        .array(manifestServiceSchema)
+        .max(limits.manifestServicesMax)
+        .describe(
+          'What shall run. `[]` with --prune removes all that this owner applied before. Optional beside `jobs`.',
+        ),
+      routes: z
+        .array(manifestRouteSchema)
+        .max(limits.routesMax)
+        .optional()
+        .describe('Which hosts and paths lead to which services, on ports 80 and 443 of every node.'),
+      jobs: z
+        .array(manifestJobSchema)
+        .max(limits.manifestServicesMax)
+        .optional()
+        .describe('Programs that run to their end: on demand, by a schedule or by a trigger.'),
+    })
+    .describe('What is asked for.'),
+});

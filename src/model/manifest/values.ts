@@ -1,0 +1,35 @@
+// Schemas of values that several parts of a manifest have.
+
+import { z } from 'zod';
+import { bytesOf, nearestSize } from '../quantity.ts';
+
+/** What neither a process nor the log can hold: NUL, or half of a surrogate pair. */
+export const notWritable = /[\0\p{Surrogate}]/u;
+
+export const textSchema = z.string().refine((value) => !notWritable.test(value), {
+  message: 'it holds NUL or half of a surrogate pair',
+});
+
+/** zod leaves `__proto__` out of a record in silence: told here, as M1 of manifest.ts asks. */
+export const withoutProto = z.unknown().refine((value) => !Object.hasOwn(Object(value), '__proto__'), {
+  message: 'unknown key __proto__',
+});
+
+const sizeForm = 'a size is whole bytes, or a number with Ki, Mi, Gi or Ti';
+
+export const sizeSchema = z
+  .union([z.string(), z.number()], { error: sizeForm })
+  .transform((quantity, context) => {
+    const bytes = bytesOf(quantity);
+    if (bytes !== undefined) return bytes;
+    const meant = nearestSize(quantity);
+    context.addIssue({
+      code: 'custom',
+      message: meant === undefined ? sizeForm : `${sizeForm}: write ${meant}`,
+    });
+    return z.NEVER;
+  });
+
+/** `schema` with the description of a stored field: for fields of the same meaning that a manifest checks more strictly. */
+export const describedAs = <T extends z.ZodType>(field: z.ZodType, schema: T): T =>
+  schema.describe(field.description ?? '');

@@ -1,0 +1,118 @@
+// What each runtime needs and takes of a service's fields, and what it is if a manifest does not say.
+
+import { isRaw, type Raw } from '../documents/raw.ts';
+import type { RuntimeName } from '../services/runtime-names.ts';
+import type { RuleIssue } from './service-rules.ts';
+
+/** Which runtimes take a field that not all of them take. */
+const takers: Readonly<Record<string, readonly RuntimeName[]>> = {
+  runtimeVersion: ['node', 'bun', 'deno'],
+  image: ['container'],
+  container: ['container'],
+  mounts: ['container', 'wasm'],
+  static: ['static'],
+};
+
+export function workloadIssues(service: Raw): readonly RuleIssue[] {
+  const { runtime, source, build, path, ports } = service;
+  const issues = [...programIssues(service)];
+  for (const [field, runtimes] of Object.entries(takers)) {
+    if (service[field] === undefined || typeof runtime !== 'string') continue;
+    if (runtimes.some((one) => one === runtime)) continue;
+    issues.push({ path: [field], message: `only services with runtime ${runtimes.join(' or ')} have it` });
+  }
+  if (build !== undefined && source === undefined) {
+    issues.push({ path: ['build'], message: 'only files from `source` are built' });
+  }
+  if (hasOwnFiles(service) && typeof path === 'string' && path.split('/').includes('..')) {
+    issues.push({ path: ['path'], message: 'it lies within the source or image: write it without ..' });
+  }
+  for (const [at, port] of (Array.isArray(ports) ? ports : []).entries()) {
+    if (!isRaw(port) || port['target'] === undefined || runtime === 'container') continue;
+    const message = 'only containers have ports of their own: use port or publish';
+    issues.push({ path: ['ports', at, 'target'], message });
+  }
+  return issues;
+}
+
+/** The normal form of a manifest writes an empty list out. */
+const isGiven = (value: unknown): boolean =>
+  value !== undefined && !(Array.isArray(value) && value.length === 0);
+
+function programIssues({ runtime, entry, command, args, image, source, ports }: Raw): readonly RuleIssue[] {
+  switch (runtime) {
+    case 'static': {
+      const issues: RuleIssue[] = [];
+      if ([entry, command, args].some(isGiven)) {
+        issues.push({ path: [], message: 'a static site runs no program: remove entry, command and args' });
+      }
+      if (Array.isArray(ports) && ports.length === 0) {
+        issues.push({ path: ['ports'], message: 'a static site is served on a port: write [http]' });
+      }
+      return issues;
+    }
+    case 'container': {
+      const issues: RuleIssue[] = [];
+      if (!isGiven(image)) issues.push({ path: [], message: 'a container needs an image' });
+      if (isGiven(entry)) issues.push({ path: ['entry'], message: 'a container has a command instead' });
+      if (isGiven(source))
+        issues.push({ path: ['source'], message: 'the files of a container come with its image' });
+      return issues;
+    }
+    case 'wasm': {
+      const issues: RuleIssue[] = [];
+      if (!isGiven(entry)) issues.push({ path: [], message: 'a WebAssembly program needs an entry' });
+      if (isGiven(command)) issues.push({ path: ['command'], message: 'write entry and args instead' });
+      if (Array.isArray(ports) && ports.length > 0) {
+        issues.push({ path: ['ports'], message: 'a WebAssembly program cannot listen on ports' });
+      }
+      return issues;
+    }
+    default:
+      if (isGiven(entry) === isGiven(command)) {
+        return [{ path: [], message: 'exactly one of entry and command is needed' }];
+      }
+      return runtime === 'command' && !isGiven(command)
+        ? [{ path: ['runtime'], message: 'runtime command needs a command' }]
+        : [];
+  }
+}
+
+/** Its `path` is not one of the node: the files come with an archive or an image. */
+export const hasOwnFiles = ({ source, image }: Raw): boolean => source !== undefined || image !== undefined;
+
+/** `path` as seen from the root of these files. */
+export const pathWithin = (path = ''): string =>
+  `/${path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/')}`;
+
+/**
+ * `service` with its runtime, where the other fields leave only one, and with its path, where only the root can be meant. A static site
+ * has a port.
+ */
+export function completed(service: Raw): Raw {
+  const placed = hasOwnFiles(service) && service['path'] === undefined ? { ...service, path: '/' } : service;
+  const complete = withRuntime(placed);
+  const isSite = complete['runtime'] === 'static' && complete['ports'] === undefined;
+  return isSite ? { ...complete, ports: [{ name: 'http' }] } : complete;
+}
+
+function withRuntime(service: Raw): Raw {
+  const runtime = service['runtime'] ?? guessed(service);
+  if (runtime === undefined) return service;
+  const [, name, version] = typeof runtime === 'string' ? (/^(\w+)@v?(.+)$/.exec(runtime) ?? []) : [];
+  if (name === undefined || version === undefined) return { ...service, runtime };
+  return { ...service, runtime: name, runtimeVersion: service['runtimeVersion'] ?? version };
+}
+
+function guessed({ image, static: site, entry, command }: Raw): RuntimeName | undefined {
+  if (image !== undefined) return 'container';
+  if (site !== undefined) return 'static';
+  if (typeof entry === 'string') {
+    if (/\.[cm]?[jt]s$/.test(entry)) return 'node';
+    return entry.endsWith('.wasm') ? 'wasm' : undefined;
+  }
+  return command === undefined ? undefined : 'command';
+}

@@ -1,0 +1,129 @@
+// What every proxy knows of the cluster: rows by key, which the leader derives from the state (src/server/dispatcher/network.ts) and sends to all agents.
+// An agent keeps them on disk and hands them to the proxy of its machine (proxy-link.ts).
+//
+// N1. The rows are the same for all nodes, so that a change is put into words once. What only some may read is in secrets, sealed for each agent.
+// N2. A replica is in the rows while it is ready. It leaves them before it gets its stop signal.
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import { routeSpecSchema } from './route-schema.ts';
+
+/** UDP for ports that say so in `publish`. */
+const protocolSchema = z.enum(['tcp', 'udp']);
+
+export const networkRowSchemas = {
+  /** A service with ports. */
+  service: z.strictObject({
+    ports: z.array(
+      z.strictObject({
+        name: z.string(),
+        protocol: protocolSchema,
+        /** On the address of the service (service-address.ts). */
+        port: z.int(),
+        /** On every node. */
+        publish: z.int().optional(),
+      }),
+    ),
+    /**
+     * The service scales to zero, so proxies report its use, and hold requests until a replica is ready. `waking`: they wait for a replica
+     * of a revision that has served before. Absent while the service fails: its clients get their errors soon.
+     */
+    onDemand: z.enum(['asleep', 'waking', 'awake']).optional(),
+    /** Those that are ready, by index. */
+    replicas: z.array(
+      z.strictObject({
+        /** Name of its assignment. */
+        id: z.string(),
+        index: z.int(),
+        revision: z.int(),
+        node: z.string(),
+        /** By name, on its node: perhaps on loopback alone. */
+        ports: z.record(z.string(), z.int()),
+      }),
+    ),
+  }),
+  route: routeSpecSchema,
+  /** A node whose proxy takes connections from other proxies. */
+  node: z.strictObject({ address: z.string(), port: z.int() }),
+  /** A domain whose hosts of routes the name servers of the nodes answer for (provider `local`, dns-zones.ts). */
+  zone: z.strictObject({ ttl: z.int() }),
+  /** Its private key is in the secret {@link certificateSecret}. */
+  certificate: z.strictObject({
+    /** Names for which it is shown, perhaps with `*.` in front. */
+    hosts: z.array(z.string()),
+    /** PEM, its own certificate first. Absent: there is none yet. */
+    chain: z.string().optional(),
+    /** What an authority asks for to see that the cluster answers for a host (ACME). */
+    challenges: z
+      .array(
+        z.discriminatedUnion('type', [
+          /** Answer to `/.well-known/acme-challenge/TOKEN`. */
+          z.strictObject({
+            type: z.literal('http-01'),
+            host: z.string(),
+            token: z.string(),
+            answer: z.string(),
+          }),
+          /** Certificate for connections with the protocol `acme-tls/1`, signed by its own key, which has no other use: both PEM. */
+          z.strictObject({
+            type: z.literal('tls-alpn-01'),
+            host: z.string(),
+            certificate: z.string(),
+            privateKey: z.string(),
+          }),
+        ]),
+      )
+      .optional(),
+  }),
+} as const;
+
+export type NetworkKind = keyof typeof networkRowSchemas;
+export type NetworkRowOf = { readonly [Kind in NetworkKind]: z.infer<(typeof networkRowSchemas)[Kind]> };
+
+/** What it holds is judged by the leader that made it, and not again by each receiver: there may be thousands of rows. */
+export const networkRowsSchema = z.custom<NetworkRows>(
+  (value) => typeof value === 'object' && value !== null,
+);
+
+/** Where the proxy of a node is reached, and what it cannot do. */
+export const nodeProxySchema = z.strictObject({
+  port: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .optional()
+    .describe('Where it takes connections from other proxies. Absent: nowhere.'),
+  dns: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('Address of its name server, with a port unless that is 53. Absent: there is none.'),
+  problems: z
+    .array(z.string().max(limits.proxyProblemChars))
+    .max(limits.proxyProblemsMax)
+    .optional()
+    .describe('What it cannot serve, and what helps. Absent: nothing.'),
+});
+
+/** Absent fields: there is no proxy. */
+export type NodeProxy = z.infer<typeof nodeProxySchema>;
+
+/** As `service/web`. */
+export type NetworkKey = `${NetworkKind}/${string}`;
+
+/** By key; null: the row is gone. */
+export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;
+
+/** Under which name the private key of a certificate is among the secrets. No secret of a user has such a name. */
+export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
+
+/** Both parts of a key; undefined for a kind that a later version has. */
+export function parseNetworkKey(
+  key: string,
+): { readonly kind: NetworkKind; readonly name: string } | undefined {
+  const at = key.indexOf('/');
+  const kind = key.slice(0, at);
+  return Object.hasOwn(networkRowSchemas, kind)
+    ? { kind: kind as NetworkKind, name: key.slice(at + 1) }
+    : undefined;
+}

@@ -1,0 +1,75 @@
+// Ports of services that the proxy of every node listens on: `publish` of a manifest's ports.
+//
+// P1. A manifest has it at each port. A stored service has it apart, by the name of the port, because replicas do not run it: a change
+//     replaces none of them, and makes no revision.
+// Without zod: the command line, which starts in a moment, uses these functions.
+
+import type { ServiceSpec } from '../objects.ts';
+
+type Stored = Pick<ServiceSpec, 'ports' | 'publish'>;
+
+interface Written {
+  readonly name: string;
+  /** Fixed on the node of each replica. */
+  readonly port?: number | undefined;
+  /** In its container. */
+  readonly target?: number | undefined;
+  /** On every node. */
+  readonly publish?: number | undefined;
+  readonly protocol?: 'tcp' | 'udp' | undefined;
+}
+
+export type ServicePort = Written & { readonly protocol: 'tcp' | 'udp' };
+
+/** All that is known of each port of a service. */
+export const servicePorts = ({ ports, publish }: Stored): readonly ServicePort[] =>
+  ports.map(({ name, port, target }) => {
+    const published = publish !== undefined && Object.hasOwn(publish, name) ? publish[name] : undefined;
+    return { name, port, target, publish: published?.port, protocol: published?.protocol ?? 'tcp' };
+  });
+
+/** As a service is stored: with nothing where a port has only what applies anyway. */
+export function storedPorts(written: readonly Written[]): Stored {
+  const published = written.flatMap(({ name, publish: port, protocol }) => {
+    const own = { ...(port !== undefined && { port }), ...(protocol === 'udp' && { protocol }) };
+    return Object.keys(own).length === 0 ? [] : [[name, own] as const];
+  });
+  return {
+    ports: written.map(({ name, port, target }) => ({
+      name,
+      ...(port !== undefined && { port }),
+      ...(target !== undefined && { target }),
+    })),
+    ...(published.length > 0 && { publish: Object.fromEntries(published) }),
+  };
+}
+
+/** As a manifest has them. */
+export const writtenPorts = (stored: Stored): readonly Written[] => servicePorts(stored).map(writtenPort);
+
+const writtenPort = ({ name, port, target, publish, protocol }: ServicePort): Written => ({
+  name,
+  ...(port !== undefined && { port }),
+  ...(target !== undefined && { target }),
+  ...(publish !== undefined && { publish }),
+  ...(protocol === 'udp' && { protocol }),
+});
+
+/**
+ * What a service publishes that runs `earlier` again: ports keep what is published `now`, and those that are there again get back what
+ * they had, unless it `isTaken` by another service. A port on which replicas of `earlier` listen themselves is not published.
+ */
+export function publishedAgain(
+  now: Stored,
+  earlier: Stored,
+  isTaken: (port: ServicePort) => boolean,
+): Stored['publish'] {
+  const known = new Map(servicePorts(now).map((one) => [one.name, one]));
+  const fixed = new Set(earlier.ports.map(({ port }) => port));
+  const ports = servicePorts(earlier).map((before) => {
+    const { publish, protocol } = known.get(before.name) ?? before;
+    const isOpen = !fixed.has(publish) && (known.has(before.name) || !isTaken(before));
+    return { name: before.name, protocol, publish: isOpen ? publish : undefined };
+  });
+  return storedPorts(ports).publish;
+}

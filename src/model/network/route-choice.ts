@@ -1,0 +1,33 @@
+// Which route answers a request. The proxies and `orion why URL` go by the same rules.
+//
+// C1. The exact host comes first, then `*.` with what follows, then routes for every host. A host that has routes of its own gets no others.
+// C2. Of those routes, the one with the longest path.
+
+import type { Route } from '../objects.ts';
+
+/** Under which host names of routes to look for a host, the first that has any. Every host is the empty name. */
+export function* hostNamesFor(host: string): Iterable<string> {
+  yield host;
+  for (let dot = host.indexOf('.'); dot >= 0; dot = host.indexOf('.', dot + 1)) yield `*${host.slice(dot)}`;
+  yield '';
+}
+
+/** Whether `path` is `prefix` or below it. */
+export function isBelow(path: string, prefix: string): boolean {
+  if (prefix === '/') return true;
+  if (!path.startsWith(prefix)) return false;
+  if (path.length === prefix.length || prefix.endsWith('/')) return true;
+  const next = path.charCodeAt(prefix.length);
+  return next === 47 || next === 59; // `/`, and `;`, which begins parameters of a segment
+}
+
+/** Undefined: none answers. `host` in lower case. */
+export function routeFor(host: string, path: string, routes: readonly Route[]): Route | undefined {
+  for (const name of hostNamesFor(host)) {
+    const ofHost = routes.filter(({ spec }) => (spec.host?.toLowerCase() ?? '') === name);
+    if (ofHost.length === 0) continue;
+    const fitting = ofHost.filter(({ spec }) => isBelow(path, spec.path));
+    return fitting.toSorted((a, b) => b.spec.path.length - a.spec.path.length)[0];
+  }
+  return undefined;
+}

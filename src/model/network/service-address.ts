@@ -1,0 +1,34 @@
+// Where a service is reached from programs on the same node: an address of its own on loopback, the same on every node.
+// The proxy of the node listens there (proxy/), DNS tells it, and services get it as ORION_URL_<SERVICE>.
+//
+// Two services have the same address about once in 15 million pairs. Then the proxy says which ports it cannot serve.
+
+import { fnv1a } from '../../lib/fnv.ts';
+
+/** In 127.16.0.0 to 127.255.255.254: systems use addresses at the beginning of 127.0.0.0/8 themselves. */
+export function addressOfService(name: string): string {
+  const hash = fnv1a(name);
+  return `127.${16 + ((hash >>> 16) % 240)}.${(hash >>> 8) & 0xff}.${1 + (((hash ^ (hash >>> 24)) >>> 0) % 254)}`;
+}
+
+/**
+ * The port there, for the port of a service at `position`: the published number, if it has one. Never the fixed port of its replicas: a program
+ * that listens at all addresses, as most do, cannot have a port at which the proxy listens at one.
+ */
+export const portOnAddress = (
+  { publish }: { readonly publish?: number | undefined },
+  position: number,
+): number => publish ?? firstPort + position;
+
+/** Few programs listen there. Agents give their replicas higher ones. */
+const firstPort = 18_000;
+
+/** For programs on every node. A service that does not speak HTTP is at the same host and port. */
+export const urlOfService = (
+  name: string,
+  { protocol, port }: { readonly protocol: 'tcp' | 'udp'; readonly port: number },
+): string => `${protocol === 'udp' ? 'udp' : 'http'}://${addressOfService(name)}:${port}`;
+
+/** `ORION_URL_<SERVICE>`. */
+export const urlVariableOf = (service: string): string =>
+  `ORION_URL_${service.toUpperCase().replaceAll('-', '_')}`;

@@ -1,0 +1,697 @@
+// The objects of the API, as docs/http-api.md describes them. The state stores them in the same form.
+// Types are inferred from the schemas, so that they always agree.
+
+import { z } from 'zod';
+import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
+import { healthSchema } from './services/health.ts';
+import { certificateSpecSchema, certificateStatusShape } from './network/certificate-schema.ts';
+import { containerSchema, mountRulesSchema, mountSchema } from './services/container-schema.ts';
+import { hookRunSchema, hooksSchema } from './services/hooks.ts';
+import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
+import {
+  jobShape,
+  jobStatusSchema,
+  runSpecSchema,
+  runStatusSchema,
+  workloadRunSchema,
+} from './jobs/job-schema.ts';
+import { labelKeyPattern } from './scheduling/label-selector.ts';
+import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
+import { nameSchema } from './name-schema.ts';
+import { nodeProxySchema } from './network/network-rows.ts';
+import { placementSchema } from './scheduling/placement-schema.ts';
+import { pluginSpecSchema, pluginStatusSchema } from './plugin-schema.ts';
+import { publishedPortSchema } from './network/published-port-schema.ts';
+import { roles } from './security/roles.ts';
+import { routeSpecSchema } from './network/route-schema.ts';
+import { runtimeNames } from './services/runtime-names.ts';
+import { scaleSchema } from './services/scaling.ts';
+import { resourceLimitsSchema } from './services/resource-limits.ts';
+import { rolloutPolicySchema } from './services/rollout-policy.ts';
+import { sourceSchema } from './services/source-schema.ts';
+import { staticSchema } from './services/static-schema.ts';
+
+/** Decimal log index of an object's last change; opaque to clients. */
+const resourceVersionSchema = z.string().regex(/^[0-9]{1,16}$/, 'a resourceVersion is a decimal number');
+
+/** RFC 3339 in UTC with milliseconds, stamped by the leader. */
+export const timestampSchema = z.iso.datetime();
+
+/** Label keys and values: 1 to 63 (values: 0 to 63) characters of a-z, A-Z, 0-9, `-`, `_`, `.` and, in keys, `/`. */
+export const labelsSchema = z.record(
+  z.string().regex(labelKeyPattern, 'not a label key'),
+  z.string().regex(/^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/, 'not a label value'),
+);
+
+const metadataSchema = z.strictObject({
+  name: z.string().describe('Unique among objects of its kind.'),
+  uid: z.string().describe('Unique for ever: an object that is made again under the same name has another.'),
+  labels: z.record(z.string(), z.string()).describe('For selectors.'),
+  annotations: z.record(z.string(), z.string()).describe('Kept for programs; nothing is selected by them.'),
+  resourceVersion: resourceVersionSchema.describe(
+    'Log index of the last change: what watches resume from and If-Match compares. Opaque.',
+  ),
+  generation: z.int().min(1).describe('Rises by one with every change of the spec, from 1.'),
+  createdAt: timestampSchema.describe('By the clock of the leader.'),
+  updatedAt: timestampSchema.describe('When anything of it changed last.'),
+  owner: z.string().optional().describe('`metadata.name` of the manifest that applied it.'),
+});
+
+const conditionSchema = z.strictObject({
+  type: z.string().describe('What it speaks of, as Available, Placed or Progressing.'),
+  status: z.enum(['True', 'False', 'Unknown']).describe('Whether it holds.'),
+  reason: z.string().describe('One word in CamelCase, for programs.'),
+  message: z.string().describe('One sentence, for people.'),
+  lastTransitionTime: timestampSchema.describe('When the status changed last.'),
+});
+
+export const runtimeSchema = z.enum(runtimeNames);
+
+/** Signals with which a workload may be asked to stop. */
+const signalSchema = z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']);
+
+const workloadShape = {
+  path: z
+    .string()
+    .describe(
+      'Absolute working directory: on the node; with `source` within that; in a container within its image.',
+    ),
+  runtime: runtimeSchema.describe('What runs `entry`, or `command` for a program of its own.'),
+  entry: z
+    .string()
+    .optional()
+    .describe('File that the runtime runs, relative to `path`. Exactly one of `entry` and `command`.'),
+  command: z.array(z.string()).min(1).optional().describe('Program and arguments, never through a shell.'),
+  args: z.array(z.string()).describe('Further arguments.'),
+  ports: z
+    .array(
+      z.strictObject({
+        name: nameSchema.describe('The variable PORT_<NAME> holds its number.'),
+        port: z
+          .int()
+          .min(1)
+          .max(65_535)
+          .optional()
+          .describe('Fixed port of the node; absent, the agent chooses a free one for each replica.'),
+        target: z
+          .int()
+          .min(1)
+          .max(65_535)
+          .optional()
+          .describe('Port on which the program in a container listens. Absent: the one in PORT.'),
+      }),
+    )
+    .describe('Ports that each replica listens on; the variable PORT holds the first.'),
+  env: z
+    .record(z.string(), z.string())
+    .describe('Variables of the environment. In a service `${settings.NAME}` stands for that setting.'),
+  resources: z
+    .strictObject({
+      cpu: z.number().min(0).describe('Cores, in steps of 0.001; 0 reserves nothing.'),
+      memory: z.int().min(0).describe('Bytes; 0 reserves nothing.'),
+      limits: resourceLimitsSchema
+        .optional()
+        .describe('What a replica may use at most. Absent: as much as its node has.'),
+    })
+    .describe('What a replica reserves on its node, and what it may use.'),
+  restart: z
+    .enum(['always', 'on-failure', 'never'])
+    .describe('When a replica that has ended is started again.'),
+  stop: z
+    .strictObject({
+      signal: signalSchema.describe('How a replica is asked to stop.'),
+      overridesImage: z
+        .literal(true)
+        .optional()
+        .describe(
+          "The manifest of a container names SIGTERM. Absent: SIGTERM stands for the image's STOPSIGNAL.",
+        ),
+      graceSeconds: z.int().min(0).max(3_600).describe('After which it is killed.'),
+    })
+    .describe('How a replica is stopped.'),
+  // These need feature level 2 (spec-level.ts).
+  source: sourceSchema
+    .optional()
+    .describe('Files that the cluster distributes. Absent: they are on each node.'),
+  build: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Command of a shell that prepares these files, once for each version on each node.'),
+  runtimeVersion: z
+    .string()
+    .regex(/^\d{1,4}(\.\d{1,6}){0,2}$/, 'a version, as 22 or 22.11')
+    .optional()
+    .describe('Of the runtime, as 22. Absent: the one that the node takes by itself.'),
+  image: z.string().min(1).optional().describe('Image of the container.'),
+  container: containerSchema.optional().describe('Further options of the container.'),
+  mounts: z
+    .array(mountSchema)
+    .min(1)
+    .optional()
+    .describe('Folders of the node that a container or a WebAssembly program gets.'),
+  static: staticSchema.optional().describe('How the files of a static site are served.'),
+};
+
+const fileShape = {
+  setting: z.string().describe('Name of the setting.'),
+  path: z.string().describe('The file that it is written to.'),
+};
+
+const secretFileShape = {
+  secret: z.string().describe('Name of the secret.'),
+  path: z.string().describe('The file that it is written to.'),
+};
+
+/** What a replica runs: everything an agent needs to start it, the settings that it uses filled in. */
+export const workloadSchema = z.strictObject({
+  ...workloadShape,
+  level: z
+    .int()
+    .min(3)
+    .optional()
+    .describe(
+      'Feature level at which its revision or attempt was created, whose defaults apply. Absent: below 3.',
+    ),
+  run: workloadRunSchema.optional().describe('Present in the attempts of a job.'),
+  usedSecrets: z
+    .strictObject({
+      env: z
+        .record(
+          z.string(),
+          z.array(z.union([z.string(), z.strictObject({ secret: secretFileShape.secret })])),
+        )
+        .describe('Variables, each as texts and names of secrets that stand one after the other.'),
+      files: z.array(z.strictObject(secretFileShape)).describe('Files, each with one secret.'),
+      versions: z.record(z.string(), z.string()).describe('Version of each secret, by its name.'),
+      bytes: z.int().describe('What they add to what its agent is told.'),
+    })
+    .optional()
+    .describe('Which secrets it uses, and where. Nobody is told what they say. Absent: none.'),
+  files: z
+    .array(z.strictObject({ ...fileShape, data: z.string().describe('What the setting held.') }))
+    .optional()
+    .describe('Written before the replica starts; a path as in a service. Absent: none.'),
+});
+
+export const serviceSpecSchema = z.strictObject({
+  // A change of any of it, and of the settings that it names (references.ts), is a new revision.
+  ...workloadShape,
+  files: z
+    .array(z.strictObject(fileShape))
+    .optional()
+    .describe(
+      "Settings that are written to files; a path that is not absolute starts at the service's. Absent: none.",
+    ),
+  replicas: z.int().min(0).describe('How many copies run. 0 with `everyNode`.'),
+  placement: placementSchema.describe('Which nodes take its replicas.'),
+  // These need feature level 2 (spec-level.ts). Absent, the defaults apply.
+  secrets: z
+    .strictObject({
+      env: z
+        .record(z.string(), z.string())
+        .optional()
+        .describe('Further variables: `${secrets.NAME}` stands for that secret.'),
+      files: z
+        .array(z.strictObject(secretFileShape))
+        .min(1)
+        .optional()
+        .describe(
+          "Further files, each with one secret; a path that is not absolute starts at the service's.",
+        ),
+    })
+    .optional()
+    .describe('Variables and files with secrets. In a manifest they stand in `env` and `files`.'),
+  publish: z
+    .record(z.string(), publishedPortSchema)
+    .optional()
+    .describe('Ports on which every node serves it, by name. In a manifest they stand in `ports`.'),
+  health: healthSchema.optional().describe('How agents check its replicas.'),
+  everyNode: z
+    .boolean()
+    .optional()
+    .describe('One replica on each node that `placement` permits, instead of `replicas`.'),
+  priority: z
+    .int()
+    .min(-1_000)
+    .max(1_000)
+    .optional()
+    .describe(
+      'A replica that finds no room takes that of replicas of services with a lower priority. 0 if absent.',
+    ),
+  dependsOn: z
+    .array(nameSchema)
+    .min(1)
+    .max(32)
+    .optional()
+    .describe('Services that must be available before its first replicas start.'),
+  onIsolation: z
+    .literal('stop')
+    .optional()
+    .describe(
+      'stop: its replicas end on a node that lost contact, before others replace them. Absent: they run on.',
+    ),
+  stopped: z
+    .literal(true)
+    .optional()
+    .describe('No replica runs until it is started again; `replicas` stays as it is.'),
+  rollout: rolloutPolicySchema.optional().describe('How a new revision replaces the one before.'),
+  hooks: hooksSchema.optional().describe('What runs before a replica starts and after a rollout.'),
+  scale: scaleSchema.optional().describe('The load decides how many replicas there are.'),
+});
+
+const serviceSchema = z.strictObject({
+  kind: z.literal('Service').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: serviceSpecSchema.describe('What is asked for.'),
+  status: z
+    .strictObject({
+      observedGeneration: z
+        .int()
+        .min(0)
+        .describe('Generation of which the conditions Placed and Progressing speak.'),
+      revision: z
+        .int()
+        .min(1)
+        .describe(
+          'Version of what replicas run, from 1: a change of `replicas` or `placement` alone makes none.',
+        ),
+      desired: z.int().min(0).describe('Replicas asked for.'),
+      nodes: z
+        .array(
+          z.strictObject({
+            name: z.string().describe('Its name.'),
+            index: z.int().min(0).describe('Index of its replica.'),
+            isDown: z.literal(true).optional().describe('It is down, and so asks for no replica now.'),
+          }),
+        )
+        .optional()
+        .describe('With `everyNode`: the nodes that its placement permits.'),
+      bindings: bindingsSchema,
+      running: z.int().min(0).describe('Replicas last reported running.'),
+      ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
+      rollout: z
+        .strictObject({
+          since: timestampSchema.describe('When it was asked for.'),
+          paused: z.literal(true).optional().describe('Nothing more is replaced.'),
+          promoted: z.literal(true).optional().describe('The canary holds the others back no more.'),
+        })
+        .optional()
+        .describe('What was asked of the rollout under way. Absent: nothing.'),
+      hooks: z
+        .array(hookRunSchema)
+        .optional()
+        .describe('Runs of `afterDeploy` and `onFailure` that have not ended. Absent: none.'),
+      conditions: z
+        .array(conditionSchema)
+        .describe(
+          'Available: enough replicas run; Placed: each has a node; Progressing: how the rollout goes.',
+        ),
+    })
+    .describe('What is observed.'),
+});
+
+const nodeStateSchema = z.enum(['ready', 'unknown', 'down']);
+
+/** What a node has, or what its assignments reserve. */
+export const resourcesSchema = z.strictObject({
+  cpu: z.number().min(0).describe('Cores.'),
+  memory: z.int().min(0).describe('Bytes.'),
+});
+
+const nodeSchema = z.strictObject({
+  kind: z.literal('Node').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({
+      // At feature level 1 it is empty.
+      schedulable: z
+        .boolean()
+        .optional()
+        .describe('Whether it takes new replicas. Absent at feature level 1: true.'),
+      labels: z
+        .record(z.string(), z.string())
+        .optional()
+        .describe('Labels that people gave it; they take precedence over those of its agent.'),
+      drain: z
+        .strictObject({
+          since: timestampSchema.describe('When it began.'),
+          deadline: timestampSchema
+            .optional()
+            .describe('When the replicas that are left are stopped. Absent: they stay until they can move.'),
+        })
+        .optional()
+        .describe('Its replicas move to other nodes. Absent: they stay.'),
+    })
+    .describe('What is asked for.'),
+  status: z
+    .strictObject({
+      state: nodeStateSchema.describe(
+        'ready: its agent is connected; unknown: not heard of for a while; down: for so long that its replicas run elsewhere.',
+      ),
+      address: z.string().describe('Where its services are reached.'),
+      capacity: resourcesSchema
+        .extend({
+          gpus: z.array(gpuSchema).min(1).optional().describe('Processors for graphics. Absent: none.'),
+        })
+        .describe('What it has, as its agent found it.'),
+      allocated: resourcesSchema.describe('What the replicas placed on it reserve.'),
+      runtimes: z.array(runtimeSchema).describe('What it can run.'),
+      lacks: z
+        .array(z.string())
+        .optional()
+        .describe('Features that its agent cannot offer, because it is not root.'),
+      engineProblem: z
+        .string()
+        .optional()
+        .describe('Why its agent cannot use the container engine that is installed.'),
+      runtimeVersions: z
+        .array(runtimeVersionSchema)
+        .optional()
+        .describe('Which versions of these it has. Absent at feature level 1.'),
+      arch: z.string().optional().describe('Of its processor, as x64 or arm64. Absent at feature level 1.'),
+      disks: z.array(diskFactsSchema).min(1).optional().describe('Absent: its agent knows none.'),
+      capabilities: z
+        .array(z.string())
+        .optional()
+        .describe('What its agent supports. Absent at feature level 1.'),
+      labels: z
+        .record(z.string(), z.string())
+        .optional()
+        .describe(
+          'Labels from its agent: its architecture, and those with which it was started. Absent at feature level 1.',
+        ),
+      leaving: z
+        .literal(true)
+        .optional()
+        .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
+      leftData: leftDataSchema,
+      proxy: nodeProxySchema
+        .optional()
+        .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),
+      conditions: z
+        .array(conditionSchema)
+        .describe(
+          'Ready: whether its agent is connected; Drained: how far a drain is, and what blocks it; Proxy: what its proxy cannot serve.',
+        ),
+    })
+    .describe('What is observed.'),
+});
+
+const assignmentStateSchema = z.enum([
+  'pending',
+  'starting',
+  'running',
+  'stopping',
+  'exited',
+  'failed',
+  'lost',
+]);
+
+/**
+ * One report of an agent about one replica. The agent's messages, the command `assignment.report` and the status of an assignment
+ * derive from it.
+ */
+export const replicaReportShape = {
+  state: assignmentStateSchema.exclude(['pending', 'lost']),
+  sequence: z.int().min(1),
+  pid: z.int().optional().describe('Of its process.'),
+  startedAt: timestampSchema.optional().describe('When that process was started.'),
+  finishedAt: timestampSchema.optional().describe('When it ended; only for attempts of jobs.'),
+  ready: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether it serves, by its ready check. Absent: its agent does not say, and a running replica counts as ready.',
+    ),
+  ports: z.record(z.string(), z.int()).describe('Its ports by name.'),
+  restarts: z.int().min(0).describe('How often it was started again.'),
+  exitCode: z.int().optional().describe('Of its last end.'),
+  preparation: z
+    .enum(['progressing', 'done'])
+    .optional()
+    .describe('progressing: its download, pull or build advances; done: it is held, and ready to start.'),
+  image: replicaImageSchema.optional().describe('The image of its container.'),
+  data: replicaDataSchema
+    .optional()
+    .describe('Data that it keeps on its node. Present once a replica with mounts or an image has started.'),
+  reason: z
+    .string()
+    .optional()
+    .describe(
+      'One word in capitals, as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
+    ),
+  message: z
+    .string()
+    .optional()
+    .describe('One sentence, for people: what failed, and the last lines it wrote.'),
+};
+
+const assignmentSchema = z.strictObject({
+  kind: z.literal('Assignment').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe("`name` is the assignment's id."),
+  spec: z
+    .strictObject({
+      service: z
+        .string()
+        .describe('Name of the service of which it is a replica; `job/NAME` for an attempt of a job.'),
+      serviceUid: z
+        .string()
+        .describe('Tells it from a service of that name that is gone. For an attempt: the uid of its run.'),
+      revision: z.int().min(1).describe("The service's revision that it runs, or the number of the attempt."),
+      index: z.int().min(0).describe('Which replica it is, from 0.'),
+      node: z.string().describe('Where it runs.'),
+      desired: z.enum(['running', 'stopped']).describe('What its agent is asked for.'),
+      workload: workloadSchema.describe('What it runs.'),
+      health: healthSchema.optional().describe('How its agent checks it. Absent: by the defaults.'),
+      replaces: z
+        .string()
+        .optional()
+        .describe('The assignment of the same revision that it replaces, while that one is still there.'),
+      successor: z
+        .string()
+        .optional()
+        .describe('The assignment that replaces it: this one stops once that one is ready.'),
+      evicted: z
+        .literal(true)
+        .optional()
+        .describe('Its node gives it up: its agent stops it, and it does not run a second time.'),
+      onIsolation: z.literal('stop').optional().describe('As in its service.'),
+      hooks: hooksSchema.optional().describe('What its agent runs before it starts.'),
+      held: z
+        .literal(true)
+        .optional()
+        .describe('Its agent prepares it, but starts it only after the replica that it replaces has ended.'),
+      unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
+      pin: replicaPinSchema.optional().describe('The image of its revision. Absent: it resolves the tag.'),
+      pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
+      mountRules: mountRulesSchema
+        .optional()
+        .describe('What its agent verifies of its mounts. Absent: nothing.'),
+      knownData: replicaDataSchema
+        .optional()
+        .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),
+      gpus: z
+        .array(z.string())
+        .min(1)
+        .optional()
+        .describe('Ids of the graphics processors of its node that it alone uses. Absent: none.'),
+      fence: z
+        .int()
+        .min(1)
+        .optional()
+        .describe('Rises with each placement; the variable ORION_FENCE. Absent: placed at feature level 1.'),
+    })
+    .describe('What is asked for.'),
+  status: z
+    .strictObject({
+      ...replicaReportShape,
+      state: assignmentStateSchema.describe('As its agent reported last; lost: its node is down.'),
+      sequence: z
+        .int()
+        .min(0)
+        .describe('Of the last report that was applied; older ones are ignored. 0 before the first.'),
+      progressAt: timestampSchema
+        .optional()
+        .describe(
+          'When its preparation last advanced, or it was released. The deadline of a rollout counts from then.',
+        ),
+      readySince: timestampSchema
+        .optional()
+        .describe('When it became ready. Absent while it is not, and at feature level 1.'),
+    })
+    .describe('What its agent reported last.'),
+});
+
+const settingSchema = z.strictObject({
+  kind: z.literal('Setting').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({ data: z.string().describe('The text that is kept.') })
+    .describe('What is asked for.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const eventSchema = z.strictObject({
+  kind: z.literal('Event').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe(
+    '`name` follows from what it is about, its reason and its message: the same again is the same event.',
+  ),
+  spec: z
+    .strictObject({
+      regarding: z
+        .strictObject({
+          kind: z.string().describe('Its kind.'),
+          name: z.string().describe('Its name.'),
+          uid: z.string().describe('Its uid.'),
+        })
+        .describe('The object that it happened to.'),
+      type: z.enum(['Normal', 'Warning']).describe('Whether somebody should look into it.'),
+      reason: z.string().describe('One word in CamelCase, for programs.'),
+      message: z.string().describe('One sentence, for people.'),
+      source: z.enum(['scheduler', 'rollout', 'node', 'agent', 'peer']).describe('Who saw it.'),
+    })
+    .describe('What happened.'),
+  status: z
+    .strictObject({
+      count: z.int().min(1).describe('How often it was seen.'),
+      firstSeen: timestampSchema.describe('When it was seen first.'),
+      lastSeen: timestampSchema.describe('When it was seen last.'),
+    })
+    .describe('How often it was seen, and when.'),
+});
+
+const tokenSchema = z.strictObject({
+  kind: z.literal('Token').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({
+      role: z.enum(roles).describe('What its bearer may do.'),
+      expiresAt: timestampSchema.optional().describe('When it ends. Absent: when it is revoked.'),
+    })
+    .describe('What is asked for. The token itself is not stored.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const secretSchema = z.strictObject({
+  kind: z.literal('Secret').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: z
+    .strictObject({
+      version: z.string().describe('Another one each time that it is set.'),
+      bytes: z.int().min(0).describe('Its length.'),
+    })
+    .describe('What is known of it. Nobody can read the secret itself.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const pluginSchema = z.strictObject({
+  kind: z.literal('Plugin').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
+  spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
+  status: pluginStatusSchema.describe('Its state on the leader.'),
+});
+
+const routeSchema = z.strictObject({
+  kind: z.literal('Route').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: routeSpecSchema.describe('What is asked for.'),
+  status: z.strictObject({}).describe('Nothing is observed of it.'),
+});
+
+const certificateSchema = z.strictObject({
+  kind: z.literal('Certificate').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: certificateSpecSchema.describe('What is asked for.'),
+  status: z
+    .strictObject({
+      ...certificateStatusShape,
+      conditions: z
+        .array(conditionSchema)
+        .describe('Ready: whether there is a valid certificate, or why not.'),
+    })
+    .describe('What is observed.'),
+});
+
+/** Fields of a service that a job has, too, stored and in manifests. */
+export const sharedWithJobs = {
+  path: true,
+  source: true,
+  build: true,
+  runtime: true,
+  runtimeVersion: true,
+  image: true,
+  container: true,
+  mounts: true,
+  entry: true,
+  command: true,
+  args: true,
+  env: true,
+  files: true,
+  resources: true,
+  placement: true,
+  stop: true,
+} as const;
+
+const jobSchema = z.strictObject({
+  kind: z.literal('Job').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Its name, labels and versions.'),
+  spec: serviceSpecSchema
+    .pick({ ...sharedWithJobs, secrets: true })
+    .extend(jobShape)
+    .describe('The program, and when it runs.'),
+  status: jobStatusSchema.describe('Its runs and ticks so far.'),
+});
+
+const runSchema = z.strictObject({
+  kind: z.literal('Run').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('`name` is JOB-NUMBER; the labels are those of the job.'),
+  spec: runSpecSchema.describe('Its job, cause and input.'),
+  status: runStatusSchema.describe('Its progress and result.'),
+});
+
+export type Metadata = z.infer<typeof metadataSchema>;
+export type Condition = z.infer<typeof conditionSchema>;
+export type Runtime = z.infer<typeof runtimeSchema>;
+export type Workload = z.infer<typeof workloadSchema>;
+export type ServiceSpec = z.infer<typeof serviceSpecSchema>;
+export type Service = z.infer<typeof serviceSchema>;
+export type NodeState = z.infer<typeof nodeStateSchema>;
+export type Resources = z.infer<typeof resourcesSchema>;
+export type Node = z.infer<typeof nodeSchema>;
+export type AssignmentState = z.infer<typeof assignmentStateSchema>;
+export type Assignment = z.infer<typeof assignmentSchema>;
+export type ReplicaReport = Readonly<z.infer<z.ZodObject<typeof replicaReportShape>>>;
+export type Setting = z.infer<typeof settingSchema>;
+export type Event = z.infer<typeof eventSchema>;
+export type Token = z.infer<typeof tokenSchema>;
+export type Plugin = z.infer<typeof pluginSchema>;
+export type Secret = z.infer<typeof secretSchema>;
+export type Route = z.infer<typeof routeSchema>;
+export type Certificate = z.infer<typeof certificateSchema>;
+export type Job = z.infer<typeof jobSchema>;
+export type JobSpec = Job['spec'];
+export type Run = z.infer<typeof runSchema>;
+
+/** By kind (kinds.ts). */
+export const objectSchemas = {
+  Service: serviceSchema,
+  Node: nodeSchema,
+  Assignment: assignmentSchema,
+  Setting: settingSchema,
+  Event: eventSchema,
+  Token: tokenSchema,
+  Secret: secretSchema,
+  Route: routeSchema,
+  Certificate: certificateSchema,
+  Job: jobSchema,
+  Run: runSchema,
+  Plugin: pluginSchema,
+};
+
+export type ObjectOf = {
+  readonly [Kind in keyof typeof objectSchemas]: z.infer<(typeof objectSchemas)[Kind]>;
+};
+
+/** Any object of the API. */
+export type OrionObject = ObjectOf[keyof ObjectOf];

@@ -1,0 +1,18 @@
+// The schema of a Plugin object: the leader's record of one [[plugin]] of cluster.toml, from which the next leader continues.
+
+import { z } from 'zod';
+import { roles } from './security/roles.ts';
+
+export const pluginSpecSchema = z.strictObject({
+  role: z.enum(roles).optional().describe('The role of its requests. Absent: it may send none.'),
+  scheduling: z.boolean().describe('Whether it scores nodes for the services that name it.'),
+});
+
+export const pluginStatusSchema = z.strictObject({
+  state: z
+    .enum(['running', 'failing', 'missing'])
+    .describe("failing: the leader restarts it with back-off; missing: the leader's cluster.toml lacks it."),
+  peer: z.string().describe('The leader that reported this state.'),
+  message: z.string().optional().describe('Why it is failing or missing.'),
+  cursor: z.string().describe('Events with an id up to this one have been delivered.'),
+});

@@ -1,0 +1,87 @@
+// Records: replicated data beside the objects, such as operations and revisions. They are hashed, backed up and sent to other peers
+// like objects, but have no metadata and do not appear in watches.
+
+import type { RevisionPin } from './services/image-pin.ts';
+import type { ErrorCode } from '../lib/errors.ts';
+import type { ObjectChange } from './command.ts';
+import type { Metadata, OrionObject, ServiceSpec } from './objects.ts';
+
+/** A user's write that was applied, or refused by what it was applied to: audit, idempotency and operations in one. */
+export interface OperationRow {
+  readonly kind: 'Operation';
+  /** The request id, or a digest of actor, method, path and `Idempotency-Key`. */
+  readonly id: string;
+  /** Log index at which it was applied. */
+  readonly index: number;
+  /** RFC 3339. */
+  readonly time: string;
+  /** Who asked. */
+  readonly actor: string;
+  readonly method: string;
+  readonly path: string;
+  /** Remote address of whoever asked. */
+  readonly from: string;
+  /** Their User-Agent. */
+  readonly agent: string;
+  readonly bodyDigest?: string;
+  /** `OK`, or why it was refused. */
+  readonly code: 'OK' | ErrorCode;
+  /** Over HTTP. */
+  readonly status: number;
+  /** Why it was refused, or what was done where nothing else says so. */
+  readonly message?: string;
+  readonly object?: Pick<Metadata, 'name' | 'uid' | 'resourceVersion'> & {
+    readonly kind: OrionObject['kind'];
+  };
+  readonly changes?: readonly ObjectChange[];
+  /** Of a change of members: who they were, and who they are once it has ended. */
+  readonly members?: { readonly before: MemberNames; readonly after: MemberNames };
+  /** Of a transfer: ids of who led, and of who led then. */
+  readonly leader?: { readonly before: string; readonly after: string };
+}
+
+/** Ids of peers. */
+export interface MemberNames {
+  readonly learners: readonly string[];
+  readonly voters: readonly string[];
+}
+
+/** One version of a service's workload, as it was asked for. */
+export interface RevisionRow {
+  readonly kind: 'Revision';
+  readonly service: string;
+  readonly serviceUid: string;
+  /** From 1. */
+  readonly revision: number;
+  /** Log index of the entry that made it. */
+  readonly index: number;
+  /** RFC 3339. */
+  readonly time: string;
+  /** Who asked for it. */
+  readonly actor: string;
+  readonly spec: ServiceSpec;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly result: 'progressing' | 'complete' | 'failed' | 'superseded';
+  /** The revision that first asked for this workload, where this one runs it again: an undo, a restart, a changed setting. */
+  readonly repeats?: number;
+  /** Of one that failed: how, with the last lines of a replica. From level 2 on. */
+  readonly message?: string;
+  /** The revision whose rollout failed, where this one goes back to what ran before. From level 2 on. */
+  readonly reverts?: number;
+  /** Its hook `onFailure` was asked for. From level 2 on. */
+  readonly isFailureTold?: true;
+  /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. From level 3 on. */
+  readonly level?: number;
+  /** The image that its replicas have reported. From level 3 on. */
+  readonly image?: RevisionPin;
+  /** Its first replicas pull the tag: `orion restart --pull`. From level 3 on. */
+  readonly pullsImage?: true;
+  /** Of one without `level`, whose spec has no such mark (stop-signal.ts): its manifest names SIGTERM. From level 3 on. */
+  readonly overridesImageSignal?: true;
+}
+
+/** The active level (level.ts), from 2 on. */
+export interface LevelRow {
+  readonly kind: 'Level';
+  readonly level: number;
+}

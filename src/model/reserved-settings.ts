@@ -1,0 +1,16 @@
+// Settings that the cluster reads itself. What they say is checked before they are written.
+
+import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
+import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
+import { checkMountsSetting, mountsSetting } from './security/privileges.ts';
+
+const checks: Readonly<Record<string, (text: string) => unknown>> = {
+  [acmeSetting]: parseAcmeOptions,
+  [dnsSetting]: parseDnsZones,
+  [mountsSetting]: checkMountsSetting,
+};
+
+/** Throws MALFORMED or INVALID for a text that the cluster could not use. Any text is right for settings of users. */
+export function checkSetting(name: string, text: string): void {
+  if (Object.hasOwn(checks, name)) checks[name]?.(text);
+}

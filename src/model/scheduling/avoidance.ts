@@ -1,0 +1,76 @@
+// Nodes that the scheduler avoids for a service: a replica could not start there for a reason of the node, as a missing
+// folder or a port that a foreign program holds.
+//
+// They stand in a condition of the service, one line for each node, so that the next leader and `orion why` know of them too.
+// Why no field of its own: conditions are text of the leader, which every released build applies alike.
+//
+// A1. A record counts for the revision in which it was made: a new revision tries every node again.
+// A2. A record ends after `limits.nodeAvoidMs`, and at most `limits.nodesAvoidedMax` are kept: a replica that starts nowhere
+//     stays where it is by then, and is reported as failed.
+
+import { limits } from '../../lib/limits.ts';
+import type { Assignment, Condition, Service } from '../objects.ts';
+import { isFaultOfNode } from '../services/replica.ts';
+
+/** The condition that holds the records: `False` while a node is avoided. */
+export const nodesUsableType = 'NodesUsable';
+
+export interface AvoidedNode {
+  readonly node: string;
+  /** Milliseconds since 1970. */
+  readonly untilMs: number;
+  /** What failed there, in one sentence. */
+  readonly failure: string;
+}
+
+const line = /^(\S+) is avoided until (\S+) by revision (\d+): (.*)$/;
+
+/** The nodes that `service` avoids at `nowMs` (milliseconds since 1970), by name. */
+export function avoidedNodes(service: Service, nowMs: number): ReadonlyMap<string, AvoidedNode> {
+  const said = service.status.conditions.find(({ type }) => type === nodesUsableType);
+  const avoided = new Map<string, AvoidedNode>();
+  if (said?.status !== 'False') return avoided;
+  for (const text of said.message.split('\n')) {
+    const [, node = '', until = '', revision, failure = ''] = line.exec(text) ?? [];
+    const leftMs = Date.parse(until) - nowMs;
+    const isValid = leftMs > 0 && leftMs <= limits.nodeAvoidMs; // the clock may have been set back
+    if (!isValid || Number(revision) !== service.status.revision) continue; // A1, A2
+    avoided.set(node, { node, untilMs: Date.parse(until), failure });
+  }
+  return avoided;
+}
+
+/** The condition that records `avoided` for the current revision of `service`. */
+export function nodesUsable(
+  { status }: Service,
+  avoided: Iterable<AvoidedNode>,
+): Omit<Condition, 'lastTransitionTime'> {
+  const lines = [...avoided].map(
+    ({ node, untilMs, failure }) =>
+      `${node} is avoided until ${new Date(untilMs).toISOString()} by revision ${status.revision}: ${failure}`,
+  );
+  if (lines.length === 0) {
+    return { type: nodesUsableType, status: 'True', reason: 'NoneAvoided', message: 'no node is avoided' };
+  }
+  return { type: nodesUsableType, status: 'False', reason: 'StartFailed', message: lines.join('\n') };
+}
+
+/** What keeps replicas from starting on a node, by the replicas of the service's current revision that fail there now. */
+export function failuresOfNodes(
+  { metadata, status }: Service,
+  assignments: Iterable<Assignment>,
+): ReadonlyMap<string, string> {
+  const failures = new Map<string, string>();
+  for (const one of assignments) {
+    const isOwn = one.spec.serviceUid === metadata.uid && one.spec.revision === status.revision;
+    if (isOwn && one.spec.desired === 'running' && isFaultOfNode(one))
+      failures.set(one.spec.node, failureOf(one));
+  }
+  return failures;
+}
+
+/** `SPAWN_FAILED: …`, in one line of bounded length. */
+export function failureOf({ status }: Assignment): string {
+  const [sentence = ''] = (status.message ?? '').split('\n');
+  return [status.reason, sentence].filter(Boolean).join(': ').slice(0, limits.avoidedFailureChars);
+}

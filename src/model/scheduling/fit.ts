@@ -1,0 +1,355 @@
+// The filters that decide whether a replica fits a node. The scheduler uses them to plan, and apply checks the plan with them again.
+// Cpu is counted in thousandths of a core, so that sums are whole numbers and the same on every peer.
+
+import { limits } from '../../lib/limits.ts';
+import { demandingFields, unsupportedFields } from './field-capabilities.ts';
+import { jobNameOf } from '../jobs/jobs.ts';
+import { isSchedulable } from './node.ts';
+import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
+import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
+import { mebibytes } from '../quantity.ts';
+import { specBytesOf } from '../services/references.ts';
+import { isReserving } from '../services/replica.ts';
+import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
+
+/** What is left of a node. May be negative: a node that returns can hold more than it has. */
+export interface Room {
+  readonly milliCpu: number;
+  /** Bytes. */
+  readonly memory: number;
+  /** Host ports in use, fixed or chosen by the agent. */
+  readonly ports: ReadonlySet<number>;
+  /** Bytes that its agent can still be told of. */
+  readonly setBytes: number;
+  /** Ids of graphics processors that no replica has, in the order in which they are given out. */
+  readonly gpus: readonly string[];
+  /** The service of each replica that runs or may run on it. Those placed in a pass count only for services that ask for `apart`. */
+  readonly services: readonly string[];
+}
+
+/** The service of a replica that is to be placed. */
+export type Asking = Pick<Service, 'metadata' | 'spec'>;
+
+/** One reason for which a node may not take a replica. It explains itself, counted over nodes and for one. */
+export interface FitFilter {
+  /** One word, as a table's column is headed. */
+  readonly name: string;
+  /** Whether the service asks for what it checks; absent: every service does. */
+  concerns?(service: Asking): boolean;
+  check(service: Asking, node: Node, room: Room): boolean;
+  explain(count: number, service: Asking): string;
+  /** What it compared, whether it passed or not: `needs 2, has 0.5`. */
+  detail(service: Asking, node: Node, room: Room): string;
+  /** What a person can do where it fails. */
+  remedy?(service: Asking, node: Node): string;
+}
+
+const isReady: FitFilter = {
+  name: 'ready',
+  check: (_service, node) => node.status.state === 'ready',
+  explain: (count) => `${count} node(s) are not ready`,
+  detail: (_service, node) => `is ${node.status.state}`,
+};
+const takesReplicas: FitFilter = {
+  name: 'usable',
+  check: (service, node) => isSchedulable(node, service),
+  explain: (count) => `${count} node(s) take no new replicas`,
+  detail: (_service, { spec, status }) => {
+    if (status.leaving === true) return 'shuts down';
+    if (spec.drain !== undefined) return 'is drained';
+    return spec.schedulable === false ? 'is cordoned' : 'takes replicas';
+  },
+};
+const hasRuntime: FitFilter = {
+  name: 'runtime',
+  check: ({ spec }, { status }) =>
+    status.runtimes.includes(spec.runtime) && hasVersion(status.runtimeVersions ?? [], spec),
+  explain: (count, { spec }) => `${count} node(s) lack the runtime ${runtimeText(spec)}`,
+  detail: ({ spec }, { status }) => {
+    const { runtimes, runtimeVersions = [], engineProblem } = status;
+    if (spec.runtime === 'container' && engineProblem !== undefined) return 'cannot use its container engine';
+    const versions = runtimeVersions
+      .filter(({ name }) => name === spec.runtime)
+      .map(({ version }) => version);
+    const known = spec.runtimeVersion === undefined || versions.length === 0 ? runtimes : versions;
+    return `needs ${runtimeText(spec)}, has ${known.join(' ') || 'none'}`;
+  },
+  remedy: ({ spec }, { metadata, status }) =>
+    spec.runtime === 'container' && status.engineProblem !== undefined
+      ? `on ${metadata.name}, ${status.engineProblem}`
+      : `to install ${runtimeText(spec)} on a node, ${installText(spec)}`,
+};
+const hasCapableAgent: FitFilter = {
+  name: 'agent',
+  concerns: ({ spec }) => demandingFields(spec).length > 0,
+  check: ({ spec }, { status }) => unsupportedFields(spec, status.capabilities).length === 0,
+  explain: (count, { spec }) =>
+    `${count} node(s) have an agent too old for ${demandingFields(spec).join(', ')}`,
+  detail: ({ spec }, { metadata, status }) => {
+    const unsupported = unsupportedFields(spec, status.capabilities);
+    if (unsupported.length === 0) return `supports ${demandingFields(spec).join(', ')}`;
+    return `upgrade the agent of ${metadata.name}: it does not support ${unsupported.join(', ')}`;
+  },
+};
+const isJob = ({ metadata }: Asking): boolean => jobNameOf(metadata.name) !== undefined;
+const knowsJobs = ({ status }: Node): boolean => status.capabilities?.includes('jobs') === true;
+const runsJobs: FitFilter = {
+  name: 'jobs',
+  concerns: isJob,
+  check: (service, node) => !isJob(service) || knowsJobs(node),
+  explain: (count) => `${count} node(s) have an agent too old for jobs`,
+  detail: (_service, node) =>
+    knowsJobs(node) ? 'runs jobs' : `upgrade the agent of ${node.metadata.name}: it does not support jobs`,
+};
+const hasLabels: FitFilter = {
+  name: 'labels',
+  check: ({ spec }, node) => hasAllLabels(spec.placement, node.metadata.labels),
+  explain: (count) => `${count} node(s) lack the labels`,
+  detail: ({ spec }, node) => {
+    const missing = missingLabels(spec.placement, node.metadata.labels);
+    return missing.length === 0 ? 'has all' : `lacks ${missing.join(' ')}`;
+  },
+};
+const hasCpu: FitFilter = {
+  name: 'cpu',
+  check: ({ spec }, _node, room) => spec.resources.cpu === 0 || milli(spec.resources.cpu) <= room.milliCpu,
+  explain: (count) => `${count} node(s) lack cpu`,
+  detail: ({ spec }, _node, room) => `needs ${spec.resources.cpu}, has ${room.milliCpu / 1_000}`,
+};
+const hasMemory: FitFilter = {
+  name: 'memory',
+  check: ({ spec }, _node, room) => spec.resources.memory === 0 || spec.resources.memory <= room.memory,
+  explain: (count) => `${count} node(s) lack memory`,
+  detail: ({ spec }, _node, room) =>
+    `needs ${mebibytes(spec.resources.memory)}, has ${mebibytes(room.memory)}`,
+};
+const hasPorts: FitFilter = {
+  name: 'ports',
+  check: ({ spec }, _node, room) =>
+    spec.ports.every(({ port }) => port === undefined || !room.ports.has(port)),
+  explain: (count) => `${count} node(s) have a fixed port in use`,
+  detail: ({ spec }, _node, room) => {
+    const taken = takenPorts(spec, room);
+    return taken.length === 0 ? 'free' : `${taken.join(' ')} in use`;
+  },
+};
+
+const hasGpus: FitFilter = {
+  name: 'gpus',
+  concerns: ({ spec }) => spec.placement.gpus !== undefined,
+  check: ({ spec }, _node, room) => (spec.placement.gpus ?? 0) <= room.gpus.length,
+  explain: (count) => `${count} node(s) lack free graphics processors`,
+  detail: ({ spec }, { status }, room) =>
+    `needs ${spec.placement.gpus ?? 0}, has ${room.gpus.length} free of ${status.capacity.gpus?.length ?? 0}`,
+};
+
+const matchesWhere: FitFilter = {
+  name: 'where',
+  concerns: ({ spec }) => spec.placement.where !== undefined,
+  check: ({ spec }, node) => unmetTerms(spec.placement, node.metadata.labels).length === 0,
+  explain: (count, { spec }) => `${count} node(s) do not match ${spec.placement.where}`,
+  detail: ({ spec }, node) => {
+    const unmet = unmetTerms(spec.placement, node.metadata.labels);
+    return unmet.length === 0 ? 'matches' : `is not ${unmet.join(', ')}`;
+  },
+};
+const isApart: FitFilter = {
+  name: 'apart',
+  concerns: ({ spec }) => spec.placement.apart === true,
+  check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),
+  explain: (count) => `${count} node(s) have a replica already`,
+  detail: (service, _node, room) => (hasReplica(service, room) ? 'has a replica already' : 'has none'),
+};
+
+/** Whether the labels of `node` permit a replica that stands on it to stay. */
+export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
+  hasAllLabels(spec.placement, node.metadata.labels) &&
+  unmetTerms(spec.placement, node.metadata.labels).length === 0;
+
+/** The newest replicas stand last, and most questions are about these. */
+const hasReplica = ({ metadata }: Asking, room: Room): boolean =>
+  room.services.lastIndexOf(metadata.name) >= 0;
+
+export function takenPorts(spec: ServiceSpec, room: Room): number[] {
+  return fixedPorts(spec).filter((port) => room.ports.has(port));
+}
+
+export interface FitVerdict {
+  readonly filter: string;
+  readonly passed: boolean;
+  /** What was compared. */
+  readonly detail: string;
+  /** If it failed: what a person can do, if that does not follow. */
+  readonly remedy?: string;
+}
+/** As much as any replica may take: how much this one takes is known once its settings are filled in. */
+const canBeTold: FitFilter = {
+  name: 'settings',
+  check: (_service, _node, room) => room.setBytes >= limits.workloadBytesMax,
+  explain: (count) => `${count} node(s) run as much as an agent can be told of`,
+  detail: (_service, _node, room) =>
+    `needs up to ${mebibytes(limits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, room.setBytes))} more`,
+};
+
+/** In the order in which a person wants to hear of them: the first that fails is the reason. */
+const fitFilters: readonly FitFilter[] = [
+  isReady,
+  takesReplicas,
+  runsJobs,
+  hasCapableAgent,
+  hasRuntime,
+  hasLabels,
+  matchesWhere,
+  isApart,
+  hasCpu,
+  hasMemory,
+  hasPorts,
+  hasGpus,
+  canBeTold,
+];
+
+/** Whether a node lacks something that other replicas on it may give back. */
+export const isWantOfRoom = (filter: object): boolean => wantsOfRoom.has(filter);
+
+const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
+
+/** What a held replica gets only when its predecessor has ended. */
+const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus];
+const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
+
+export const misfitWhileHeld = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
+  misfit(service, node, room, heldFilters);
+
+export const misfitOfCapacity = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
+  misfit(service, node, room, capacityFilters);
+
+export const milli = (cores: number): number => Math.round(cores * 1_000);
+
+/** Why `node` cannot take one more replica of `service`; undefined when it can. */
+export function misfit(service: Asking, node: Node, room: Room, filters = fitFilters): FitFilter | undefined {
+  for (const filter of filters) if (!filter.check(service, node, room)) return filter;
+  return undefined;
+}
+
+/** Filters whose verdict depends on replicas of the service itself: only nodes with such replicas can fail. */
+export const ownFilters: readonly FitFilter[] = [isApart];
+export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
+
+/** Services with the same key get the same verdicts of the common filters: it holds every field that these read. */
+export const fitKey = ({ metadata, spec }: Asking): string =>
+  JSON.stringify([
+    spec.runtime,
+    spec.runtimeVersion,
+    spec.ports,
+    spec.resources,
+    spec.placement,
+    spec.everyNode,
+    isJob({ metadata, spec }),
+    demandingFields(spec),
+  ]);
+
+/** Every filter's verdict on one more replica of `service` on `node`. */
+export function judgeFit(service: Asking, node: Node, room: Room): readonly FitVerdict[] {
+  const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
+  return asked.map((filter) => {
+    const passed = filter.check(service, node, room);
+    const remedy = passed ? undefined : filter.remedy?.(service, node);
+    const verdict = { filter: filter.name, passed, detail: filter.detail(service, node, room) };
+    return remedy === undefined ? verdict : Object.assign(verdict, { remedy });
+  });
+}
+
+/** What the assignments of a node reserve. */
+export function allocated(assignments: Iterable<Assignment>): Resources {
+  let milliCpu = 0;
+  let memory = 0;
+  for (const assignment of assignments) {
+    if (!isReserving(assignment)) continue;
+    milliCpu += milli(assignment.spec.workload.resources.cpu);
+    memory += assignment.spec.workload.resources.memory;
+  }
+  return { cpu: milliCpu / 1_000, memory };
+}
+
+const noPorts: ReadonlySet<number> = new Set();
+
+export function roomOf({ status }: Node, assignments: readonly Assignment[]): Room {
+  const { cpu, memory, gpus = [] } = status.capacity;
+  const whole: Room = {
+    milliCpu: milli(cpu),
+    memory,
+    ports: noPorts,
+    gpus: gpus.map(({ id }) => id),
+    setBytes: limits.agentSetBytesMax,
+    services: [],
+  };
+  return roomBeside(whole, assignments);
+}
+
+/** What `assignments` leave of `room`. */
+export function roomBeside(room: Room, assignments: readonly Assignment[]): Room {
+  let { milliCpu, memory, setBytes, gpus } = room;
+  const taken: number[] = [];
+  const services: string[] = [];
+  for (const assignment of assignments) {
+    const { workload, service, gpus: given } = assignment.spec;
+    setBytes -= toldBytesOf(workload);
+    if (!isReserving(assignment)) continue;
+    milliCpu -= milli(workload.resources.cpu);
+    memory -= workload.resources.memory;
+    for (const { port } of workload.ports) if (port !== undefined) taken.push(port);
+    const { ports } = assignment.status;
+    for (const name in ports) taken.push(ports[name] as number);
+    if (given !== undefined) gpus = gpus.filter((id) => !given.includes(id));
+    services.push(service);
+  }
+  const ports = taken.length === 0 ? room.ports : new Set([...room.ports, ...taken]);
+  return { milliCpu, memory, ports, gpus, setBytes, services: room.services.concat(services) };
+}
+
+/** `room` after one replica of `service` was placed in it. */
+export function roomWith(room: Room, { metadata, spec }: Asking): Room {
+  const fixed = fixedPorts(spec);
+  return {
+    milliCpu: room.milliCpu - milli(spec.resources.cpu),
+    memory: room.memory - spec.resources.memory,
+    ports: fixed.length === 0 ? room.ports : new Set([...room.ports, ...fixed]),
+    gpus: spec.placement.gpus === undefined ? room.gpus : room.gpus.slice(spec.placement.gpus),
+    setBytes: room.setBytes - toldBytesOf(spec),
+    services: spec.placement.apart === true ? [...room.services, metadata.name] : room.services,
+  };
+}
+
+/** `room` after `assignment`, which stood in it, is gone. */
+export function roomWithout(room: Room, assignment: Assignment): Room {
+  const setBytes = room.setBytes + toldBytesOf(assignment.spec.workload);
+  if (!isReserving(assignment)) return { ...room, setBytes };
+  const { resources } = assignment.spec.workload;
+  const freed = portsOf(assignment);
+  const at = room.services.indexOf(assignment.spec.service);
+  return {
+    milliCpu: room.milliCpu + milli(resources.cpu),
+    memory: room.memory + resources.memory,
+    ports: new Set([...room.ports].filter((port) => !freed.includes(port))),
+    gpus: assignment.spec.gpus === undefined ? room.gpus : [...room.gpus, ...assignment.spec.gpus],
+    setBytes,
+    services: room.services.filter((_, position) => position !== at),
+  };
+}
+
+/** Beside a workload: the names and numbers of its assignment. */
+const aboutBytes = 512;
+
+const toldBytesOf = (workload: ServiceSpec | Workload): number =>
+  specBytesOf(workload) +
+  aboutBytes +
+  // Unknown before the replica is placed.
+  ('usedSecrets' in workload ? (workload.usedSecrets?.bytes ?? 0) : 0);
+
+export function portsOf({ spec, status }: Assignment): number[] {
+  return [...fixedPorts(spec.workload), ...Object.values(status.ports)];
+}
+
+function fixedPorts({ ports }: Pick<ServiceSpec, 'ports'>): number[] {
+  return ports.map(({ port }) => port).filter((port) => port !== undefined);
+}

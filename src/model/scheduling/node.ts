@@ -1,0 +1,38 @@
+// Facts about a node that is maintained. Apply, the controllers, the CLI and the terminal UI all use these functions.
+
+import type { Node, NodeState, Service } from '../objects.ts';
+
+/** The condition of a node that tells how far its drain is. */
+export const drainedType = 'Drained';
+
+const partSeparator = '; ';
+
+/** What that condition says: `parts` are what is left, then what blocks it. */
+export const drainMessageOf = (parts: readonly string[]): string =>
+  parts.map((part) => part.replaceAll(partSeparator, ', ')).join(partSeparator);
+
+/** The parts of {@link drainMessageOf}. */
+export const partsOfDrain = (message: string): readonly string[] => message.split(partSeparator);
+
+/** The condition of a node whose proxy cannot serve something. Otherwise there is none. */
+export const proxyType = 'Proxy';
+
+/**
+ * Whether new replicas of `service` may be placed on it, as far as people and its agent say. A service with `everyNode` also runs on
+ * nodes that take no others.
+ */
+export const isSchedulable = ({ spec, status }: Node, service: Pick<Service, 'spec'>): boolean =>
+  status.leaving !== true && (spec.schedulable !== false || service.spec.everyNode === true);
+
+export type ShownNodeState = NodeState | 'leaving' | 'cordoned' | 'draining' | 'drained';
+
+/** The state of a node as people read it. */
+export function shownNodeState({ spec, status }: Node): ShownNodeState {
+  if (status.state !== 'ready') return status.state;
+  if (status.leaving === true) return 'leaving';
+  if (spec.drain !== undefined) {
+    const drained = status.conditions.find(({ type }) => type === drainedType);
+    return drained?.status === 'True' ? 'drained' : 'draining';
+  }
+  return spec.schedulable === false ? 'cordoned' : 'ready';
+}

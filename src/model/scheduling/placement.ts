@@ -1,0 +1,53 @@
+// What `placement` of a service asks of nodes. Fields at their default are not stored.
+
+import { rememberLast } from '../../lib/remember-last.ts';
+import { parseLabelSelector } from './label-selector.ts';
+import type { Placement } from './placement-schema.ts';
+
+/** As it is stored: without what applies anyway. */
+export function storedPlacement({ where, spreadBy, plugin, apart, gpus = 0, ...rest }: Placement): Placement {
+  return {
+    ...rest,
+    ...(where !== undefined && { where }),
+    ...(spreadBy !== undefined && { spreadBy }),
+    ...(plugin !== undefined && { plugin }),
+    ...(apart === true && { apart }),
+    ...(gpus > 0 && { gpus }),
+  };
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+/** Asked of every node for each service: {@link missingLabels} names those that are absent. */
+export const hasAllLabels = (placement: Placement, labels: Labels): boolean =>
+  Object.keys(placement.labels).every((key) => labels[key] === placement.labels[key]);
+
+/** Labels of a node that `placement.labels` asks for and `labels` lacks, as `disk=ssd`. */
+export const missingLabels = (placement: Placement, labels: Labels): readonly string[] =>
+  Object.entries(placement.labels)
+    .filter(([key, value]) => labels[key] !== value)
+    .map(([key, value]) => `${key}=${value}`);
+
+/** Many nodes in a row are judged by the same selector. */
+const termsOf = rememberLast((where: string) => parseLabelSelector(where, 'label selector'));
+
+/** Terms of `placement.where` that do not hold for a node with `labels`. */
+export function unmetTerms(placement: Placement, labels: Labels): readonly string[] {
+  if (placement.where === undefined) return [];
+  return termsOf(placement.where)
+    .filter((term) => !term.matches(labels))
+    .map(({ text }) => text);
+}
+
+/** Its fields beside `labels`, for people: `spread by zone, apart, where disk=ssd`. */
+export function placementText({ strategy, where, spreadBy, plugin, apart, gpus }: Placement): string {
+  return [
+    plugin === undefined ? '' : `plugin ${plugin}`,
+    spreadBy === undefined ? strategy : `${strategy} by ${spreadBy}`,
+    apart === true ? 'apart' : '',
+    where === undefined ? '' : `where ${where}`,
+    gpus === undefined ? '' : `${gpus} GPU(s) each`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+}

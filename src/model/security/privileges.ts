@@ -1,0 +1,147 @@
+// What in a service or job leads to root on its node, and so needs the role `admin` in a secure cluster.
+//
+// P1. `privilegeOf` is the one predicate. A field that gives a container power over its node belongs there.
+// P2. Peers can only compare paths. The agent verifies that a mount within the permitted directories also resolves there.
+// P3. An object from before these rules keeps the mounts that it had then, and stays open to developers.
+
+import { z } from 'zod';
+import { OrionError } from '../../lib/errors.ts';
+import { acmeSetting } from '../network/acme-options.ts';
+import type { Mount, MountRules } from '../services/container-schema.ts';
+import { dnsSetting } from '../network/dns-zones.ts';
+import type { Job, Metadata, Service, Setting, Workload } from '../objects.ts';
+
+export const mountsSetting = 'orion-mounts';
+
+const defaultDirectories = ['/srv', '/mnt', '/media'];
+
+/** The part of a service, job or workload that these rules are about. */
+export type Program = Pick<Workload, 'runtime' | 'mounts'>;
+
+export interface Permitted {
+  /** See {@link permittedDirectories}. */
+  readonly directories: readonly string[];
+  /** P3. */
+  readonly inherited: readonly InheritedMount[];
+}
+
+/** P1. Why only `admin` may control `program`, such as "mounts /etc"; undefined if a developer may. */
+export function privilegeOf(program: Program, { directories, inherited }: Permitted): string | undefined {
+  const outside = containerMounts(program).find(
+    (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
+  );
+  return outside && `mounts ${outside.source}`;
+}
+
+/** WebAssembly programs also have mounts, but run without privileges. */
+export const containerMounts = ({ runtime, mounts = [] }: Program): readonly Mount[] =>
+  runtime === 'container' ? mounts : [];
+
+/** Whether `held` gives all the access that `asked` gives. */
+export const covers = (held: InheritedMount, asked: InheritedMount): boolean =>
+  held.source === asked.source && (held.readOnly !== true || asked.readOnly === true);
+
+/** Compares paths as text. A path with `..` is within nothing. */
+export function isWithin(path: string, directories: readonly string[]): boolean {
+  const parts = partsOf(path);
+  if (parts.includes('..')) return false;
+  return directories.some((directory) => partsOf(directory).every((part, at) => part === parts[at]));
+}
+
+const partsOf = (path: string): readonly string[] =>
+  path.split('/').filter((part) => part !== '' && part !== '.');
+
+/** Where developers may mount from. `setting`: the text of `orion-mounts`. */
+export const permittedDirectories = (setting = ''): readonly string[] => [
+  ...defaultDirectories,
+  ...entriesOf(setting).filter(isDirectory),
+];
+
+/** Throws INVALID for a text that `orion-mounts` cannot have. */
+export function checkMountsSetting(text: string): void {
+  const wrong = entriesOf(text).find((entry) => !isDirectory(entry));
+  if (wrong === undefined && text.length <= settingCharsMax) return;
+  const problem =
+    wrong === undefined
+      ? `it is longer than ${settingCharsMax} characters`
+      : `"${wrong.slice(0, 80)}" is not one`;
+  throw new OrionError(
+    'INVALID',
+    `The setting ${mountsSetting} lists absolute paths without "..", one per line: ${problem}.`,
+  );
+}
+
+/** Each assignment with a mount carries the list. */
+const settingCharsMax = 4_096;
+
+/** Accepts lines, commas, and lists in YAML or JSON. */
+const entriesOf = (text: string): readonly string[] =>
+  text
+    .slice(0, settingCharsMax + 1)
+    .replaceAll(/(^|\s)#.*/g, '')
+    .split(/[\n,]|\s(?=\/)/)
+    .map((entry) => entry.replaceAll(/^[-\s["']+|[\s\]"']+$/g, ''))
+    .filter((entry) => entry !== '');
+
+const isDirectory = (entry: string): boolean => entry.startsWith('/') && !partsOf(entry).includes('..');
+
+/** P3. The annotation of an object that is older than these rules. */
+export const inheritedAnnotation = 'orion/inherited';
+
+const inheritanceSchema = z.object({
+  /** When the rules began to apply. */
+  at: z.string(),
+  mounts: z.array(z.object({ source: z.string(), readOnly: z.literal(true).optional() })),
+});
+
+export type Inheritance = z.infer<typeof inheritanceSchema>;
+type InheritedMount = Inheritance['mounts'][number];
+
+export function inheritanceOf({ annotations }: Metadata): Inheritance | undefined {
+  const text = annotations[inheritedAnnotation];
+  return text === undefined ? undefined : inheritanceSchema.parse(JSON.parse(text));
+}
+
+/** P2. What the agent verifies for a replica of `object`; undefined if nothing. */
+export function mountRulesOf(
+  { metadata, spec }: Service | Job,
+  directories: readonly string[],
+): MountRules | undefined {
+  if (!containerMounts(spec).some(({ source }) => isWithin(source, directories))) return undefined;
+  const inheritance = inheritanceOf(metadata);
+  const inherited = inheritance && {
+    at: inheritance.at,
+    sources: inheritance.mounts.map(({ source }) => source),
+  };
+  return { directories: [...directories], ...(inherited !== undefined && { inherited }) };
+}
+
+/** Settings named `orion-…` configure the cluster. Those that developers could change before level 3 stay theirs. */
+export const isAdminSetting = (name: string, existing: Setting | undefined): boolean =>
+  name.startsWith('orion-') &&
+  name !== acmeSetting &&
+  name !== dnsSetting &&
+  (name === mountsSetting || existing?.metadata.annotations[inheritedAnnotation] === undefined);
+
+export interface OpenObject {
+  readonly kind: 'Service' | 'Job';
+  readonly name: string;
+  /** Of its mounts outside the permitted directories. */
+  readonly sources: readonly string[];
+}
+
+/** P3. Services and jobs through which a developer can still reach root. `setting`: the text of `orion-mounts`. */
+export function openToDevelopers(
+  objects: readonly (Service | Job)[],
+  setting?: string,
+): readonly OpenObject[] {
+  const directories = permittedDirectories(setting);
+  return objects.flatMap(({ kind, metadata, spec }) => {
+    const sources = containerMounts(spec).flatMap(({ source }) =>
+      isWithin(source, directories) ? [] : [source],
+    );
+    const inherited = inheritanceOf(metadata)?.mounts ?? [];
+    const isOpen = sources.length > 0 && privilegeOf(spec, { directories, inherited }) === undefined;
+    return isOpen ? [{ kind, name: metadata.name, sources }] : [];
+  });
+}

@@ -1,0 +1,130 @@
+// Secrets in services: `${secrets.NAME}` in a value of `env`, and files whose content is a secret.
+//
+// S1. A manifest has them among the other variables and files. A stored service has them apart, in `secrets`: services that were stored
+//     before there were secrets mean the same as then, and old agents are never given one that uses secrets.
+// S2. Nothing here knows what a secret says. A process beside the replica puts texts and secrets together (agent/secrets/opener-main.ts).
+
+import { present } from '../../lib/assert.ts';
+import type { Issue } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Secret, ServiceSpec, Workload } from '../objects.ts';
+import { partsOf } from '../services/reference-parts.ts';
+
+type Stored = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
+type Using = Pick<ServiceSpec, 'secrets' | 'container'>;
+type UsedSecrets = NonNullable<Workload['usedSecrets']>;
+
+/** Of a secret by name; undefined when there is none. */
+export type SecretFacts = (secret: string) => Secret['spec'] | undefined;
+
+/** `env` and `files` of a manifest. */
+interface Written {
+  readonly env: Readonly<Record<string, string>>;
+  readonly files: readonly {
+    readonly setting?: string | undefined;
+    readonly secret?: string | undefined;
+    readonly path: string;
+  }[];
+}
+
+/** S1: as a service is stored. */
+export function storedFields({ env, files }: Written): Stored {
+  const variables = Object.entries(env);
+  const secretEnv = variables.filter(([, value]) => namesSecret(value));
+  const plainEnv = variables.filter(([, value]) => !namesSecret(value));
+  const plainFiles = files.flatMap(({ setting, path }) => (setting === undefined ? [] : [{ setting, path }]));
+  const secretFiles = files.flatMap(({ secret, path }) => (secret === undefined ? [] : [{ secret, path }]));
+  const secrets = {
+    ...(secretEnv.length > 0 && { env: Object.fromEntries(secretEnv) }),
+    ...(secretFiles.length > 0 && { files: secretFiles }),
+  };
+  return {
+    env: Object.fromEntries(
+      plainEnv.map(([name, value]) => [name, value.replaceAll('$${secrets.', () => '${secrets.')]),
+    ),
+    ...(plainFiles.length > 0 && { files: plainFiles }),
+    ...(Object.keys(secrets).length > 0 && { secrets }),
+  };
+}
+
+const namesSecret = (value: string): boolean => partsOf(value, true).some(({ kind }) => kind === 'secret');
+
+/** S1: as a manifest has them. */
+export function writtenFields({ env, files = [], secrets }: Stored): Partial<Written> {
+  const plainEnv = Object.entries(env).map(([name, value]) => [
+    name,
+    value.replaceAll('${secrets.', () => '$${secrets.'),
+  ]);
+  const allFiles = [...files, ...(secrets?.files ?? [])];
+  return {
+    env: { ...Object.fromEntries(plainEnv), ...secrets?.env },
+    ...(allFiles.length > 0 && { files: allFiles }),
+  };
+}
+
+/** Names of the secrets that a service uses. */
+export function secretsOf({ secrets, container }: Using): ReadonlySet<string> {
+  const names = new Set(secrets?.files?.map(({ secret }) => secret));
+  if (container?.credentials !== undefined) names.add(container.credentials);
+  for (const value of Object.values(secrets?.env ?? {})) {
+    for (const part of partsOf(value, true)) if (part.kind === 'secret') names.add(part.name);
+  }
+  return names;
+}
+
+/** Why replicas of `spec` could not run with the secrets that there are; empty when they could. Paths start at the service. */
+export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly Issue[] {
+  const { secrets = {}, container } = spec;
+  if (secretsOf(spec).size === 0) return [];
+  const issues: Issue[] = [];
+  const check = (path: string, secret: string): void => {
+    if (factsOf(secret) !== undefined) return;
+    const message = `there is no secret "${secret}": set it first, with \`orion secret set ${secret} -f FILE\``;
+    issues.push({ path, message });
+  };
+  for (const [name, value] of Object.entries(secrets.env ?? {})) {
+    for (const part of partsOf(value, true)) if (part.kind === 'secret') check(`env.${name}`, part.name);
+  }
+  // Beside files with settings, their places in the manifest are not known any more.
+  const placeOf = (at: number): string => (spec.files === undefined ? `files[${at}].secret` : 'files');
+  for (const [at, { secret }] of (secrets.files ?? []).entries()) check(placeOf(at), secret);
+  if (container?.credentials !== undefined) check('container.credentials', container.credentials);
+  const bytes = toldBytesOf(secretsOf(spec), factsOf);
+  if (bytes > limits.replicaSecretsBytesMax) {
+    const message = `its secrets take ${bytes} bytes, above ${limits.replicaSecretsBytesMax}: use fewer or smaller ones`;
+    issues.push({ path: '', message });
+  }
+  return issues.slice(0, limits.issuesMax);
+}
+
+/** What a replica uses now. `lineOf`: what stands for a setting in a variable. */
+export function usedSecrets(
+  using: Using,
+  lineOf: (setting: string) => string,
+  factsOf: SecretFacts,
+): UsedSecrets {
+  const { env = {}, files = [] } = using.secrets ?? {};
+  const names = [...secretsOf(using)].sort();
+  const variables = Object.entries(env).map(([name, value]) => [
+    name,
+    partsOf(value, true).map((part) => {
+      if (part.kind === 'secret') return { secret: part.name };
+      return part.kind === 'text' ? part.text : lineOf(part.name);
+    }),
+  ]);
+  const versionOf = (name: string): string =>
+    present(factsOf(name), 'a secret that is used is not deleted').version;
+  return {
+    env: Object.fromEntries(variables),
+    files: files.map(({ secret, path }) => ({ secret, path })),
+    versions: Object.fromEntries(names.map((name) => [name, versionOf(name)])),
+    bytes: toldBytesOf(new Set(names), factsOf),
+  };
+}
+
+/** Sealed, as an agent is told of them: in base64url, with keys and names. */
+function toldBytesOf(secrets: ReadonlySet<string>, factsOf: SecretFacts): number {
+  let sum = 0;
+  for (const secret of secrets) sum += Math.ceil((factsOf(secret)?.bytes ?? 0) * 1.34) + 512;
+  return sum;
+}

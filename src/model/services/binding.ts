@@ -1,0 +1,106 @@
+// Bindings: a replica that keeps data on its node starts only there. Apply, the controllers and the clients share these functions.
+//
+// B1. Data is a writable mount that is not `shared`, or a VOLUME of the image that no mount covers. Sockets and devices are not data.
+// B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
+//     may have bindings on several nodes, of which one applies to each revision.
+// B3. A released binding is only a preference, until the next replica binds again.
+// B4. A replica that may use the same data as its successor ends before the successor starts.
+
+import type { Mount } from './container-schema.ts';
+import type { Binding, ReplicaData } from './data-schema.ts';
+import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
+import { isHeld, isReady } from './replica.ts';
+
+type Storage = Pick<ServiceSpec, 'mounts' | 'image'>;
+type Bindable = Pick<Service, 'spec' | 'status'>;
+
+/** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
+const specialPath = /^\/(dev|proc|sys)(\/|$)|\.sock(et)?$/;
+
+/** B1. */
+export const isDataMount = ({ source, readOnly, shared }: Mount): boolean =>
+  readOnly !== true && shared !== true && !specialPath.test(source);
+
+/** Without repeated slashes, `/./` and a slash at the end. */
+export const normalPath = (path: string): string =>
+  `/${path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/')}`;
+
+export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
+  mounts.filter(isDataMount).map(({ source }) => normalPath(source));
+
+/** The image volumes in `data` that replicas of `spec` still use. */
+export function keptVolumesOf({ image, mounts = [] }: Storage, { imageVolumes }: ReplicaData): string[] {
+  if (image === undefined) return [];
+  const targets = new Set(mounts.map(({ target }) => normalPath(target)));
+  return imageVolumes.filter((path) => !targets.has(normalPath(path)));
+}
+
+export const sharesMount = (spec: Storage, { mounts }: Pick<ReplicaData, 'mounts'>): boolean =>
+  dataMountsOf(spec).some((source) => mounts.includes(source));
+
+/** A changed mount source counts as the same data: the user has moved it on that node, for example. */
+export const usesData = (spec: Storage, data: ReplicaData): boolean =>
+  (data.mounts.length + data.imageVolumes.length > 0 && dataMountsOf(spec).length > 0) ||
+  keptVolumesOf(spec, data).length > 0;
+
+/** The binding of replica `index`, if the current revision uses its data (B2). It may be released. */
+export function bindingOf({ spec, status }: Bindable, index: number): Binding | undefined {
+  const used = status.bindings?.filter((one) => one.index === index && usesData(spec, one));
+  return (
+    used?.find((one) => sharesMount(spec, one)) ??
+    used?.find((one) => keptVolumesOf(spec, one).length > 0) ??
+    used?.[0]
+  );
+}
+
+/** The only node on which replica `index` may start. With `everyNode`, each index has its node anyway. */
+export function boundNode(service: Bindable, index: number): string | undefined {
+  const binding = bindingOf(service, index);
+  return binding?.released === true || service.spec.everyNode === true ? undefined : binding?.node;
+}
+
+export const isBoundElsewhere = (
+  service: Bindable,
+  { index, node }: Pick<Binding, 'index' | 'node'>,
+): boolean => (boundNode(service, index) ?? node) !== node;
+
+/** The bindings that restrict placement now. */
+export const activeBindings = (service: Bindable): readonly Binding[] =>
+  (service.status.bindings ?? []).filter(({ index, node }) => boundNode(service, index) === node);
+
+/** B4: whether `replica` must end before another replica of `service` with its index starts. */
+export function sharesData(service: Bindable, replica: Assignment): boolean {
+  const { spec, status } = replica;
+  if (isHeld(replica)) return false;
+  if (bindingOf(service, spec.index) !== undefined) return true;
+  if (status.data !== undefined) return usesData(service.spec, status.data);
+  if (usesData(service.spec, { mounts: dataMountsOf(spec.workload), imageVolumes: [] })) return true;
+  // Its agent has not said yet whether the image has volumes. It does not serve, so stopping it first costs nothing.
+  return spec.workload.image !== undefined && service.spec.image !== undefined && !isReady(replica);
+}
+
+/** The way to keep the data in use on `node`, if that takes no replicas now; it ends where `unbindHint` begins. */
+export function returnHint(node: Node | undefined): string {
+  if (node === undefined) return '';
+  const { metadata, spec, status } = node;
+  if (status.state !== 'ready' || status.leaving === true)
+    return `it runs again when ${metadata.name} is back; `;
+  return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
+}
+
+export const unbindHint = ({ metadata: { name } }: Pick<Service, 'metadata'>): string =>
+  `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`;
+
+/** One line for each bound replica, for `why` and `describe`. */
+export function bindingLines(service: Service): readonly string[] {
+  return activeBindings(service).map((binding) => {
+    const causes = [
+      ...dataMountsOf(service.spec).map((source) => `the writable mount ${source}`),
+      ...keptVolumesOf(service.spec, binding).map((path) => `the image's VOLUME ${path}`),
+    ];
+    return `replica ${binding.index} is bound to ${binding.node} by ${causes.join(' and ')}`;
+  });
+}

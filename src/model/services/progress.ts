@@ -1,0 +1,60 @@
+// The words in which a rollout is told: the condition Progressing of a service, and the result of its revisions.
+// Shared by the reconciler, which says how it goes, and apply, which begins revisions and notes what becomes of them.
+
+import type { Condition } from '../objects.ts';
+import type { RevisionRow } from '../records.ts';
+
+type Statement = Omit<Condition, 'lastTransitionTime'>;
+
+export const progressingType = 'Progressing';
+
+/** From the entry that begins a revision on: what was said before was about another. */
+export function rollingOut(revision: number): Statement {
+  const message = `replicas of revision ${revision} are being started`;
+  return { type: progressingType, status: 'True', reason: 'RollingOut', message };
+}
+
+export function rolledOut(revision: number): Statement {
+  const message = `every replica is of revision ${revision}`;
+  return { type: progressingType, status: 'True', reason: 'Complete', message };
+}
+
+/** Of both Progressing and Available, while a service is stopped. */
+export const stoppedReason = 'Stopped';
+
+/** The rollout under way, if there is one, goes on when the service is started. */
+export function stoppedAs(name: string): Statement {
+  const message = `it is stopped: \`orion start ${name}\` runs it again`;
+  return { type: progressingType, status: 'True', reason: stoppedReason, message };
+}
+
+/** Of a revision that goes back to what ran before the one that failed: it says so until somebody asks for something else. */
+export function revertOf(
+  { reverts = 0, repeats = 0 }: RevisionRow,
+  { isComplete, why }: { readonly isComplete: boolean; readonly why: string },
+): Statement {
+  const how = isComplete ? 'was reverted' : 'is being reverted';
+  return {
+    type: progressingType,
+    status: 'False',
+    reason: isComplete ? reverted : reverting,
+    message: `revision ${reverts} ${how} to revision ${repeats}: ${why}`,
+  };
+}
+
+const reverting = 'Reverting';
+const reverted = 'Reverted';
+
+/** Whether a condition Progressing speaks of a failure of the revision before, and not of the one under way. */
+export const isRevert = ({ reason }: Pick<Condition, 'reason'>): boolean =>
+  reason === reverting || reason === reverted;
+
+/** What `conditions` make of the revision under way; undefined when they say nothing of it. */
+export function resultOf(
+  conditions: readonly Pick<Condition, 'type' | 'status' | 'reason'>[],
+): Exclude<RevisionRow['result'], 'superseded'> | undefined {
+  const said = conditions.find(({ type }) => type === progressingType);
+  if (said === undefined) return undefined;
+  if (said.status === 'False' && !isRevert(said)) return 'failed';
+  return said.reason === 'Complete' || said.reason === reverted ? 'complete' : 'progressing';
+}

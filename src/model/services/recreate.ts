@@ -1,0 +1,53 @@
+// Replicas that must not run at the same time: those of `strategy: recreate`, those that use the same data (binding.ts), and a held
+// replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
+
+import { sharesData } from './binding.ts';
+import { misfitOfCapacity, roomOf } from '../scheduling/fit.ts';
+import type { Assignment, Node, Service } from '../objects.ts';
+import { isHeld, isReserving } from './replica.ts';
+
+export const isRecreated = (service: Service | undefined): boolean =>
+  service?.spec.rollout?.strategy === 'recreate';
+
+/**
+ * What has to end before replica `index` of `service` may start. `siblings`: all assignments that bear its name. A replica on a node
+ * that was given up is not waited for: its agent lets it end before it starts another one.
+ */
+export function mustEndFirst(
+  service: Service,
+  index: number,
+  siblings: readonly Assignment[],
+  level: number,
+): readonly Assignment[] {
+  const { metadata, spec, status } = service;
+  if (!isRecreated(service)) {
+    if (level < 3 || (spec.mounts ?? spec.image) === undefined) return [];
+    return siblings.filter((row) => row.spec.index === index && isReserving(row) && sharesData(service, row));
+  }
+  return siblings.filter(
+    (row) =>
+      isReserving(row) &&
+      (row.spec.serviceUid !== metadata.uid ||
+        row.spec.revision !== status.revision ||
+        row.spec.index === index),
+  );
+}
+
+/** What has to end before `held` is released. */
+export function predecessorsOf(
+  service: Service,
+  held: Assignment,
+  siblings: readonly Assignment[],
+): readonly Assignment[] {
+  const { index } = held.spec;
+  const others = siblings.filter((row) => !isHeld(row));
+  return isRecreated(service)
+    ? mustEndFirst(service, index, others, 3)
+    : others.filter((row) => row.spec.index === index && isReserving(row));
+}
+
+/** Whether a held replica of `service` would not fit beside the replicas that may run on `node`. */
+export function lacksCapacity(service: Service, node: Node, assignments: readonly Assignment[]): boolean {
+  const running = assignments.filter((row) => !isHeld(row));
+  return misfitOfCapacity(service, node, roomOf(node, running)) !== undefined;
+}

@@ -1,0 +1,164 @@
+// Settings in services: `${settings.NAME}` anywhere in a value of `env`, and files whose content is a setting. `${secrets.NAME}` is read
+// here, too; secret-references.ts describes what becomes of it.
+// The manifest parser checks their syntax. Apply checks that they resolve, and fills in the values when it creates an assignment, whose
+// workload holds them from then on.
+//
+// F1. What is special in a value: reference-parts.ts.
+// F2. From level 2 on, a setting of one line stands in a variable without the end of that line, which editors and `echo` add. Files
+//     hold it as it is stored.
+// F3. Whether a service's settings fit is found out without putting them together: a small manifest that names a large
+//     setting ten thousand times costs nothing but its refusal.
+
+import { present } from '../../lib/assert.ts';
+import type { Issue } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { utf8Bytes } from '../../lib/utf8.ts';
+import { firstLevel } from '../level.ts';
+import { namePattern, nameRule } from '../names.ts';
+import type { ServiceSpec, Workload } from '../objects.ts';
+import { opening, partsOf } from './reference-parts.ts';
+import { workloadOf } from './replica.ts';
+import { type SecretFacts, secretsOf, usedSecrets } from '../security/secret-references.ts';
+
+type Using = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
+
+/** What is wrong with how a value of `env` in a manifest names settings and secrets; undefined when nothing is. */
+export function malformedReference(value: string): string | undefined {
+  for (const part of partsOf(value, true)) {
+    if (part.kind === 'text') continue;
+    const start = `\${${part.kind}s.`;
+    if (!part.isClosed) return `${start} is never closed; write $${start} for the text itself`;
+    if (!namePattern.test(part.name)) return `"${part.name}" is no name of a ${part.kind}: ${nameRule}`;
+  }
+  return undefined;
+}
+
+/** Names of the settings that a service uses. */
+export function settingsOf({ env, files, secrets }: Using): ReadonlySet<string> {
+  const names = new Set(files?.map(({ setting }) => setting));
+  for (const value of Object.values(env)) {
+    for (const part of partsOf(value)) if (part.kind === 'setting') names.add(part.name);
+  }
+  for (const value of Object.values(secrets?.env ?? {})) {
+    for (const part of partsOf(value, true)) if (part.kind === 'setting') names.add(part.name);
+  }
+  return names;
+}
+
+/** What must be known of a setting to judge who uses it. */
+export interface SettingFacts {
+  readonly bytes: number;
+  readonly jsonBytes: number;
+  readonly hasNul: boolean;
+}
+
+export function factsOf(data: string): SettingFacts {
+  return { bytes: utf8Bytes(data), jsonBytes: jsonBytesOf(data), hasNul: data.includes('\0') };
+}
+
+/**
+ * Why replicas of `spec` could not run with the settings that there are; empty when they could. Paths start at the service.
+ * `facts`: of a setting by name, undefined when there is none.
+ */
+export function settingIssues(
+  spec: ServiceSpec,
+  facts: (setting: string) => SettingFacts | undefined,
+): readonly Issue[] {
+  const issues: Issue[] = [];
+  let total = specBytesOf(spec);
+  const use = (path: string, setting: string): SettingFacts | undefined => {
+    const known = facts(setting);
+    if (known === undefined) issues.push({ path, message: `there is no setting "${setting}": put it first` });
+    total += known?.jsonBytes ?? 0;
+    return known;
+  };
+  const secretEnv = spec.secrets?.env ?? {};
+  for (const [name, value] of [...Object.entries(spec.env), ...Object.entries(secretEnv)]) {
+    if (!value.includes(opening)) continue;
+    const path = `env.${name}`;
+    let bytes = utf8Bytes(name) + 1;
+    for (const part of partsOf(value, Object.hasOwn(secretEnv, name))) {
+      if (part.kind === 'secret') continue;
+      if (part.kind === 'text') {
+        bytes += utf8Bytes(part.text);
+        continue;
+      }
+      const known = use(path, part.name);
+      bytes += known?.bytes ?? 0;
+      if (known?.hasNul === true) {
+        issues.push({ path, message: `the setting "${part.name}" holds NUL, which no variable can` });
+      }
+    }
+    if (bytes > limits.environmentBytesMax) {
+      const message = `NAME=value is ${bytes} bytes with its settings, above ${limits.environmentBytesMax}`;
+      issues.push({ path, message });
+    }
+    if (issues.length >= limits.issuesMax) return issues;
+  }
+  for (const [at, { setting }] of (spec.files ?? []).entries()) use(`files[${at}].setting`, setting);
+  if (total > limits.workloadBytesMax) {
+    const message = `a replica takes ${total} bytes with its settings, above ${limits.workloadBytesMax}`;
+    issues.push({ path: '', message });
+  }
+  return issues.slice(0, limits.issuesMax);
+}
+
+/** F2. */
+function lineOf(data: string, level: number): string {
+  return level >= 2 && data.indexOf('\n') === data.length - 1 ? data.replace(/\r?\n$/, '') : data;
+}
+
+/**
+ * What replicas run whose specs name no settings, files or secrets: one value for all of a revision. Tens of thousands of equal ones
+ * would fill the memory, and stop the event loop for 10 to 20 ms whenever the table of their sizes grows.
+ */
+const fixed = new WeakMap<ServiceSpec, Workload>();
+
+/**
+ * What a replica of `spec` runs now, in a cluster at `level`. `dataOf` knows every setting that it uses, and they fit
+ * ({@link settingIssues}). `secretOf` knows every secret.
+ */
+export function workloadWith(
+  spec: ServiceSpec,
+  dataOf: (setting: string) => string | undefined,
+  level: number = firstLevel,
+  secretOf: SecretFacts = () => undefined,
+): Workload {
+  const known = fixed.get(spec);
+  if (known !== undefined) return known;
+  const data = (setting: string): string => present(dataOf(setting), 'a setting that is used is not deleted');
+  const { files, secrets: _secrets, ...workload } = workloadOf(spec);
+  const usesSecrets = secretsOf(spec).size > 0;
+  const filled = (value: string): string =>
+    partsOf(value)
+      .map((part) => (part.kind === 'text' ? part.text : lineOf(data(part.name), level)))
+      .join('');
+  const filledIn: Workload = {
+    ...workload,
+    env: Object.fromEntries(Object.entries(spec.env).map(([name, value]) => [name, filled(value)])),
+    ...(files !== undefined && {
+      files: files.map(({ setting, path }) => ({ setting, path, data: data(setting) })),
+    }),
+    ...(usesSecrets && {
+      usedSecrets: usedSecrets(spec, (setting) => lineOf(data(setting), level), secretOf),
+    }),
+  };
+  if (files === undefined && !usesSecrets && settingsOf(spec).size === 0) fixed.set(spec, filledIn);
+  return filledIn;
+}
+
+/** Values are replaced, never changed, so that each is measured once. */
+const measured = new WeakMap<object, number>();
+
+/** Bytes of `spec` or a workload as JSON. */
+export function specBytesOf(spec: ServiceSpec | Workload): number {
+  const known = measured.get(spec);
+  if (known !== undefined) return known;
+  const bytes = jsonBytesOf(spec);
+  measured.set(spec, bytes);
+  return bytes;
+}
+
+function jsonBytesOf(value: unknown): number {
+  return utf8Bytes(JSON.stringify(value));
+}

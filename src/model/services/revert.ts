@@ -1,0 +1,33 @@
+// Where a failed rollout goes back to. Apply and the controllers use the same function, so that they agree.
+
+import type { Service } from '../objects.ts';
+import type { RevisionRow } from '../records.ts';
+import { settingsOf } from './references.ts';
+import { secretsOf } from '../security/secret-references.ts';
+
+/**
+ * The last complete revision before the current one of `service`, if the cluster can still run it as it ran then; otherwise a
+ * sentence that says why not. `revisions`: of the service, oldest first. `changedAt`: log index of the last change of a setting
+ * or secret; undefined when there is none.
+ */
+export function revertTarget(
+  { metadata, status }: Service,
+  revisions: readonly RevisionRow[],
+  changedAt: (kind: 'setting' | 'secret', name: string) => number | undefined,
+): RevisionRow | string {
+  const target = revisions.findLast(
+    (row) => row.serviceUid === metadata.uid && row.revision < status.revision && row.result === 'complete',
+  );
+  if (target === undefined) return 'no earlier revision was complete';
+  const used = [
+    ...[...settingsOf(target.spec)].map((name) => ['setting', name] as const),
+    ...[...secretsOf(target.spec)].map((name) => ['secret', name] as const),
+  ];
+  for (const [kind, name] of used) {
+    const index = changedAt(kind, name);
+    if (index === undefined || index > target.index) {
+      return `the ${kind} "${name}" has changed since revision ${target.revision}`;
+    }
+  }
+  return target;
+}

@@ -1,0 +1,107 @@
+// The progress of a service's rollout, read from its conditions and assignments.
+//
+// R1. A rollout is waiting until a controller has seen the spec.
+// R2. One crash is no failure: the agent tries again. A replica that crashes again and again, cannot be started at all, or
+//     shall not be started again, has failed. So has one that runs at most once and of which nothing is known.
+// R3. Only the condition Progressing tells whether a rollout has failed. The result of the revision is recorded from the same condition,
+//     so that all readers learn of a failure at the same time.
+
+import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
+import type { Assignment, Service } from '../objects.ts';
+import { isRevert } from './progress.ts';
+import { holdsSlot, isEnded, isUnknown, messageOfReplica } from './replica.ts';
+import { isAsleep, sleepText } from './sleep.ts';
+
+/** A replica of the current revision that does not run, and will not without somebody's help. */
+export interface FailedReplica {
+  readonly assignment: string;
+  readonly index: number;
+  readonly node: string;
+  readonly reason: string;
+  readonly exitCode: number | null;
+  /** How it ended, and the last lines it wrote. */
+  readonly message: string;
+}
+
+export interface Rollout {
+  readonly service: string;
+  readonly revision: number;
+  readonly state: 'waiting' | 'progressing' | 'complete' | 'failed';
+  /** Replicas asked for. */
+  readonly desired: number;
+  /** Of these, how many are of the current revision, running or not. */
+  readonly updated: number;
+  /** Of these, how many run, on nodes that are ready. */
+  readonly ready: number;
+  /** Replicas of earlier revisions that are still there. */
+  readonly old: number;
+  /** What the controllers say, in one sentence. */
+  readonly message: string;
+  readonly failed: readonly FailedReplica[];
+  /** Why the revision before failed, which this one reverts: what a replica said, with the last lines it wrote. */
+  readonly reverted?: string;
+}
+
+/** `assignments`: all that bear the service's name, and others too. */
+export function rolloutOf(service: Service, assignments: Iterable<Assignment>): Rollout {
+  const { metadata, spec, status } = service;
+  const own = [...assignments].filter((one) => one.spec.serviceUid === metadata.uid);
+  const current = own.filter((one) => holdsSlot(one) && one.spec.revision === status.revision);
+  const wanted = current.filter((one) => isAskedFor(service, one.spec));
+  const failed = wanted.filter(hasFailed).map(failureOf);
+  return {
+    service: metadata.name,
+    revision: status.revision,
+    ...(spec.stopped === true ? stoppedState(own) : stateOf(service)),
+    desired: indexesOf(service).length,
+    updated: wanted.length,
+    ready: status.ready,
+    old: own.length - wanted.length,
+    failed,
+  };
+}
+
+/** Complete once nothing runs any more, as far as nodes that are not down tell. */
+function stoppedState(own: readonly Assignment[]): Pick<Rollout, 'state' | 'message'> {
+  return own.every(({ status }) => status.state === 'lost')
+    ? { state: 'complete', message: 'it is stopped' }
+    : { state: 'progressing', message: 'its replicas are being stopped' };
+}
+
+function stateOf(service: Service): Pick<Rollout, 'state' | 'message' | 'reverted'> {
+  const { metadata, spec, status } = service;
+  if (status.observedGeneration < metadata.generation) {
+    return { state: 'waiting', message: 'no controller has looked at it yet' }; // R1
+  }
+  const said = (type: string): Service['status']['conditions'][number] | undefined =>
+    status.conditions.find((condition) => condition.type === type);
+  const progressing = said('Progressing');
+  const message = progressing?.message.split('\n')[0] ?? '';
+  if (progressing?.status === 'False') {
+    return { state: 'failed', message, ...(isRevert(progressing) && { reverted: progressing.message }) }; // R3
+  }
+  if (progressing?.reason === 'Complete') {
+    return { state: 'complete', message: isAsleep(spec) ? sleepText(spec) : message };
+  }
+  const placed = said('Placed');
+  return { state: 'progressing', message: placed?.status === 'False' ? placed.message : message };
+}
+
+/** R2. */
+export function hasFailed(assignment: Assignment): boolean {
+  const { state, reason = '' } = assignment.status;
+  if (isUnknown(assignment)) return true;
+  return state === 'failed' && (isEnded(assignment) || !['CRASHED', 'EXIT_UNKNOWN'].includes(reason));
+}
+
+function failureOf(assignment: Assignment): FailedReplica {
+  const { metadata, spec, status } = assignment;
+  return {
+    assignment: metadata.name,
+    index: spec.index,
+    node: spec.node,
+    reason: status.reason ?? 'FAILED',
+    exitCode: status.exitCode ?? null,
+    message: messageOfReplica(assignment),
+  };
+}

@@ -1,0 +1,87 @@
+// The feature level that the fields of a service need (level.ts).
+
+import { type CommandBody, commandLevels } from './command.ts';
+import type { Mount } from './services/container-schema.ts';
+import { firstLevel } from './level.ts';
+import type { ServiceSpec } from './objects.ts';
+import type { Placement } from './scheduling/placement-schema.ts';
+import { isFirstRuntime } from './services/runtime-names.ts';
+
+/** Fields that the first release does not know. */
+const fieldLevels = {
+  health: 2,
+  onIsolation: 2,
+  dependsOn: 2,
+  rollout: 2,
+  priority: 2,
+  everyNode: 2,
+  hooks: 2,
+  scale: 2,
+  secrets: 2,
+  publish: 2,
+  source: 2,
+  build: 2,
+  runtimeVersion: 2,
+  image: 2,
+  container: 2,
+  mounts: 2,
+  static: 2,
+  stopped: 2,
+} as const satisfies Partial<Record<keyof ServiceSpec, number>>;
+
+/** Of runtimes that the first release does not know. */
+const runtimesLevel = 2;
+
+/** Of `spec.routes` and `spec.jobs`. */
+const listsLevel = 2;
+
+/** Of `orion restart --pull`. */
+const pullLevel = 3;
+
+const placementLevels = { where: 2, spreadBy: 2, plugin: 2, apart: 2, gpus: 2 } as const satisfies Partial<
+  Record<keyof Placement, number>
+>;
+
+const resourcesLevels = { limits: 2 } as const satisfies Partial<
+  Record<keyof ServiceSpec['resources'], number>
+>;
+
+const mountLevels = { shared: 3 } as const satisfies Partial<Record<keyof Mount, number>>;
+
+const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
+  Math.max(
+    firstLevel,
+    ...Object.entries(levels).map(([field, level]) => (Object.hasOwn(part, field) ? level : firstLevel)),
+  );
+
+const containerLevels = { healthcheck: 3 } as const;
+
+const containerLevel = ({ mounts = [], container = {} }: Pick<ServiceSpec, 'mounts' | 'container'>): number =>
+  mounts.reduce(
+    (level, mount) => Math.max(level, levelIn(mount, mountLevels)),
+    levelIn(container, containerLevels),
+  );
+
+const specLevel = (spec: ServiceSpec): number =>
+  Math.max(
+    levelIn(spec, fieldLevels),
+    levelIn(spec.placement, placementLevels),
+    levelIn(spec.resources, resourcesLevels),
+    containerLevel(spec),
+    isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
+  );
+
+/** The active level from which on `body` may stand in the log. */
+export function levelOf(body: CommandBody): number {
+  const ofKind = commandLevels[body.kind];
+  if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
+  if (body.kind !== 'manifest.apply') return ofKind;
+  const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
+  const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)
+    ? listsLevel
+    : ofKind;
+  const ofJobs = body.manifests
+    .flatMap(({ jobs = [] }) => jobs)
+    .reduce((level, { spec }) => Math.max(level, containerLevel(spec)), ofLists);
+  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofJobs);
+}

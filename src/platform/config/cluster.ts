@@ -1,0 +1,207 @@
+// cluster.toml: who founds the cluster, and where each peer is reached. Every founder has the same file.
+// Owns: the schema and what must hold between its values. Does not own: a peer's own flags.
+// C1. Every problem of a file is told at once, with its path and, where it can be known, its line.
+// C2. A configuration that loads can run: ids and addresses are distinct, ports are real, and founders are an odd number.
+
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
+import {
+  apiAddress,
+  formatAddress,
+  isDialable,
+  isLoopback,
+  isWildcard,
+  parseAddress,
+  type Address,
+} from '../../lib/address.ts';
+import { messageOf, OrionError, type Issue } from '../../lib/errors.ts';
+import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { type PluginConfig, pluginsSchema } from './plugins.ts';
+import { tomlLines } from './toml-lines.ts';
+import { parseToml } from './toml.ts';
+
+const apiSchema = z
+  .string()
+  .refine(
+    (url) => apiAddress(url) !== undefined,
+    'not a URL of the form http://HOST:PORT or https://HOST:PORT',
+  );
+
+const raftSchema = z
+  .string()
+  .refine((text) => isDialable(parseAddress(text)), 'not of the form HOST:PORT, with a port from 1 to 65535');
+
+const peerSchema = z.strictObject({
+  /** The name of the peer, and what `--id` names. */
+  id: nameSchema,
+  /** URL at which users and agents reach it. */
+  api: apiSchema,
+  /** `host:port` at which the other peers reach it. */
+  raft: raftSchema,
+  /** `low`: it leads only when no other peer can. */
+  priority: z.enum(['normal', 'low']).default('normal'),
+});
+
+const clusterSchema = z.strictObject({
+  cluster: z.strictObject({
+    /** Tells two clusters apart: peers of another name are refused. */
+    name: nameSchema,
+    /** Allows addresses that other machines reach, to a peer without credentials: everyone there may do everything. */
+    insecure: z.boolean().default(false),
+    /** Peers and agents whose addresses have changed find each other by multicast. */
+    discovery: z.boolean().default(true),
+  }),
+  peer: z.array(peerSchema),
+  plugin: pluginsSchema,
+});
+
+type PeerConfig = z.infer<typeof peerSchema>;
+
+export interface ClusterConfig {
+  readonly name: string;
+  readonly insecure: boolean;
+  readonly discovery: boolean;
+  /** In the order of the file: the founders, 1, 3 or 5; any number for a peer that joins. */
+  readonly peers: readonly PeerConfig[];
+  readonly plugins: readonly PluginConfig[];
+}
+
+export interface ClusterOptions {
+  /** The peer joins a running cluster: the file may list any number of peers. Default false. */
+  readonly joins?: boolean;
+  /** The peer has credentials, and so speaks TLS; or nothing listens. Default false. */
+  readonly isEncrypted?: boolean;
+}
+
+/** Reads and checks a file. Throws `USAGE` when it cannot be read, `CONFIG_INVALID` with every problem found. */
+export function loadCluster(file: string, options: ClusterOptions = {}): ClusterConfig {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(file);
+  } catch (error) {
+    const remedy = 'write it after cluster.example.toml, or name another with --config';
+    throw new OrionError('USAGE', `cannot read ${file}: ${messageOf(error)}; ${remedy}`, {
+      cause: error,
+    });
+  }
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'unreadable') throw invalid(file, [{ path: '', message: decoded.why }]);
+  return parseCluster(withLineFeeds(decoded.text), file, options);
+}
+
+/** Checks the text of a file; `fileName` is for messages only. Throws `CONFIG_INVALID` with every problem found. */
+export function parseCluster(
+  text: string,
+  fileName: string,
+  { joins = false, isEncrypted = false }: ClusterOptions = {},
+): ClusterConfig {
+  const document = parseToml(text);
+  if (document.kind === 'broken') {
+    const { line, why } = document;
+    throw invalid(fileName, [{ path: '', ...(line === undefined ? {} : { line }), message: why }]);
+  }
+  const lines = tomlLines(text);
+  const parsed = clusterSchema.safeParse(document.value, {
+    error: ({ input }) => (input === undefined ? 'it is required' : undefined),
+  });
+  const problems = parsed.success
+    ? relationProblems(parsed.data, { joins, isEncrypted })
+    : parsed.error.issues.flatMap(schemaProblems);
+  if (!parsed.success || problems.length > 0) {
+    throw invalid(
+      fileName,
+      problems.map((problem) => placed(problem, lines)),
+    );
+  }
+  return { ...parsed.data.cluster, peers: parsed.data.peer, plugins: parsed.data.plugin };
+}
+
+/** The problem with its line, or with that of the nearest key or table around it. */
+function placed({ path, message }: Issue, lines: ReadonlyMap<string, number>): Issue {
+  const line = lineNear(path, lines);
+  return line === undefined ? { path, message } : { path, line, message };
+}
+
+function lineNear(path: string, lines: ReadonlyMap<string, number>): number | undefined {
+  const outer = path.replace(/[.[][^.[]*$/, '');
+  return lines.get(path) ?? (outer === path ? undefined : lineNear(outer, lines));
+}
+
+function invalid(fileName: string, issues: readonly Issue[]): OrionError {
+  const told = issues.map(({ path, line, message }) => {
+    const place = line === undefined ? fileName : `${fileName}:${line}`;
+    return path === '' ? `${place}: ${message}` : `${place}: ${path}: ${message}`;
+  });
+  return new OrionError('CONFIG_INVALID', told.join('\n'), { issues });
+}
+
+function schemaProblems(issue: z.core.$ZodIssue): Issue[] {
+  const path = dotted(issue.path);
+  if (issue.code !== 'unrecognized_keys') return [{ path, message: issue.message }];
+  return issue.keys.map((key) => ({ path: dotted([...issue.path, key]), message: 'unknown key; remove it' }));
+}
+
+function dotted(path: readonly PropertyKey[]): string {
+  return path.reduce<string>((text, key) => {
+    if (typeof key === 'number') return `${text}[${key}]`;
+    return text === '' ? String(key) : `${text}.${String(key)}`;
+  }, '');
+}
+
+/** What no single value shows: the number of peers, what is there twice, and who could reach it. */
+function relationProblems(
+  { cluster, peer: peers }: z.infer<typeof clusterSchema>,
+  { joins, isEncrypted }: Required<ClusterOptions>,
+): Issue[] {
+  const problems: Issue[] = [];
+  if (!joins && ![1, 3, 5].includes(peers.length)) {
+    const message = `${peers.length} peers; have 1 (to try things out), 3 (survives the loss of one) or 5 (of two)`;
+    problems.push({ path: 'peer', message });
+  }
+  const seen = new Map<string, string>();
+  for (const [at, peer] of peers.entries()) {
+    const id = `peer[${at}].id`;
+    const twin = seen.get(peer.id);
+    if (twin !== undefined) problems.push({ path: id, message: `${peer.id} is ${twin} already` });
+    seen.set(peer.id, id);
+    if (/^https:/i.test(peer.api) && !isEncrypted) {
+      const message =
+        'this peer has no credentials, and so no https: write http://, or let it join with `orion cluster join`';
+      problems.push({ path: `peer[${at}].api`, message });
+    }
+    for (const [key, address] of [
+      ['api', apiAddress(peer.api)],
+      ['raft', parseAddress(peer.raft)],
+    ] as const) {
+      if (address === undefined) continue;
+      const path = `peer[${at}].${key}`;
+      problems.push(
+        ...addressProblems({ path, address, mayBeReached: cluster.insecure || isEncrypted, seen }),
+      );
+    }
+  }
+  return problems;
+}
+
+function addressProblems(options: {
+  readonly path: string;
+  readonly address: Address;
+  readonly mayBeReached: boolean;
+  /** Addresses and ids so far, with the path at which each stands; `address` is added. */
+  readonly seen: Map<string, string>;
+}): Issue[] {
+  const { path, address, mayBeReached, seen } = options;
+  const problems: Issue[] = [];
+  const text = formatAddress(address);
+  const twin = seen.get(text);
+  if (twin !== undefined) problems.push({ path, message: `${text} is ${twin} already` });
+  seen.set(text, path);
+  if (isWildcard(address.host)) {
+    problems.push({ path, message: `${address.host} reaches nobody; name the address of that machine` });
+  } else if (!mayBeReached && !isLoopback(address.host)) {
+    const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a locked cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
+    problems.push({ path, message });
+  }
+  return problems;
+}

@@ -1,0 +1,110 @@
+// Discovery: finds the peers of a cluster on the local network when none of their known addresses leads to them.
+// Owns: when something is said. Does not own: the network (multicast.ts), what becomes of an address (announcement.ts, W1).
+//
+// D1. Only a program that misses peers speaks first, and less and less often. Others answer it, once in `discoveryAnswerMs` at most.
+//     So a cluster whose peers are connected says nothing.
+// D2. An agent listens only while it misses all peers.
+// D3. Without multicast everything else works: a fault is reported once, and ends the discovery.
+
+import { isIPv4 } from 'node:net';
+import type { Clock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { type AnnouncedPeer, encodeAnnouncement, parseAnnouncement } from './announcement.ts';
+import { type Channel, type OpenChannel, openMulticast } from './multicast.ts';
+
+export interface DiscoveryOptions {
+  /** Undefined while this program belongs to none: then it says nothing. */
+  readonly clusterId: () => string | undefined;
+  /** Addresses of this machine, one for each interface to use. Those of IPv6 are ignored. */
+  readonly interfaces: () => readonly string[];
+  /** This peer; undefined for an agent. */
+  readonly self: () => AnnouncedPeer | undefined;
+  readonly isSearching: () => boolean;
+  readonly onFound: (peer: AnnouncedPeer) => void;
+  readonly clock: Clock;
+  readonly report: (fields: object, message: string) => void;
+  readonly open?: OpenChannel;
+}
+
+export class Discovery {
+  readonly #options: DiscoveryOptions;
+  #channel: Channel | undefined;
+  #cancelTimer: () => void = () => undefined;
+  #pauseMs: number = limits.discoveryPauseMs;
+  #answeredMs = Number.NEGATIVE_INFINITY;
+  /** Datagrams since the last tick. */
+  #heard = 0;
+
+  constructor(options: DiscoveryOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#tick();
+  }
+
+  stop(): void {
+    this.#cancelTimer();
+    this.#close();
+  }
+
+  #tick(): void {
+    this.#cancelTimer();
+    this.#heard = 0;
+    const { self, isSearching, interfaces, clock } = this.#options;
+    const searches = isSearching();
+    const addresses = searches || self() !== undefined ? interfaces().filter((one) => isIPv4(one)) : []; // D2
+    let isNew = false;
+    if (addresses.length === 0) {
+      this.#close();
+    } else {
+      this.#channel ??= this.#open();
+      isNew = this.#channel.use(addresses);
+      if (searches) this.#say(true);
+    }
+    if (!searches || isNew) this.#pauseMs = limits.discoveryPauseMs;
+    this.#cancelTimer = clock.after(this.#pauseMs, () => this.#tick());
+    this.#pauseMs = Math.min(2 * this.#pauseMs, limits.discoveryPauseMaxMs); // D1
+  }
+
+  #open(): Channel {
+    const { open = openMulticast, report } = this.#options;
+    return open({
+      onReady: () => this.#tick(),
+      onMessage: (bytes) => this.#onMessage(bytes),
+      onFault: (error) => {
+        report({ error: messageOf(error) }, 'peers cannot be found by multicast'); // D3
+        this.stop();
+      },
+    });
+  }
+
+  #close(): void {
+    this.#channel?.close();
+    this.#channel = undefined;
+  }
+
+  #say(asks: boolean): void {
+    const { clusterId, self } = this.#options;
+    const [cluster, peer] = [clusterId(), self()];
+    if (cluster === undefined) return;
+    const bytes = encodeAnnouncement({ cluster, asks, ...(peer !== undefined && { peer }) });
+    if (bytes !== undefined) this.#channel?.send(bytes);
+  }
+
+  #onMessage(bytes: Uint8Array): void {
+    const { clusterId, self, onFound, clock } = this.#options;
+    this.#heard += 1;
+    if (this.#heard > limits.discoveryHeardMax) return;
+    const said = parseAnnouncement(bytes);
+    if (said === undefined || said.cluster !== clusterId()) return;
+    const own = self();
+    if (own !== undefined && said.peer?.id === own.id) return;
+    if (said.peer !== undefined) onFound(said.peer);
+    const nowMs = clock.monotonicMs();
+    if (!said.asks || own === undefined || nowMs - this.#answeredMs < limits.discoveryAnswerMs) return;
+    this.#answeredMs = nowMs; // D1
+    this.#say(false);
+  }
+}

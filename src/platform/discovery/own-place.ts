@@ -1,0 +1,115 @@
+// Where this peer is reached: at the addresses in cluster.toml or, once DHCP gave this machine another one, at its new address.
+//
+// P1. Only the peer of a cluster moves. A new one must have the address that the file names: it may have been started on the wrong
+//     machine.
+// P2. Others are still told the host name, if the file has one; only the place where this peer listens changes.
+// P3. A machine without any address, as after a power cut that also took the router, is waited for.
+
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatAddress, isLoopback, parseAddress, type Address } from '../../lib/address.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { isHere, machineAddresses, successorOf } from './machine-addresses.ts';
+
+export interface OwnPlace {
+  /** What others are told. */
+  readonly api: string;
+  readonly raft: string;
+  /** Where this peer listens. */
+  readonly apiAt: Address;
+  readonly raftAt: Address;
+}
+
+export interface OwnPlaceOptions {
+  /** From cluster.toml, with the IP addresses of its host names. */
+  readonly configured: OwnPlace;
+  /** Whether this disk belongs to a cluster (P1). */
+  readonly mayMove: () => boolean;
+  readonly signal: AbortSignal;
+  readonly report: (fields: object, message: string) => void;
+}
+
+const hasMoved = 'this machine has another address now';
+
+/** Throws `CONFIG_INVALID` for a new peer whose address is not here, `UNREACHABLE` once `signal` aborts. */
+export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> {
+  const { configured, mayMove, signal, report } = options;
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    const place = await placeNow(configured);
+    if (place === configured) return configured;
+    if (!mayMove()) throw await notHere(configured);
+    const { api, raft } = configured;
+    if (place !== undefined) {
+      report({ configured: { api, raft }, api: place.api, raft: place.raft }, hasMoved);
+      return place;
+    }
+    if (isFirst) report({ api, raft }, 'this machine has no address yet: waiting'); // P3
+    await sleep(limits.ownAddressLookMs, undefined, { signal }).catch(() => undefined);
+  }
+  throw new OrionError('UNREACHABLE', 'told to stop before this machine had an address');
+}
+
+/**
+ * Calls `onMoved` whenever this machine has lost an address of `place`, and has another. The answer ends that, and resolves once a call that
+ * has begun is over.
+ */
+export function followOwnPlace(
+  place: OwnPlace,
+  { mayMove, report }: Pick<OwnPlaceOptions, 'mayMove' | 'report'>,
+  onMoved: (place: OwnPlace) => Promise<void>,
+): () => Promise<void> {
+  let current = place;
+  let isStopped = false;
+  let looking: Promise<void> | undefined;
+  const look = async (): Promise<void> => {
+    const now = await placeNow(current);
+    if (isStopped || now === undefined || now === current) return;
+    current = now;
+    report({ api: now.api, raft: now.raft }, hasMoved);
+    await onMoved(now);
+  };
+  const timer = setInterval(() => {
+    if (looking === undefined && mayMove()) looking = look().finally(() => (looking = undefined));
+  }, limits.ownAddressLookMs);
+  return async () => {
+    isStopped = true;
+    clearInterval(timer);
+    await looking;
+  };
+}
+
+/** `place` itself if all of its addresses are here; undefined while this machine has none to take their place. */
+async function placeNow(place: OwnPlace): Promise<OwnPlace | undefined> {
+  const { api, raft, apiAt, raftAt } = place;
+  const [apiHost, raftHost] = await Promise.all([hostNow(apiAt.host), hostNow(raftAt.host)]);
+  if (apiHost === undefined || raftHost === undefined) return undefined;
+  if (apiHost === apiAt.host && raftHost === raftAt.host) return place;
+  const url = new URL(api);
+  const [newApiAt, newRaftAt] = [
+    { host: apiHost, port: apiAt.port },
+    { host: raftHost, port: raftAt.port },
+  ];
+  return {
+    api: isNumeric(url.hostname) ? `${url.protocol}//${formatAddress(newApiAt)}` : api, // P2
+    raft: isNumeric(parseAddress(raft)?.host) ? formatAddress(newRaftAt) : raft,
+    apiAt: newApiAt,
+    raftAt: newRaftAt,
+  };
+}
+
+async function hostNow(host: string): Promise<string | undefined> {
+  return isLoopback(host) || (await isHere(host)) ? host : successorOf(host);
+}
+
+const isNumeric = (host = ''): boolean => isIP(host.replace(/^\[|\]$/g, '')) !== 0;
+
+async function notHere({ apiAt, raftAt }: OwnPlace): Promise<OrionError> {
+  const missing = (await hostNow(apiAt.host)) === apiAt.host ? raftAt.host : apiAt.host;
+  const own = machineAddresses().join(', ');
+  return new OrionError(
+    'CONFIG_INVALID',
+    `this machine does not have the address ${missing}, which cluster.toml gives to this peer` +
+      `${own === '' ? '' : ` (it has ${own})`}: correct it there, or start the peer that belongs to this machine`,
+  );
+}

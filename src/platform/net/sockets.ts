@@ -1,0 +1,30 @@
+// Sockets to an endpoint: every raft link, probe and agent's session begins here.
+
+import { connect, type LookupFunction, type Socket } from 'node:net';
+import { type ClientOptions, WebSocket } from 'ws';
+import { connectSecurely } from '../pki/dialling.ts';
+import { addressOfUrl } from '../../lib/address.ts';
+import type { ApiEndpoint, RaftEndpoint } from '../../lib/endpoint.ts';
+
+export type { LookupFunction };
+
+// `lookup`: finds the address of a host name.
+
+export const openSocket = ({ target, security }: RaftEndpoint, lookup: LookupFunction): Socket =>
+  security === undefined ? connect({ ...target, lookup }) : connectSecurely(security, { ...target, lookup });
+
+export function openWebSocket(
+  { target, security }: ApiEndpoint,
+  path: string,
+  options: ClientOptions & { readonly lookup?: LookupFunction },
+): WebSocket {
+  const url = target.replace(/^http/, 'ws') + path;
+  if (security === undefined) return new WebSocket(url, options);
+  const { lookup, handshakeTimeout: timeout } = options; // the socket measures it
+  const to = {
+    ...addressOfUrl(target),
+    ...(lookup !== undefined && { lookup }),
+    ...(timeout !== undefined && { timeout }),
+  };
+  return new WebSocket(url, { ...options, createConnection: () => connectSecurely(security, to) });
+}

@@ -1,0 +1,59 @@
+// Connections to peers over TLS. A peer is believed by its certificate, wherever it answers: addresses change.
+//
+// D1. Nothing is sent to a server before it was judged: data written earlier waits, and is dropped with the connection.
+
+import {
+  connect,
+  createSecureContext,
+  type ConnectionOptions,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
+import type { Security } from '../../lib/endpoint.ts';
+import { judgementOf, judgeWith } from './tls.ts';
+import { fingerprintOf, type Judgement, type Presented, Trust } from './trust.ts';
+
+const contexts = new WeakMap<Security, SecureContext>();
+
+/** Ends with an error that says why, if the server is no peer of the cluster. */
+export function connectSecurely(
+  security: Security,
+  to: Pick<ConnectionOptions, 'host' | 'port' | 'lookup' | 'timeout'>,
+): TLSSocket {
+  const { host, port, lookup, timeout } = to;
+  const socket = connect({
+    host,
+    port,
+    ...(lookup !== undefined && { lookup }),
+    ...(timeout !== undefined && { timeout }),
+    secureContext: contextOf(security),
+    rejectUnauthorized: false, // judged here
+  });
+  socket.once('secureConnect', () => {
+    judgeWith((presented) => judge(security, presented), socket);
+    const judgement = judgementOf(socket);
+    if (judgement?.kind === 'trusted' && judgement.identity.role === 'peer') return;
+    const reason = judgement?.kind === 'refused' ? judgement.reason : 'its certificate is not that of a peer';
+    socket.destroy(new Error(reason)); // D1
+  });
+  return socket;
+}
+
+function contextOf(security: Security): SecureContext {
+  let context = contexts.get(security);
+  if (context === undefined) {
+    const { certificates, privateKey } = security;
+    context = createSecureContext({
+      minVersion: 'TLSv1.3',
+      ...(certificates !== undefined && { cert: certificates.join('\n'), key: privateKey }),
+    });
+    contexts.set(security, context);
+  }
+  return context;
+}
+
+function judge({ authorities }: Security, presented: Presented): Judgement {
+  const named = presented.authorities.filter((one) => authorities.includes(fingerprintOf(one)));
+  const known = authorities.filter((one) => one.includes('BEGIN CERTIFICATE'));
+  return new Trust([...known, ...named.map(String)]).judge(presented);
+}

@@ -1,0 +1,129 @@
+// Certificates of a cluster: its authority, and what that signs for peers and agents. Keys are ECDSA P-256, which browsers take, too.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { helperPath } from '../helper-programs.ts';
+import { hostNameOf, type Identity } from './identity.ts';
+import { newKeyPair } from './key-pairs.ts';
+
+const dayMs = 86_400_000;
+/** How long a certificate of a peer or an agent is valid. It is renewed when a third of that has passed. */
+export const leafMs = 90 * dayMs;
+export const authorityMs = 3_650 * dayMs;
+
+interface OrderCommon {
+  readonly commonName: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** PEM. */
+  readonly publicKey: string;
+  /** PEM of the issuer's private key. */
+  readonly signingKey: string;
+  /** PEM of the issuer's certificate; absent: it signs itself. */
+  readonly issuer?: string;
+}
+
+/** What an authority may sign certificates for: DNS names with all below them, and IP addresses by their prefixes, as 10.0.0.0/8. */
+export interface Permitted {
+  readonly names: readonly string[];
+  readonly addresses: readonly string[];
+}
+
+/** For the process that issues it (issuing-main.ts). */
+export type CertificateOrder =
+  | (OrderCommon & {
+      readonly kind: 'authority';
+      /** Absent: names below `commonName`, and every address. */
+      readonly permitted?: Permitted;
+    })
+  | (OrderCommon & {
+      readonly kind: 'leaf';
+      readonly names: readonly string[];
+      /** IP addresses, for programs that call it by one. */
+      readonly addresses: readonly string[];
+      /** Browsers take it. */
+      readonly isForBrowsers?: true;
+    });
+
+/** Answers with PEM. */
+export type Issue = (order: CertificateOrder) => Promise<string>;
+
+export interface Authority {
+  /** PEM. */
+  readonly certificate: string;
+  readonly privateKey: string;
+}
+
+/** A new authority of the cluster with this domain (identity.ts). */
+export async function newAuthority(
+  domain: string,
+  nowMs: number,
+  issue: Issue = issueElsewhere,
+): Promise<Authority> {
+  const { publicKey, privateKey } = newKeyPair();
+  const certificate = await issue({
+    kind: 'authority',
+    commonName: domain,
+    ...validity(nowMs, authorityMs),
+    publicKey,
+    signingKey: privateKey,
+  });
+  return { certificate, privateKey };
+}
+
+/** The certificate of `next`, signed by the authority before it: machines that trust that one can follow (trust.ts, T2). */
+export function crossCertificate(
+  next: { readonly domain: string; readonly publicKey: string },
+  before: Authority,
+  nowMs: number,
+  issue: Issue = issueElsewhere,
+): Promise<string> {
+  return issue({
+    kind: 'authority',
+    commonName: next.domain,
+    ...validity(nowMs, authorityMs),
+    publicKey: next.publicKey,
+    signingKey: before.privateKey,
+    issuer: before.certificate,
+  });
+}
+
+/** A certificate for a peer or an agent. `publicKey`: PEM, of its own key, which it never tells anybody. */
+export function issueLeaf(
+  authority: Authority & { readonly domain: string },
+  subject: { readonly identity: Identity; readonly publicKey: string; readonly addresses: readonly string[] },
+  nowMs: number,
+  issue: Issue = issueElsewhere,
+): Promise<string> {
+  const { identity, publicKey, addresses } = subject;
+  const name = hostNameOf(identity, authority.domain);
+  return issue({
+    kind: 'leaf',
+    commonName: identity.name,
+    names: [name],
+    addresses,
+    ...validity(nowMs, leafMs),
+    publicKey,
+    signingKey: authority.privateKey,
+    issuer: authority.certificate,
+  });
+}
+
+/** From a day before, for boxes whose clocks are behind. */
+export const validity = (nowMs: number, forMs: number): Pick<OrderCommon, 'fromMs' | 'toMs'> => ({
+  fromMs: nowMs - dayMs,
+  toMs: nowMs + forMs,
+});
+
+/** In a process of its own, since a certificate is needed a few times a year. */
+export async function issueElsewhere(order: CertificateOrder): Promise<string> {
+  const main = helperPath('certificateIssuer');
+  const child = spawn(process.execPath, [main], { stdio: ['pipe', 'pipe', 'pipe'] });
+  const ended = once(child, 'close') as Promise<[number | null]>;
+  child.stdin.on('error', () => {}); // its end says why
+  child.stdin.end(JSON.stringify(order));
+  const [certificate, problem, [code]] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
+  if (code !== 0) throw new Error(`no certificate was issued for ${order.commonName}: ${problem.trim()}`);
+  return certificate;
+}

@@ -1,0 +1,91 @@
+// A box joins a cluster with a token: it makes its keys, asks one of the peers that the token names for certificates, and keeps them
+// beside its data. Used by `orion cluster join`.
+//
+// J1. The box believes a peer by the hash of the authority in the token alone.
+// J2. It asks with the same keys again when no answer came: the cluster takes a repeated request of the same machine.
+
+import { problemError } from '../../protocol/api/problem.ts';
+import { parseAddress } from '../../lib/address.ts';
+import { makeDirectories } from '../fs/directories.ts';
+import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import {
+  type JoinAnswer,
+  joinAnswerSchema,
+  type JoinBody,
+  type NewMachine,
+} from '../../protocol/api/machines.ts';
+import { newMachineKeys } from './certify.ts';
+import { CredentialFile, newCredentials } from './credentials.ts';
+import { type Invitation, parseInvitation } from './invitation.ts';
+import { callPeer, type PeerAnswer } from './peer-call.ts';
+import { provedMachine } from './proved-machine.ts';
+import { fingerprintOf, type Presented, Trust } from './trust.ts';
+
+export interface JoiningMachine extends Pick<NewMachine, 'role' | 'name' | 'addresses' | 'joins'> {
+  /** Its data directory; made when it is not there. */
+  readonly directory: string;
+}
+
+/**
+ * Writes the credentials of each machine into its directory. Throws USAGE for a token that is none, CONFLICT for a directory that belongs to
+ * a cluster or a name that is taken, FORBIDDEN for a token that is not valid any more, UNREACHABLE when no peer answers.
+ */
+export async function joinCluster(token: string, machines: readonly JoiningMachine[]): Promise<JoinAnswer> {
+  const invitation = parseInvitation(token);
+  const joining = machines.map((machine) => {
+    makeDirectories(machine.directory, 0o700);
+    const file = new CredentialFile(machine.directory);
+    if (file.current !== undefined) {
+      const message = `${machine.directory} belongs to a cluster already: remove this box there, and empty the directory first.`;
+      throw new OrionError('CONFLICT', message);
+    }
+    return { machine, file, keys: newMachineKeys() };
+  });
+  const { secret } = invitation;
+  const body: JoinBody = {
+    secret,
+    machines: joining.map(({ machine, keys }) => provedMachine(secret, machine, keys)),
+  };
+  const answer = joinAnswerSchema.parse(JSON.parse((await askInTurn(invitation, body)).body));
+  for (const [at, { file, keys }] of joining.entries()) {
+    file.replace(newCredentials(keys, answer.certificates[at] ?? '', answer));
+  }
+  return answer;
+}
+
+/** J2. The answer of the first peer that can give one. */
+async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Promise<PeerAnswer> {
+  const deadlineMs = performance.now() + limits.joinMs;
+  for (let turn = 0; ; turn += 1) {
+    const text = peers[turn % peers.length] ?? '';
+    let isTrusted = true;
+    try {
+      const address = parseAddress(text);
+      if (address === undefined) throw new OrionError('USAGE', `The token names no address, but "${text}".`);
+      const refusalOf = (presented: Presented): string | undefined => {
+        const refusal = refusalBy(authority, presented);
+        isTrusted = refusal === undefined;
+        return refusal;
+      };
+      const answer = await callPeer({ address, path: '/api/join', body, refusalOf });
+      if (answer.status === 200) return answer;
+      throw problemError(answer.status, answer.body);
+    } catch (error) {
+      // Just after a rotation, some peers do not present the new CA yet.
+      const hasOthers = !isTrusted && turn + 1 < peers.length;
+      const mayPass = hasOthers || isOrionError(error, 'UNREACHABLE', ...passingCodes);
+      if (!mayPass || performance.now() > deadlineMs) throw error;
+    }
+    if ((turn + 1) % peers.length === 0) {
+      await new Promise((resolve) => setTimeout(resolve, limits.joinRetryMs));
+    }
+  }
+}
+
+/** J1. */
+function refusalBy(fingerprint: string, presented: Presented): string | undefined {
+  const authority = presented.authorities.find((one) => fingerprintOf(one) === fingerprint);
+  if (authority === undefined) return 'its authority is not the one in the token';
+  return new Trust([authority.toString()]).refusalOfPeer(presented);
+}

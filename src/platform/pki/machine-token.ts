@@ -1,0 +1,41 @@
+// Access for people on the box of a peer: its credentials allow their reader everything that the peer can do. So the first token
+// of a cluster is made, and another one when all are lost.
+
+import { problemError } from '../../protocol/api/problem.ts';
+import { addressOfUrl } from '../../lib/address.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { newTokenSchema } from '../../protocol/api/tokens.ts';
+import { CredentialFile } from './credentials.ts';
+import { callPeer } from './peer-call.ts';
+import { Trust } from './trust.ts';
+
+export interface BoxTokenOptions {
+  /** Data directory of the peer on this box. */
+  readonly directory: string;
+  /** URL of its API. */
+  readonly api: string;
+  /** Of the token, which has the role `admin`. */
+  readonly name: string;
+}
+
+/** Throws CONFIG_INVALID where the peer has no credentials, CONFLICT for a name that is taken, UNREACHABLE, or what the peer refuses. */
+export async function tokenOfBox({ directory, api, name }: BoxTokenOptions): Promise<string> {
+  const { current: credentials } = new CredentialFile(directory);
+  if (credentials === undefined) {
+    throw new OrionError(
+      'CONFIG_INVALID',
+      `${directory} is not the data directory of a peer in a locked cluster.`,
+    );
+  }
+  const trust = new Trust(credentials.authorities);
+  const { status, body } = await callPeer({
+    address: addressOfUrl(api),
+    path: '/api/tokens',
+    headers: { 'orion-caller': `admin ${name}` },
+    body: { name, role: 'admin' },
+    credentials,
+    refusalOf: (presented) => trust.refusalOfPeer(presented),
+  });
+  if (status !== 201) throw problemError(status, body);
+  return newTokenSchema.parse(JSON.parse(body)).token;
+}

@@ -1,0 +1,106 @@
+// One request to the API of a peer, by a machine that joins or renews its certificate: it cannot use the connections of everybody else,
+// since it has no certificate yet, or one that counts nowhere.
+//
+// Q1. Nothing is sent before the peer has proved who it is.
+
+import { request as requestHttp } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { connect, type TLSSocket } from 'node:tls';
+import { type Address, formatAddress } from '../../lib/address.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Credentials } from './credentials.ts';
+import { presentedBy } from './presented.ts';
+import type { Presented } from './trust.ts';
+
+export interface PeerCall {
+  readonly address: Address;
+  readonly path: string;
+  readonly body: object;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Presented to the peer; absent: none. */
+  readonly credentials?: Pick<Credentials, 'certificates' | 'privateKey'>;
+  /** Why this peer is not to be trusted, or undefined. */
+  readonly refusalOf: (presented: Presented) => string | undefined;
+}
+
+export interface PeerAnswer {
+  readonly status: number;
+  readonly body: string;
+}
+
+/** Throws UNREACHABLE, or FORBIDDEN for a peer that is not trusted. */
+export async function callPeer({
+  address,
+  path,
+  body,
+  headers,
+  credentials,
+  refusalOf,
+}: PeerCall): Promise<PeerAnswer> {
+  const signal = AbortSignal.timeout(limits.joinMs);
+  const socket = await secureConnection(address, credentials, signal);
+  const presented = presentedBy(socket);
+  const refusal = presented === undefined ? 'it has no certificate' : refusalOf(presented);
+  if (refusal !== undefined) {
+    socket.destroy();
+    throw new OrionError(
+      'FORBIDDEN',
+      `${formatAddress(address)} is not the cluster that was meant: ${refusal}`,
+    ); // Q1
+  }
+  const content = JSON.stringify(body);
+  return new Promise((resolve, reject) => {
+    const fail = (error: Error): void => reject(unreachable(address, error));
+    const request = requestHttp(
+      {
+        createConnection: () => socket,
+        method: 'POST',
+        path,
+        headers: {
+          ...headers,
+          host: formatAddress(address),
+          'content-type': 'application/json',
+          'content-length': Buffer.byteLength(content),
+          connection: 'close',
+        },
+        signal,
+      },
+      (answer) => {
+        text(answer).then((body) => resolve({ status: answer.statusCode ?? 0, body }), fail);
+      },
+    );
+    request.on('error', fail);
+    request.end(content);
+  });
+}
+
+function secureConnection(
+  address: Address,
+  credentials: PeerCall['credentials'],
+  signal: AbortSignal,
+): Promise<TLSSocket> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({
+      ...address,
+      minVersion: 'TLSv1.3',
+      rejectUnauthorized: false, // judged by `refusalOf`
+      ...(credentials !== undefined && {
+        cert: credentials.certificates.join('\n'),
+        key: credentials.privateKey,
+      }),
+    });
+    const end = (): void => void socket.destroy(new Error('it did not answer in time'));
+    signal.addEventListener('abort', end, { once: true });
+    socket.once('error', (error) => reject(unreachable(address, error)));
+    socket.once('secureConnect', () => {
+      signal.removeEventListener('abort', end);
+      resolve(socket);
+    });
+  });
+}
+
+const unreachable = (address: Address, error: Error): OrionError =>
+  new OrionError('UNREACHABLE', `${formatAddress(address)} cannot be reached: ${error.message}`, {
+    cause: error,
+  });

@@ -1,0 +1,102 @@
+// Whether a certificate is one of this cluster, and whose. Every connection is judged here, on both sides.
+//
+// T1. The signature counts, by a key of an authority that is trusted. Names and error codes of TLS prove nothing: a foreign authority can
+//     have the same name, and its certificates expire with the same code.
+// T2. An authority that a trusted one has signed is trusted, too: so everybody follows when the authority is replaced, once or several
+//     times.
+// T3. Dates are reported, not judged: a box that was off for long, or whose clock is wrong, must be able to renew its certificate.
+
+import { X509Certificate } from 'node:crypto';
+import { unknownAuthority } from '../../model/security/security.ts';
+import { type Identity, identityOf } from './identity.ts';
+import { keyHashOf } from './public-key.ts';
+
+/** What the other side of a TLS connection presented, and proved to have the key of. */
+export interface Presented {
+  readonly leaf: X509Certificate;
+  /** Certificates of authorities that came with it. */
+  readonly authorities: readonly X509Certificate[];
+}
+
+export type Judgement =
+  | {
+      readonly kind: 'trusted';
+      readonly identity: Identity;
+      /** SHA-256 of its public key, in hex: by it the cluster knows its machines. */
+      readonly key: string;
+      /** Of the authority that signed it: PEM. */
+      readonly authority: string;
+      readonly validFromMs: number;
+      readonly validToMs: number;
+    }
+  | { readonly kind: 'refused'; readonly reason: string };
+
+export class Trust {
+  readonly #authorities: readonly X509Certificate[];
+
+  /** PEM of each certificate that is trusted. Throws for text that is none. */
+  constructor(authorities: readonly string[]) {
+    this.#authorities = authorities.map((pem) => new X509Certificate(pem));
+  }
+
+  /** T2. Those of `presented` to which a trusted one leads. */
+  #followed(presented: readonly X509Certificate[]): readonly X509Certificate[] {
+    const known = [...this.#authorities];
+    // The loop also visits what it appends.
+    for (const issuer of known) {
+      known.push(...presented.filter((one) => one.ca && !known.includes(one) && isSignedBy(one, issuer)));
+    }
+    return known.slice(this.#authorities.length);
+  }
+
+  judge({ leaf, authorities }: Presented): Judgement {
+    const authority =
+      this.#authorities.find((one) => isSignedBy(leaf, one)) ??
+      this.#followed(authorities).find((one) => isSignedBy(leaf, one));
+    if (authority === undefined) {
+      return { kind: 'refused', reason: unknownAuthority };
+    }
+    const domain = domainOf(authority);
+    const identities = namesOf(leaf).flatMap((name) => identityOf(name, domain) ?? []);
+    const [identity] = identities;
+    if (leaf.ca || identity === undefined || identities.length > 1) {
+      return { kind: 'refused', reason: 'its certificate names no peer or agent of this cluster' };
+    }
+    return {
+      kind: 'trusted',
+      identity,
+      key: keyHashOf(leaf.publicKey),
+      authority: authority.toString(),
+      validFromMs: Date.parse(leaf.validFrom),
+      validToMs: Date.parse(leaf.validTo),
+    };
+  }
+
+  /** Why the other side is no peer of this cluster, or undefined. */
+  refusalOfPeer(presented: Presented): string | undefined {
+    const judgement = this.judge(presented);
+    if (judgement.kind === 'refused') return judgement.reason;
+    return judgement.identity.role === 'peer' ? undefined : 'it is no peer';
+  }
+}
+
+/** SHA-256 of a certificate, in hex: by it, tokens and invitations name the authority. */
+export const fingerprintOf = (certificate: X509Certificate): string =>
+  certificate.fingerprint256.replaceAll(':', '').toLowerCase();
+
+/** The cluster's domain, to which the authority is constrained. */
+export const domainOf = (authority: X509Certificate): string =>
+  /^CN=([a-z0-9.]+)$/m.exec(authority.subject)?.[1] ?? '';
+
+/** T1. */
+function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
+  try {
+    return certificate.issuer === authority.subject && certificate.verify(authority.publicKey);
+  } catch {
+    return false; // a key of another kind
+  }
+}
+
+/** DNS names. A name with characters that none has is quoted there, and no name of ours. */
+const namesOf = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
+  subjectAltName.split(', ').flatMap((entry) => /^DNS:([a-z0-9.-]+)$/.exec(entry)?.[1] ?? []);

@@ -1,0 +1,46 @@
+// Where a peer listens when its configuration names this machine by a host name.
+// A name server that does not answer yet, as after a power cut that also took the router, is waited for; a name that does not
+// exist is an error of the configuration.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Resolver } from './resolver.ts';
+
+/**
+ * An IP address of this machine, by its name `host`. Throws `CONFIG_INVALID` when the name does not exist, `UNREACHABLE` once
+ * `signal` aborts.
+ */
+export async function ownAddress(options: {
+  readonly host: string;
+  readonly resolver: Resolver;
+  readonly signal: AbortSignal;
+  readonly report: (fields: object, message: string) => void;
+}): Promise<string> {
+  const { host, resolver, signal, report } = options;
+  const aborted = new Promise<undefined>((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    signal.addEventListener('abort', () => resolve(undefined), { once: true });
+  });
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    try {
+      const found = await Promise.race([resolver.addressesOf(host), aborted]);
+      if (found?.[0] !== undefined) return found[0].address;
+    } catch (error) {
+      const remedy = `add ${host} to /etc/hosts of this machine, or give its IP address in cluster.toml`;
+      if (!isTemporary(error)) {
+        throw new OrionError(
+          'CONFIG_INVALID',
+          `this machine does not know its own name ${host} (${messageOf(error)}): ${remedy}`,
+          { cause: error },
+        );
+      }
+      if (isFirst) report({ host, reason: messageOf(error), remedy }, 'waiting for the address of this peer');
+      await Promise.race([sleep(limits.lookupRetryMs), aborted]);
+    }
+  }
+  throw new OrionError('UNREACHABLE', `told to stop before ${host} had an address`);
+}
+
+const isTemporary = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && error.code === 'EAI_AGAIN';

@@ -1,0 +1,117 @@
+// What a folder holds, in an order that is the same everywhere.
+// Entries that an archive cannot hold, or that lead out of the folder, are refused here, before any file is read.
+
+import { type Dirent, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { linkFault } from './link-target.ts';
+import type { TarEntry } from './tar-header.ts';
+import { Turns } from './turns.ts';
+
+/** Tells of each entry of one folder whether it is packed. */
+export type Selection = (name: string, isFolder: boolean) => boolean;
+
+export interface ListOptions {
+  /** Called for each folder (relative, '' for the first) before its entries. Absent: all are packed. */
+  readonly select?: ((folder: string) => Selection) | undefined;
+  /** Packs one entry of the folder alone, under the name `as`. */
+  readonly only?: { readonly name: string; readonly as: string } | undefined;
+  /** Permissions and empty folders, too, as a copy needs them. Otherwise just whether a file can be executed, as git keeps it. */
+  readonly isCopy?: boolean | undefined;
+  readonly entriesMax: number;
+  /** What to do about entries that cannot be packed. */
+  readonly remedy?: string | undefined;
+}
+
+export interface FolderEntry extends TarEntry {
+  /** On the disk. */
+  readonly file: string;
+  /** As it was found: tells later whether a file or link has changed. */
+  readonly version: string;
+}
+
+/** That one error tells of. */
+const faultsMax = 20;
+
+/** Throws `INVALID` with the entries that cannot be packed, `TOO_LARGE`, or `USAGE` if a folder cannot be read. */
+export async function entriesOf(folder: string, options: ListOptions): Promise<readonly FolderEntry[]> {
+  const { entriesMax, remedy } = options;
+  const entries: FolderEntry[] = [];
+  const faults: string[] = [];
+  const turns = new Turns();
+  for (const found of walk(folder, options)) {
+    if (typeof found === 'string') faults.push(found);
+    else entries.push(found);
+    if (turns.isOver) await turns.next();
+    if (entries.length <= entriesMax) continue;
+    throw new OrionError(
+      'TOO_LARGE',
+      `${folder} holds more than ${entriesMax} files${remedy === undefined ? '' : `. ${remedy}`}`,
+    );
+  }
+  if (faults.length > 0) {
+    const told = faults.toSorted().slice(0, faultsMax);
+    if (faults.length > faultsMax) told.push(`and ${faults.length - faultsMax} more`);
+    const end = remedy === undefined ? '' : `. ${remedy}`;
+    throw new OrionError('INVALID', `${folder} cannot be packed: ${told.join('; ')}${end}`);
+  }
+  return entries.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Entries, and what is wrong with those that cannot be packed. */
+function* walk(folder: string, options: ListOptions): Generator<FolderEntry | string, void, undefined> {
+  const { only, select, isCopy = false } = options;
+  /** Relative on the disk, and in the archive. */
+  const folders = [{ inside: '', path: '' }];
+  for (let next = folders.pop(); next !== undefined; next = folders.pop()) {
+    const { inside, path } = next;
+    const isTop = inside === '';
+    const isSelected = select?.(inside);
+    for (const found of contentOf(join(folder, inside))) {
+      const { name } = found;
+      if (isTop && only !== undefined && only.name !== name) continue;
+      if (isSelected !== undefined && !isSelected(name, found.isDirectory())) continue;
+      const at = {
+        inside: isTop ? name : `${inside}/${name}`,
+        path: isTop ? (only?.as ?? name) : `${path}/${name}`,
+      };
+      if (found.isDirectory()) folders.push(at);
+      if (!found.isDirectory() || isCopy) yield entryAt(join(folder, at.inside), at, { found, isCopy });
+    }
+  }
+}
+
+function contentOf(folder: string): readonly Dirent[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true });
+  } catch (error) {
+    throw new OrionError('USAGE', `cannot read the folder ${folder}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+function entryAt(
+  file: string,
+  { inside, path }: { readonly inside: string; readonly path: string },
+  { found, isCopy }: { readonly found: Dirent; readonly isCopy: boolean },
+): FolderEntry | string {
+  if (found.name.includes('\uFFFD')) return `${inside}: its name is not UTF-8: rename it`;
+  try {
+    if (found.isSymbolicLink()) {
+      const target = readlinkSync(file);
+      const fault = linkFault(path, target);
+      if (fault !== undefined) return `${inside}: ${fault}`;
+      return { path, kind: 'link', mode: 0o777, bytes: 0, target, file, version: target };
+    }
+    const stats = lstatSync(file);
+    const permissions = stats.mode & 0o777;
+    if (stats.isDirectory()) return { path, kind: 'folder', mode: permissions, bytes: 0, file, version: '' };
+    if (!stats.isFile()) return `${inside}: it is neither a file, nor a folder, nor a link`;
+    const mode = isCopy ? permissions : (permissions & 0o100) === 0 ? 0o644 : 0o755;
+    return { path, kind: 'file', mode, bytes: stats.size, file, version: versionOf(stats) };
+  } catch (error) {
+    return `${inside}: ${messageOf(error)}`;
+  }
+}
+
+/** Another one after each change of a file. */
+export const versionOf = ({ ino, size, ctimeMs }: Stats): string => `${ino} ${size} ${ctimeMs}`;

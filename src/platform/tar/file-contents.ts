@@ -1,0 +1,87 @@
+// The blocks of entries in a tar file, read from the disk as they are asked for.
+
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { type FolderEntry, versionOf } from './directory-entries.ts';
+import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
+import { Turns } from './turns.ts';
+
+/** Of each part of an archive but the last: large enough to be hashed and sent at a good speed. */
+const partBytes = 256 * 1024;
+
+/** The archive of `entries` from `offset` on. Throws `CONFLICT` when a file is no longer as listed. */
+export async function* archiveOf(
+  entries: readonly FolderEntry[],
+  { offset, remedy = 'Try again.' }: { readonly offset: number; readonly remedy?: string | undefined },
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const turns = new Turns();
+  let held: Uint8Array[] = [];
+  let heldBytes = 0;
+  for (const part of partsFrom(entries, offset, remedy)) {
+    held.push(part);
+    heldBytes += part.length;
+    if (turns.isOver) await turns.next();
+    if (heldBytes < partBytes) continue;
+    yield Buffer.concat(held);
+    held = [];
+    heldBytes = 0;
+  }
+  if (heldBytes > 0) yield Buffer.concat(held);
+}
+
+/** Of its blocks: header and content. */
+export const lengthOf = (entry: FolderEntry): number => encodeHeader(entry).length + paddedBytes(entry.bytes);
+
+function* partsFrom(
+  entries: readonly FolderEntry[],
+  offset: number,
+  remedy: string,
+): Generator<Uint8Array, void, undefined> {
+  let before = offset;
+  for (const entry of entries) {
+    const length = lengthOf(entry);
+    if (before >= length) {
+      before -= length;
+      continue;
+    }
+    for (const part of blocksOf(entry, remedy)) {
+      if (before < part.length) yield part.subarray(before);
+      before = Math.max(0, before - part.length);
+    }
+  }
+  yield Buffer.alloc(2 * blockBytes).subarray(before);
+}
+
+function* blocksOf(entry: FolderEntry, remedy: string): Generator<Uint8Array, void, undefined> {
+  const { kind, file, bytes, version } = entry;
+  yield encodeHeader(entry);
+  if (kind !== 'file') return;
+  const descriptor = opened(file, remedy);
+  try {
+    for (let at = 0; at < bytes;) {
+      const part = Buffer.allocUnsafe(Math.min(partBytes, bytes - at));
+      const count = readSync(descriptor, part, 0, part.length, at);
+      if (count === 0) throw changed(file, remedy);
+      yield part.subarray(0, count);
+      at += count;
+    }
+    if (versionOf(fstatSync(descriptor)) !== version) throw changed(file, remedy);
+  } finally {
+    closeSync(descriptor);
+  }
+  yield Buffer.alloc(paddedBytes(bytes) - bytes);
+}
+
+function opened(file: string, remedy: string): number {
+  try {
+    return openSync(file, 'r');
+  } catch (error) {
+    const isGone = error instanceof Error && 'code' in error && error.code === 'ENOENT';
+    throw isGone
+      ? changed(file, remedy)
+      : new OrionError('USAGE', `cannot read ${file}: ${messageOf(error)}`);
+  }
+}
+
+const changed = (file: string, remedy: string): OrionError =>
+  new OrionError('CONFLICT', `${file} changed while it was packed. ${remedy}`);

@@ -1,0 +1,56 @@
+// The files of a service, ready to be uploaded.
+
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Source } from '../../model/services/source-schema.ts';
+import { ignoreRules, type IgnoreOptions } from './ignore-rules.ts';
+import { packFolder, type PackedFolder } from './tar.ts';
+
+export interface PackedSource {
+  readonly source: Source;
+  /** The archive from `offset` on. Throws `CONFLICT` when a file has changed since. */
+  readonly read: (offset: number) => AsyncIterable<Uint8Array>;
+  /** Whether it holds the packages that its package.json asks for. */
+  readonly hasPackages: boolean;
+}
+
+export interface SourceOptions extends IgnoreOptions {
+  /** Absolute paths that are left out. */
+  readonly excluded?: ReadonlySet<string>;
+}
+
+/** What `folder` (absolute) holds now, without reading its files. Throws as `packFolder`, or `INVALID` if nothing is left to pack. */
+export async function listSource(folder: string, options: SourceOptions): Promise<PackedFolder> {
+  const { excluded = new Set(), ...ignoring } = options;
+  const rules = ignoreRules(folder, ignoring);
+  const packed = await packFolder(folder, {
+    select: (inside) => {
+      const isKept = rules(inside);
+      const before = inside === '' ? `${folder}/` : `${folder}/${inside}/`;
+      return (name, isFolder) => !excluded.has(`${before}${name}`) && isKept(name, isFolder);
+    },
+    entriesMax: limits.sourceFilesMax,
+    remedy: 'List in .orionignore what is not part of the program.',
+  });
+  if (packed.entries === 0) {
+    throw new OrionError('INVALID', `${folder} holds no files, or .gitignore and .orionignore leave none`);
+  }
+  if (packed.bytes > limits.archiveBytesMax) {
+    const message = `${folder} holds ${packed.bytes} bytes, and a service has at most ${limits.archiveBytesMax}: list in .orionignore what is not part of the program`;
+    throw new OrionError('TOO_LARGE', message);
+  }
+  return packed;
+}
+
+/** With the digest of its content. Throws `CONFLICT` when a file changes meanwhile. */
+export async function packSource(folder: string, options: SourceOptions): Promise<PackedSource> {
+  const packed = await listSource(folder, options);
+  const hash = createHash('sha256');
+  for await (const part of packed.read()) hash.update(part);
+  const source = { digest: `sha256:${hash.digest('hex')}`, bytes: packed.bytes };
+  const packages = join(folder, 'node_modules/');
+  const hasPackages = [...packed.versions().keys()].some((file) => file.startsWith(packages));
+  return { source, read: (offset) => packed.read(offset), hasPackages };
+}

@@ -1,0 +1,261 @@
+// The files of one tar file, written below a folder. Nothing lands outside it, whatever the archive says:
+//
+// U1. A path is relative, without `..`; its folders are real ones, never links, so that it names what it seems to name.
+// U2. Links come last, when everything else is written, and lead to places within the folder (link-target.ts, L1).
+// U3. Device files, pipes and sparse files are refused. A hard link names a file that this archive wrote.
+// U4. Existing files and links are replaced; a folder never replaces something else, nor the reverse.
+
+import {
+  closeSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  symlinkSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { OrionError } from '../../lib/errors.ts';
+import { ByteReader } from './byte-reader.ts';
+import { linkFault } from './link-target.ts';
+import {
+  blockBytes,
+  decodeBlock,
+  decodePax,
+  paddedBytes,
+  type RawHeader,
+  type TarEntry,
+} from './tar-header.ts';
+import { Turns } from './turns.ts';
+
+export interface UnpackLimits {
+  /** Of the tar file. */
+  readonly bytesMax: number;
+  readonly entriesMax: number;
+  /** Takes the place of the first name of each path: for an archive of one file or folder. */
+  readonly as?: string | undefined;
+}
+
+export interface Unpacked {
+  /** Of the tar file. */
+  readonly bytes: number;
+  readonly entries: number;
+}
+
+/** Of the headers for long names and other properties. */
+const extraBytesMax = 1024 * 1024;
+/** As the systems have it. */
+const pathBytesMax = 4_096;
+
+export class Unpacking {
+  readonly #folder: string;
+  readonly #limits: UnpackLimits;
+  /** That are known to be real ones. */
+  readonly #folders = new Set<string>(['']);
+  readonly #files = new Set<string>();
+  readonly #links = new Map<string, string>();
+  readonly #turns = new Turns();
+
+  constructor(folder: string, limits: UnpackLimits) {
+    this.#folder = folder;
+    this.#limits = limits;
+  }
+
+  async run(source: AsyncIterable<Uint8Array>): Promise<Unpacked> {
+    const reader = new ByteReader(source, this.#limits.bytesMax);
+    let entries = 0;
+    try {
+      for (;;) {
+        const entry = await nextEntry(reader);
+        if (entry === undefined) break;
+        entries += 1;
+        if (entries > this.#limits.entriesMax) {
+          throw new OrionError('TOO_LARGE', `This archive has more than ${this.#limits.entriesMax} files.`);
+        }
+        await this.#unpack(this.#placed(entry), reader);
+        if (this.#turns.isOver) await this.#turns.next();
+      }
+      await reader.drain();
+    } finally {
+      await reader.close();
+    }
+    for (const [path, target] of this.#links) this.#link(path, target);
+    return { bytes: reader.bytesRead, entries };
+  }
+
+  /** Throws `INVALID` for a path that could be anywhere but below the folder (U1). */
+  #placed(entry: TarEntry): TarEntry {
+    const { as } = this.#limits;
+    const names = namesIn(entry.path);
+    if (as !== undefined && names.length > 0) names[0] = as;
+    return { ...entry, path: names.join('/') };
+  }
+
+  async #unpack(entry: TarEntry, reader: ByteReader): Promise<void> {
+    const { path, kind, target = '' } = entry;
+    if (path === '') {
+      if (kind === 'folder') return;
+      throw refused(entry.path, 'it has no name');
+    }
+    switch (kind) {
+      case 'folder':
+        return this.#enter(path, entry.mode | 0o700);
+      case 'link': {
+        const fault = linkFault(path, target);
+        if (fault !== undefined) throw refused(path, fault);
+        this.#links.set(path, target);
+        return undefined;
+      }
+      case 'hardLink':
+        return this.#linkHard(path, this.#placed({ ...entry, path: target }).path);
+      default:
+        return this.#writeFile(entry, reader);
+    }
+  }
+
+  async #writeFile({ path, mode, bytes }: TarEntry, reader: ByteReader): Promise<void> {
+    this.#enterAbove(path);
+    this.#files.add(path);
+    this.#links.delete(path);
+    const descriptor = this.#replacing(path, (file) => openSync(file, 'wx', mode & 0o777));
+    try {
+      for (let left = bytes; left > 0;) {
+        const part = await reader.next(left);
+        for (let at = 0; at < part.length;) at += writeSync(descriptor, part, at);
+        left -= part.length;
+        if (this.#turns.isOver) await this.#turns.next();
+      }
+    } finally {
+      closeSync(descriptor);
+    }
+    await reader.take(paddedBytes(bytes) - bytes);
+  }
+
+  #linkHard(path: string, target: string): void {
+    if (!this.#files.has(target)) {
+      throw refused(path, `it is a hard link to ${target}, which no file in the archive has`);
+    }
+    if (path === target) return;
+    this.#enterAbove(path);
+    this.#replacing(path, (file) => linkSync(join(this.#folder, target), file));
+    this.#files.add(path);
+    this.#links.delete(path);
+  }
+
+  #link(path: string, target: string): void {
+    this.#enterAbove(path);
+    this.#replacing(path, (file) => symlinkSync(target, file));
+  }
+
+  /** What `create` makes at `path`, instead of what is there (U4). */
+  #replacing<T>(path: string, create: (file: string) => T): T {
+    const file = join(this.#folder, path);
+    try {
+      return create(file);
+    } catch (error) {
+      if (!hasCode(error, 'EEXIST')) throw error;
+    }
+    if (lstatSync(file).isDirectory()) throw refused(path, 'there is a folder of that name');
+    unlinkSync(file);
+    return create(file);
+  }
+
+  #enterAbove(path: string): void {
+    const end = path.lastIndexOf('/');
+    if (end !== -1) this.#enter(path.slice(0, end), 0o777);
+  }
+
+  /** Makes the folder `path` unless it is there, and the folders above it. */
+  #enter(path: string, mode: number): void {
+    if (this.#folders.has(path)) return;
+    this.#enterAbove(path);
+    const file = join(this.#folder, path);
+    try {
+      mkdirSync(file, mode);
+    } catch (error) {
+      if (!hasCode(error, 'EEXIST')) throw error;
+      if (!lstatSync(file).isDirectory()) throw refused(path, 'there is something else than a folder');
+    }
+    this.#folders.add(path);
+  }
+}
+
+/** What follows in the archive, with its full name; undefined at its end. Throws `MALFORMED` and `INVALID`. */
+async function nextEntry(reader: ByteReader): Promise<TarEntry | undefined> {
+  const extra = new Map<string, string>();
+  for (;;) {
+    const header = decodeBlock(await reader.take(blockBytes));
+    if (header === undefined) return undefined;
+    switch (header.type) {
+      case 'x':
+        for (const [key, value] of decodePax(await extraOf(header, reader))) extra.set(key, value);
+        break;
+      case 'g':
+        await extraOf(header, reader);
+        break;
+      case 'L':
+        extra.set('path', textOf(await extraOf(header, reader)));
+        break;
+      case 'K':
+        extra.set('linkpath', textOf(await extraOf(header, reader)));
+        break;
+      default:
+        return entryOf(header, extra);
+    }
+  }
+}
+
+const textOf = (content: Buffer): string => content.toString('utf8').replace(/\0.*$/s, '');
+
+async function extraOf({ bytes }: RawHeader, reader: ByteReader): Promise<Buffer> {
+  if (!(bytes <= extraBytesMax))
+    throw new OrionError('MALFORMED', 'This tar file is damaged: a header is too long.');
+  const content = await reader.take(bytes);
+  await reader.take(paddedBytes(bytes) - bytes);
+  return content;
+}
+
+const kinds: Readonly<Record<string, TarEntry['kind']>> = {
+  '0': 'file',
+  '\0': 'file',
+  '7': 'file',
+  '1': 'hardLink',
+  '2': 'link',
+  '5': 'folder',
+};
+
+function entryOf(header: RawHeader, extra: ReadonlyMap<string, string>): TarEntry {
+  const path = extra.get('path') ?? header.name;
+  const kind = kinds[header.type];
+  if (kind === undefined || [...extra.keys()].some((key) => key.startsWith('GNU.sparse.'))) {
+    throw refused(path, 'it is neither a file, nor a folder, nor a link');
+  }
+  const isFolder = kind === 'folder' || (kind === 'file' && path.endsWith('/'));
+  const bytes = kind === 'file' && !isFolder ? Number(extra.get('size') ?? header.bytes) : 0;
+  if (!Number.isSafeInteger(bytes) || bytes < 0) {
+    throw new OrionError('MALFORMED', `This tar file is damaged: it does not say how long ${path} is.`);
+  }
+  return {
+    path,
+    kind: isFolder ? 'folder' : kind,
+    mode: header.mode,
+    bytes,
+    target: extra.get('linkpath') ?? header.linkName,
+  };
+}
+
+/** Of a path in an archive, without `.`. Throws `INVALID`. */
+function namesIn(path: string): string[] {
+  const names = path.split('/').filter((name) => name !== '' && name !== '.');
+  if (path.startsWith('/') || names.includes('..')) throw refused(path, 'it would land outside the folder');
+  if (path.includes('\0') || path.includes('\uFFFD')) throw refused(path, 'its name is not UTF-8');
+  if (Buffer.byteLength(path) > pathBytesMax) throw refused(`${path.slice(0, 100)}…`, 'its path is too long');
+  return names;
+}
+
+const refused = (path: string, why: string): OrionError =>
+  new OrionError('INVALID', `${path} in this archive is refused: ${why}.`);
+
+const hasCode = (error: unknown, code: string): boolean =>
+  error instanceof Error && 'code' in error && error.code === code;

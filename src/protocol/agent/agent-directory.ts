@@ -1,0 +1,145 @@
+// What an agent keeps in its directory, one schema a file: read again after a restart, perhaps by a later version.
+//
+// D1. `identity.json` and `desired.json` are durable before anyone acts on them; so is a replica's record before its
+//     process is started (`launching`), so that no process is ever without a record.
+
+import { z } from 'zod';
+import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
+import { hookEndSchema } from '../../model/services/hooks.ts';
+import { networkRowsSchema } from '../../model/network/network-rows.ts';
+
+/** A process, told from any later one with the same pid. */
+const processIdentitySchema = z.strictObject({
+  pid: z.int().min(1),
+  /** When the kernel started it, in the kernel's own words: clock ticks since boot on Linux. */
+  startTime: z.string(),
+  /** Of the kernel that ran it; empty where the kernel has none. */
+  bootId: z.string(),
+});
+
+export const agentIdentitySchema = z.strictObject({
+  format: z.literal(1),
+  agentId: z.string().min(1).max(64),
+  /** Rises with every start; the upper digits of the sequences of its reports. */
+  start: z.int().min(1),
+});
+
+export const rememberedPeersSchema = z.strictObject({ format: z.literal(1), peers: z.array(z.string()) });
+
+/** The last set of assignments that was accepted. */
+export const desiredSchema = z.strictObject({
+  format: z.literal(1),
+  clusterId: z.string(),
+  version: setVersionSchema,
+  set: z.array(assignedSchema),
+});
+
+/** How a process ended, or why there is none. */
+const replicaEndSchema = z.strictObject({
+  state: z.enum(['exited', 'failed']),
+  reason: z.string(),
+  message: z.string().optional(),
+  exitCode: z.int().optional(),
+  /** Only of attempts of jobs. */
+  startedAt: z.iso.datetime().optional(),
+  finishedAt: z.iso.datetime().optional(),
+});
+
+const live = { process: processIdentitySchema, startedAt: z.iso.datetime() };
+
+const replicaPhaseSchema = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('new') }),
+  /** A process is about to be started, or just was, and is not known yet. */
+  z.strictObject({ kind: z.literal('launching') }),
+  z.strictObject({ kind: z.literal('starting'), ...live }),
+  z.strictObject({ kind: z.literal('running'), ...live }),
+  /** Asked to end; it goes on until the last process of its group is gone. `end`: why, unless it is not wanted any more. */
+  z.strictObject({
+    kind: z.literal('stopping'),
+    ...live,
+    exitCode: z.int().optional(),
+    end: replicaEndSchema.optional(),
+  }),
+  /** To be started again after a back-off. */
+  z.strictObject({ kind: z.literal('waiting'), end: replicaEndSchema }),
+  z.strictObject({ kind: z.literal('ended'), end: replicaEndSchema }),
+]);
+
+const replicaSchema = z.strictObject({
+  assigned: assignedSchema,
+  wanted: z.enum(['running', 'stopped']),
+  /** Starts after the first. */
+  restarts: z.int().min(0),
+  /** Ends in a row, each before the replica was stable. */
+  failures: z.int().min(0),
+  phase: replicaPhaseSchema,
+});
+
+export const replicaRecordSchema = z.strictObject({
+  format: z.literal(1),
+  replica: replicaSchema,
+  /** Its own ports by name, kept over restarts. */
+  ports: z.record(z.string(), z.int()),
+});
+
+/** What health checks found out about a process. Not synced: it counts for as long as the process lives. */
+export const healthRecordSchema = z.strictObject({
+  format: z.literal(1),
+  process: processIdentitySchema,
+  /** Absent: no check has decided yet, and an agent without health checks started it. */
+  ready: z.boolean().optional(),
+  /** Its live check has passed. */
+  hasLived: z.boolean(),
+});
+
+/** Runs of hooks that the leader asked for. One without an end runs, or ran when the agent ended. */
+export const hookMemorySchema = z.strictObject({
+  format: z.literal(1),
+  runs: z.array(z.strictObject({ id: z.string(), end: hookEndSchema.optional() })),
+});
+
+/** What the agent knows for the proxy of its machine. */
+export const knownRowsSchema = z.strictObject({
+  format: z.literal(1),
+  version: setVersionSchema,
+  rows: networkRowsSchema,
+});
+
+/** Secrets of that proxy, sealed to this public key of the agent. */
+export const knownSecretsSchema = z.strictObject({
+  format: z.literal(1),
+  box: z.string(),
+  secrets: z.record(z.string(), deliveredSecretSchema),
+});
+
+/** Files of a service that are complete on this node (agent/sources/versions.ts). */
+export const sourceRecordSchema = z.strictObject({
+  format: z.literal(1),
+  digest: z.string(),
+  build: z.string().optional(),
+  /** On the disk. */
+  bytes: z.int().min(0),
+  /** Of the kernel under which they were written. */
+  boot: z.string(),
+  /** They would outlast a loss of power. */
+  isSynced: z.boolean(),
+});
+
+/** The container engine that this agent keeps to (agent/runtimes/containers/engine-choice.ts). */
+export const engineRecordSchema = z.strictObject({ format: z.literal(1), socket: z.string() });
+
+/** The engine's volumes of one replica, by their path in its container (agent/runtimes/containers/image-volumes.ts). */
+export const keptVolumesSchema = z.strictObject({
+  format: z.literal(1),
+  volumes: z.record(z.string(), z.string()),
+});
+
+export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
+export type AgentIdentity = z.infer<typeof agentIdentitySchema>;
+export type Desired = z.infer<typeof desiredSchema>;
+export type ReplicaEnd = z.infer<typeof replicaEndSchema>;
+export type ReplicaPhase = z.infer<typeof replicaPhaseSchema>;
+export type Replica = z.infer<typeof replicaSchema>;
+export type HealthRecord = z.infer<typeof healthRecordSchema>;
+export type ReplicaRecord = z.infer<typeof replicaRecordSchema>;
+export type SourceRecord = z.infer<typeof sourceRecordSchema>;

@@ -1,0 +1,295 @@
+// The messages between agents and the gateway over `/ws`, each a JSON text.
+// The gateway sends the desired state as sets of assignments; no message starts or stops a replica by itself.
+//
+// A1. An agent persists the highest (epoch, term, version) that it has accepted, and refuses a lower one.
+// A2. Reports carry a sequence for each assignment, rising over restarts of the agent; newest wins.
+// A3. Any message may be lost with its connection: on a new one the agent reports everything again.
+
+import { z } from 'zod';
+import { replicaDataSchema } from '../../model/services/data-schema.ts';
+import { mountRulesSchema } from '../../model/services/container-schema.ts';
+import { healthSchema } from '../../model/services/health.ts';
+import { hookEndSchema, hookRunSchema, hooksSchema } from '../../model/services/hooks.ts';
+import { replicaPinSchema } from '../../model/services/image-pin.ts';
+import { logSelectionSchema } from './log-selection.ts';
+import { newMachineSchema, nonceSchema } from '../api/machines.ts';
+import { gpuUsageSchema, machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
+import {
+  labelsSchema,
+  replicaReportShape,
+  resourcesSchema,
+  runtimeSchema,
+  workloadSchema,
+} from '../../model/objects.ts';
+import { demandSchema, trafficSchema } from './traffic.ts';
+import { tunnelRequestSchema } from './tunnel.ts';
+import { diskSchema, measuredReplicaSchema, nodeHistorySchema, replicaHistorySchema } from './usage.ts';
+
+/** Rises when a message changes its meaning; both ends name theirs and the gateway refuses one it does not speak. */
+export const agentProtocolVersion = 1;
+
+/** Orders assignment sets over recoveries (epoch), leaders (term) and changes (version, a log index). */
+export const setVersionSchema = z.strictObject({
+  epoch: z.int().min(0),
+  term: z.int().min(0),
+  version: z.int().min(0),
+});
+
+const timestampMs = z.number().min(0);
+
+export const agentUpSchema = z.discriminatedUnion('type', [
+  z.strictObject({
+    type: z.literal('hello'),
+    protocol: z.int(),
+    /** Drawn once, kept in the agent's directory: a second agent under the same node id is refused while one is live. */
+    agentId: z.string().min(1).max(64),
+    nodeId: nameSchema,
+    name: z.string().max(253),
+    address: z.string().max(253),
+    labels: labelsSchema,
+    capacity: resourcesSchema,
+    runtimes: z.array(runtimeSchema),
+    running: z.array(z.strictObject({ assignmentId: z.string(), pid: z.int(), startedAt: z.string() })),
+    lastVersion: setVersionSchema.optional(),
+    /** Only to peers with `network`: digest of the rows that the agent has (network-digest.ts). */
+    network: z.string().max(64).optional(),
+    /** Only to peers with `hardware`. */
+    facts: machineFactsSchema.optional(),
+  }),
+  z.strictObject({
+    type: z.literal('heartbeat'),
+    timestamp: timestampMs,
+    /** `cpu`: cores in use, `memory`: bytes in use, of the whole machine. */
+    metrics: resourcesSchema,
+  }),
+  z.strictObject({
+    type: z.literal('status'),
+    assignmentId: z.string(),
+    ...replicaReportShape,
+    reason: z.string().max(64).optional(),
+    message: z.string().max(4_096).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('logs.chunk'),
+    streamId: z.int(),
+    lines: z.array(
+      z.strictObject({
+        index: z.int(),
+        time: z.iso.datetime(),
+        line: z.string(),
+        /** Only to a `tolerant` side: the line is the agent's own and says that so many were skipped here. */
+        skipped: z.int().min(1).optional(),
+      }),
+    ),
+    /** Once, of a stream with `select` that goes on: what there was has been sent. */
+    current: z.literal(true).optional(),
+    /** The stream is over: everything asked for was sent, or `error` says why not. */
+    end: z.boolean(),
+    error: z.string().optional(),
+  }),
+  /** Only to peers with `usage`, as the next one: what runs here uses now. */
+  z.strictObject({
+    type: z.literal('usage'),
+    disk: diskSchema.optional(),
+    /** Only to peers with `hardware`. */
+    gpus: z.array(gpuUsageSchema).max(64).optional(),
+    replicas: z.array(measuredReplicaSchema),
+  }),
+  /** Answers `usage.read` with the last minutes: of the replicas of a service, or of the node. */
+  z.strictObject({
+    type: z.literal('usage.history'),
+    requestId: z.int(),
+    replicas: z.array(replicaHistorySchema).optional(),
+    node: nodeHistorySchema.optional(),
+  }),
+  /** Only to peers with `hooks`: how a hook ended, in the environment of this assignment. */
+  z.strictObject({
+    type: z.literal('hook.end'),
+    service: z.string(),
+    assignmentId: z.string(),
+    /** Which run the leader asked for; absent: `beforeStart`, which is told once. */
+    run: z.string().optional(),
+    end: hookEndSchema,
+  }),
+  /** Only to peers with `network`: the proxy of its machine. Said on each connection, and after a change. */
+  z.strictObject({
+    type: z.literal('proxy'),
+    proxy: nodeProxySchema,
+    /** Of the running proxy, for people. Null: it does not report its build. */
+    build: z.string().max(64).nullish(),
+  }),
+  /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one tells it. */
+  z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
+  /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
+  z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
+  /** Answers `credentials.ask`: its public keys, and the proof that it has them. */
+  z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
+  /** The agent stops; its services live on. */
+  z.strictObject({ type: z.literal('goodbye') }),
+  /** Only to peers with `shutdown`: the machine shuts down, and the agent stops its replicas. */
+  z.strictObject({ type: z.literal('shutdown') }),
+]);
+
+/** A secret as an agent keeps it: only a process that has the agent's key can open it (src/platform/pki/secrets.ts). */
+export const deliveredSecretSchema = z.strictObject({
+  version: z.string(),
+  data: z.string(),
+  key: z.string(),
+});
+
+export const assignedSchema = z.strictObject({
+  assignmentId: z.string(),
+  service: z.string(),
+  index: z.int(),
+  revision: z.int(),
+  desired: z.enum(['running', 'stopped']),
+  workload: workloadSchema,
+  /** Only to agents with `health`. It may change while the replica runs. */
+  health: healthSchema.optional(),
+  /** Only to agents with `isolation`. */
+  onIsolation: z.literal('stop').optional(),
+  fence: z.int().optional(),
+  /** Only to agents with `hooks`. */
+  hooks: hooksSchema.optional(),
+  /** Only to agents with `secrets`: those that the workload uses, by name. */
+  secrets: z.record(z.string(), deliveredSecretSchema).optional(),
+  /** Only to agents with `hardware`: ids of the graphics processors that the replica has for itself. */
+  gpus: z.array(z.string()).optional(),
+  /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
+  urls: z.record(z.string(), z.string()).optional(),
+  /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
+  knownData: replicaDataSchema.optional(),
+  /** Only to agents with `mountRules`. */
+  mountRules: mountRulesSchema.optional(),
+  /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
+  pin: replicaPinSchema.optional(),
+  pullsImage: z.literal(true).optional(),
+  /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
+  held: z.literal(true).optional(),
+});
+
+export const agentDownSchema = z.discriminatedUnion('type', [
+  z.strictObject({
+    type: z.literal('welcome'),
+    protocol: z.int(),
+    clusterId: z.string(),
+    heartbeatMs: z.int(),
+    /** URLs of every peer's API, to be kept for the next connection. */
+    peers: z.array(z.string()),
+  }),
+  /** This peer does not lead: go there (URL), or ask another when it is null. The connection is closed after it. */
+  z.strictObject({ type: z.literal('redirect'), leader: z.string().nullable(), peers: z.array(z.string()) }),
+  /** Only to `tolerant` agents: as in the welcome, when a peer was added or has moved. */
+  z.strictObject({ type: z.literal('peers'), peers: z.array(z.string()) }),
+  /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
+  z.strictObject({ type: z.literal('refused'), reason: z.string() }),
+  z.strictObject({
+    type: z.literal('assignments'),
+    clusterId: z.string(),
+    epoch: z.int(),
+    term: z.int(),
+    version: z.int(),
+    /** The version that `changes` build on; 0 for a complete set. */
+    previous: z.int(),
+    /** True: `set` is everything; what is not in it is stopped. False: `changes` alter the set of `previous`. */
+    complete: z.boolean(),
+    set: z.array(assignedSchema).optional(),
+    changes: z
+      .array(
+        z.discriminatedUnion('type', [
+          z.strictObject({ type: z.literal('put'), assignment: assignedSchema }),
+          z.strictObject({ type: z.literal('delete'), assignmentId: z.string() }),
+        ]),
+      )
+      .optional(),
+  }),
+  /** Only to agents with `network`: what the proxy of the node needs to know. */
+  z.strictObject({
+    type: z.literal('network'),
+    version: setVersionSchema,
+    /** True: `rows` are all. False: they alter those that the agent has. */
+    complete: z.boolean(),
+    rows: networkRowsSchema,
+  }),
+  /** Also to these: all secrets that the proxy may open, by name. */
+  z.strictObject({
+    type: z.literal('network.secrets'),
+    secrets: z.record(z.string(), deliveredSecretSchema),
+  }),
+  /** Only to agents with `hooks`. Said again on each connection, until the end of the run is known. */
+  z.strictObject({
+    type: z.literal('hook.run'),
+    service: z.string(),
+    assignmentId: z.string(),
+    run: hookRunSchema.omit({ node: true, assignment: true }),
+  }),
+  z.strictObject({
+    type: z.literal('logs.open'),
+    streamId: z.int(),
+    assignmentId: z.string(),
+    /** Only to agents with `jobs`: the assignment is an attempt of this task, and may have ended. */
+    task: z.int().min(0).optional(),
+    /** Lines from the end to begin with. */
+    tail: z.int().min(0),
+    follow: z.boolean(),
+    /** Lines that may be sent before the next credit. */
+    credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
+  }),
+  /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; answered as `logs.open`. */
+  z.strictObject({
+    type: z.literal('logs.previous'),
+    streamId: z.int(),
+    service: z.string(),
+    /** Only this one; absent: all. */
+    replica: z.int().min(0).optional(),
+    /** Lines from the end of each log. */
+    tail: z.int().min(0),
+    credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
+  }),
+  /** To agents with `network`: the access log of a service on this node; answered as `logs.open`. */
+  z.strictObject({
+    type: z.literal('logs.access'),
+    streamId: z.int(),
+    service: nameSchema,
+    tail: z.int().min(0),
+    follow: z.boolean(),
+    credit: z.int().min(1),
+    select: logSelectionSchema.optional(),
+  }),
+  /** To agents with `jobs`, after each complete set: the only attempts whose logs stay. */
+  z.strictObject({ type: z.literal('logs.keep'), assignmentIds: z.array(z.string()) }),
+  /** To the same: attempts whose runs are gone. */
+  z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
+  z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
+  z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
+  /** To agents with `usage`. `service`: of its replicas; absent: of the node. */
+  z.strictObject({ type: z.literal('usage.read'), requestId: z.int(), service: z.string().optional() }),
+  /** To agents with `tunnels`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
+  z.strictObject({
+    type: z.literal('tunnel'),
+    id: z.string().max(64),
+    assignmentId: z.string(),
+    request: tunnelRequestSchema,
+  }),
+  /** To agents with `credentials`, while an open cluster is being locked: the agent makes keys. */
+  z.strictObject({ type: z.literal('credentials.ask'), nonce: nonceSchema }),
+  /** The certificate for these keys, and what else the agent needs to speak TLS from now on. */
+  z.strictObject({
+    type: z.literal('credentials'),
+    certificate: z.string(),
+    authorities: z.array(z.string()),
+    crosses: z.array(z.string()),
+  }),
+  /** Answers the agent's `shutdown`: the cluster knows it, and replaces the replicas of the node. */
+  z.strictObject({ type: z.literal('shutdown') }),
+]);
+
+export type SetVersion = z.infer<typeof setVersionSchema>;
+export type AgentUp = z.infer<typeof agentUpSchema>;
+export type AgentDown = z.infer<typeof agentDownSchema>;
+export type Assigned = z.infer<typeof assignedSchema>;
+export type DeliveredSecret = z.infer<typeof deliveredSecretSchema>;

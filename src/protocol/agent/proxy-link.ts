@@ -1,0 +1,125 @@
+// What an agent and the proxy of its machine tell each other over a local socket: one JSON text on each line.
+//
+// L1. Agents on one machine share a proxy. Each attaches its node, and all have rows from the same cluster; the newest count.
+// L2. The proxy goes on when an agent ends or dies, with what it was told last.
+// L3. When an agent of another build attaches, and none of the proxy's own build is connected, the proxy starts the program of that agent
+//     and gives it its listening sockets. Then it ends its connections to agents: they connect again, to the same socket.
+// L4. The proxy also listens at the `socket` of each attached agent, and again whenever that file is deleted.
+// L5. A proxy that runs as another user than its agent never opens the agent's directory. It gets its keys and its relay port with `attach`,
+//     and sends its access logs to the agent.
+//
+// The proxy is started as `node PROGRAM SOCKET`, where SOCKET is the path of that socket (src/platform/net/sole-socket.ts) in a directory that only this user
+// may enter. It writes its log to standard output, and ends at once if another proxy answers there.
+
+import { z } from 'zod';
+import { deliveredSecretSchema, setVersionSchema } from './agent.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { networkRowsSchema } from '../../model/network/network-rows.ts';
+import { demandSchema, trafficSchema } from './traffic.ts';
+
+const credentialsSchema = z.strictObject({
+  certificates: z.array(z.string()).readonly(),
+  privateKey: z.string(),
+  authorities: z.array(z.string()).readonly(),
+  /** Not the agent's own, which would also open the secrets of replicas. */
+  box: z.strictObject({ publicKey: z.string(), privateKey: z.string() }),
+});
+
+export const toProxySchema = z.discriminatedUnion('type', [
+  /** The first message. */
+  z.strictObject({
+    type: z.literal('attach'),
+    node: z.string(),
+    clusterId: z.string(),
+    /** The agent's data directory, with its credentials. The proxy ends when none of these directories exists any more. */
+    directory: z.string(),
+    /** Whether other machines may connect: the cluster is locked, or the agent was started with --insecure. */
+    isExposed: z.boolean(),
+    /** Where routes and names are served. */
+    ports: z.strictObject({ http: z.int(), https: z.int(), dns: z.int() }),
+    /** The agent's build, as {@link linkVersionOf} gives it, and the path of its proxy program: see L3. */
+    version: z.string(),
+    program: z.string(),
+    /** L4. Agents of release 0.2.0 do not send it. */
+    socket: z.string().optional(),
+    /** L5. `credentials` are absent in an insecure cluster. */
+    isolated: z
+      .strictObject({ credentials: credentialsSchema.optional(), relayPort: z.int().optional() })
+      .optional(),
+  }),
+  /** Rows of the cluster. `complete`: these are all. */
+  z.strictObject({
+    type: z.literal('rows'),
+    version: setVersionSchema,
+    complete: z.boolean(),
+    rows: networkRowsSchema,
+  }),
+  /** All that this node may open: by name. */
+  z.strictObject({ type: z.literal('secrets'), secrets: z.record(z.string(), deliveredSecretSchema) }),
+  /** What the agent itself knows of the replicas on its node: true also while no peer answers. */
+  z.strictObject({
+    type: z.literal('replicas'),
+    replicas: z.array(
+      z.strictObject({
+        id: z.string(),
+        service: z.string(),
+        index: z.int(),
+        revision: z.int(),
+        isReady: z.boolean(),
+        ports: z.record(z.string(), z.int()),
+      }),
+    ),
+  }),
+  /** The agent ends together with its services: the proxy ends when no other node is attached. */
+  z.strictObject({ type: z.literal('detach') }),
+]);
+
+export const fromProxySchema = z.discriminatedUnion('type', [
+  /** Where it is reached, after the first `attach` and after each change. */
+  z.strictObject({
+    type: z.literal('listening'),
+    /** For other proxies. Absent: none can connect. */
+    port: z.int().optional(),
+    /** Address of its name server, with a port unless that is 53. Absent: there is none. */
+    dns: z.string().optional(),
+    /** What it cannot serve, and why: one sentence for each. */
+    problems: z.array(z.string()),
+    /** Proxies of release 0.2.0 send neither. */
+    build: z.string().max(64).optional(),
+    pid: z.int().optional(),
+  }),
+  /** L5. Whole lines for the access log of a service. */
+  z.strictObject({ type: z.literal('access'), service: nameSchema, lines: z.string() }),
+  /** What went through it since it said so last. */
+  z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
+  /** The on-demand services that it uses, after `attach` and after each change. */
+  z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
+]);
+
+/**
+ * How Node runs the proxy. Its garbage is young and short-lived: threads that collect it cost more processor time than they save, up to a
+ * quarter for large answers.
+ */
+export const proxyNodeFlags = ['--single-threaded-gc'] as const;
+
+/**
+ * The `version` of an attachment. A proxy of release 0.2.0 compares it with the stamp on disk, which after an upgrade is that of the new
+ * build. The suffix makes the two differ, so that this proxy hands over, too.
+ */
+export const linkVersionOf = (build: string): string => `${build}/2`;
+
+/** The last argument of a proxy that takes over from one of another user (proxy/adoption.ts). */
+export const adopterWord = 'adopter';
+
+/** What a courier tells that proxy first: the names of the sockets that will follow. */
+export const offerSchema = z.object({
+  relayPort: z.int().min(1).max(65_535).optional(),
+  tcp: z.array(z.string()),
+  udp: z.array(z.string()),
+});
+
+/** Where the courier of the proxy at `path` waits for the agent (proxy/courier-main.ts). */
+export const courierSocketOf = (path: string): string => `${path}-courier`;
+
+export type ToProxy = z.infer<typeof toProxySchema>;
+export type FromProxy = z.infer<typeof fromProxySchema>;

@@ -1,0 +1,127 @@
+// What replicas and nodes use: `GET /api/usage` for now, `GET /api/services/NAME/usage` and `GET /api/nodes/NAME/usage` for the last minutes.
+//
+// Cpu is counted in cores and memory in bytes, as in the resources of a service.
+
+import { z } from 'zod';
+import { gpuSchema, gpuUsageSchema } from '../../model/scheduling/machine-facts.ts';
+import { resourceLimitsSchema } from '../../model/services/resource-limits.ts';
+
+const cpu = z.number().min(0).describe('cores in use');
+const memory = z.int().min(0).describe('bytes in use');
+const disk = z.int().min(0).describe('bytes in use on the disk with the data directory of the agent');
+const lagMs = z
+  .number()
+  .min(0)
+  .describe('of a Node program: the longest that a timer was late lately, in milliseconds');
+
+const replicaShape = {
+  index: z.int().min(0).describe('which replica it is, from 0'),
+  assignment: z.string().describe('name of its assignment'),
+  node: z.string().describe('where it runs'),
+};
+
+const replicaUsageSchema = z.strictObject({
+  service: z.string(),
+  ...replicaShape,
+  restarts: z.int().min(0).describe('how often it was started again'),
+  cpu: cpu.exactOptional().describe('cores in use; absent: not known yet, or its agent does not tell'),
+  memory: memory.exactOptional().describe('bytes in use; absent as cpu'),
+  eventLoopLagMs: lagMs.exactOptional(),
+  limits: resourceLimitsSchema
+    .exactOptional()
+    .describe('what it may use at most; absent: as much as there is'),
+});
+export type ReplicaUsage = z.infer<typeof replicaUsageSchema>;
+
+const nodeUsageSchema = z.strictObject({
+  node: z.string().describe('its name'),
+  cpu,
+  memory,
+  disk: disk.exactOptional(),
+  gpus: z
+    .array(gpuUsageSchema)
+    .readonly()
+    .exactOptional()
+    .describe('what its graphics processors do; absent: it has none, or its agent does not tell'),
+  capacity: z
+    .strictObject({
+      cpu: z.number().min(0),
+      memory: z.int().min(0),
+      disk: z.int().min(0).exactOptional(),
+      gpus: z.array(gpuSchema).readonly().exactOptional(),
+    })
+    .describe('what it has'),
+});
+export type NodeUsage = z.infer<typeof nodeUsageSchema>;
+
+export const usageSchema = z.strictObject({
+  at: z.int().min(0).describe('when the leader answered, in milliseconds since 1970 by its clock'),
+  nodes: z.array(nodeUsageSchema).readonly().describe('nodes that are connected, by name'),
+  replicas: z
+    .array(replicaUsageSchema)
+    .readonly()
+    .describe('replicas that run on them, by service and index'),
+});
+/** `GET /api/usage`. */
+export type Usage = z.infer<typeof usageSchema>;
+
+/** What an agent tells of one replica every few seconds. */
+export const measuredReplicaSchema = z.strictObject({
+  assignmentId: z.string(),
+  cpu: cpu.exactOptional(),
+  memory,
+  eventLoopLagMs: lagMs.exactOptional(),
+});
+export type MeasuredReplica = z.infer<typeof measuredReplicaSchema>;
+
+/** Of the file system with the data directory of an agent, in bytes. */
+export const diskSchema = z.strictObject({ used: z.int().min(0), size: z.int().min(0) });
+export type Disk = z.infer<typeof diskSchema>;
+
+const series = z
+  .array(z.number().min(0).nullable())
+  .readonly()
+  .describe('oldest first, the last one is the newest; null where nothing was measured');
+
+const stepSeconds = z.int().min(1).describe('between two values');
+
+/** What an agent kept of one replica. */
+export const replicaHistorySchema = z.strictObject({
+  assignmentId: z.string(),
+  cpu: series,
+  memory: series,
+  eventLoopLagMs: series.exactOptional(),
+});
+
+export const serviceUsageSchema = z.strictObject({
+  stepSeconds,
+  replicas: z
+    .array(
+      z.strictObject({
+        ...replicaShape,
+        cpu: series,
+        memory: series,
+        eventLoopLagMs: series.exactOptional(),
+      }),
+    )
+    .readonly()
+    .describe('by index; a list is shorter for a replica that is younger'),
+  missing: z
+    .array(z.string())
+    .readonly()
+    .describe('nodes with replicas of the service that do not tell: not connected, or of an earlier version'),
+});
+/** `GET /api/services/NAME/usage`: the last 15 minutes. */
+export type ServiceUsage = z.infer<typeof serviceUsageSchema>;
+
+export const nodeHistorySchema = z.strictObject({ stepSeconds, cpu: series, memory: series, disk: series });
+/** `GET /api/nodes/NAME/usage`: the last 15 minutes. */
+export type NodeHistory = z.infer<typeof nodeHistorySchema>;
+
+/** On the leader, where the agents are; other peers ask the leader. */
+export interface UsageSource {
+  now(): Usage;
+  ofService(service: string): Promise<ServiceUsage>;
+  /** Undefined: its agent keeps none, or does not answer. */
+  ofNode(node: string): Promise<NodeHistory | undefined>;
+}

@@ -1,0 +1,302 @@
+// What the HTTP API answers beside the objects themselves, as docs/http-api.md gives it: shared by the peers, which
+// write it, and the client, which reads it. Fields may be added; none changes its meaning.
+// Types are inferred from schemas, which `GET /api/openapi.json` shows as they are.
+
+import { imageIdSchema } from '../../model/services/image-pin.ts';
+import { z } from 'zod';
+import type { Origin } from '../../model/command.ts';
+import { objectDiff, plannedReplica } from './dry-run.ts';
+import { serviceSpecSchema, timestampSchema } from '../../model/objects.ts';
+import type { problemSchema } from './problem-schema.ts';
+
+export interface List<T> {
+  readonly items: readonly T[];
+  /** The log index that the list is as of. */
+  readonly resourceVersion: string;
+  /** Asks for what comes next, where `limit` cut the list off. */
+  readonly continue?: string;
+  /** How many more there are, where `limit` cut the list off. */
+  readonly remaining?: number;
+}
+
+const versionSchema = z
+  .string()
+  .regex(/^[0-9]{1,16}$/)
+  .describe('the log index that this is as of');
+
+export const listSchema = <T extends z.ZodType>(item: T) =>
+  z.strictObject({
+    items: z.array(item).readonly(),
+    resourceVersion: versionSchema,
+    continue: z.string().exactOptional().describe('asks for what comes next, where limit cut the list off'),
+    remaining: z
+      .int()
+      .min(0)
+      .exactOptional()
+      .describe('how many more there are, where limit cut the list off'),
+  });
+
+const changesSchema = z
+  .array(
+    z.strictObject({
+      kind: z.enum(['Service', 'Route', 'Job']),
+      name: z.string(),
+      action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
+    }),
+  )
+  .readonly();
+
+export const applyAnswerSchema = z.strictObject({
+  status: z
+    .enum(['accepted', 'dryRun'])
+    .describe('accepted: the request is committed; that says nothing of what runs'),
+  resourceVersion: versionSchema,
+  changes: changesSchema,
+  diff: z.array(objectDiff).readonly().exactOptional().describe('of a dry run: what would change'),
+  placement: z
+    .array(plannedReplica)
+    .readonly()
+    .exactOptional()
+    .describe('of a dry run: where the replicas of the services that change would stand'),
+  warnings: z
+    .array(z.string())
+    .readonly()
+    .exactOptional()
+    .describe('likely mistakes, and of a dry run what to think about first, in sentences'),
+});
+export type ApplyAnswer = z.infer<typeof applyAnswerSchema>;
+
+/** `GET /api/nodes/NAME/loss`. */
+export const lossAnswerSchema = z.strictObject({
+  placement: z
+    .array(plannedReplica)
+    .readonly()
+    .describe('where the replicas of the node would stand without it, and those that make room for them'),
+});
+export type LossAnswer = z.infer<typeof lossAnswerSchema>;
+
+const revisionSchema = z.strictObject({
+  revision: z.int().min(1),
+  time: timestampSchema.describe('when it was asked for'),
+  actor: z.string().describe('who asked for it'),
+  result: z.enum(['progressing', 'complete', 'failed', 'superseded']).describe('what became of its rollout'),
+  spec: serviceSpecSchema,
+  labels: z.record(z.string(), z.string()),
+  repeats: z
+    .int()
+    .min(1)
+    .exactOptional()
+    .describe('the revision that first asked for this workload, where this one runs it again'),
+  image: imageIdSchema.exactOptional().describe('the image that its replicas run, once one has started'),
+  message: z.string().exactOptional().describe('how it failed, with the last lines of a replica'),
+  reverts: z
+    .int()
+    .min(1)
+    .exactOptional()
+    .describe('the revision whose rollout failed, where this one goes back to what ran before'),
+});
+/** One version of a service. */
+export type RevisionView = z.infer<typeof revisionSchema>;
+
+/** `GET /api/services/NAME/revisions`, newest first. */
+export const revisionListSchema = listSchema(revisionSchema);
+
+export const liveAnswerSchema = z.strictObject({ status: z.literal('ok') });
+
+export const readyAnswerSchema = z.strictObject({
+  status: z.enum(['ok', 'unavailable']),
+  reasons: z
+    .array(z.string())
+    .readonly()
+    .describe('why it cannot serve yet, in sentences; empty when it can'),
+});
+export type ReadyAnswer = z.infer<typeof readyAnswerSchema>;
+
+export type Problem = z.infer<typeof problemSchema>;
+
+/** A change of members, as a user asks for it. */
+export type MemberRequest =
+  | {
+      readonly kind: 'add';
+      readonly id: string;
+      readonly api: string;
+      readonly raft: string;
+      /** `voter` is promoted by the leader when it has caught up. */
+      readonly as: 'voter' | 'learner';
+      /** It takes the place of the peer of that id, whose disk is lost. */
+      readonly replace: boolean;
+    }
+  | { readonly kind: 'remove'; readonly id: string }
+  | { readonly kind: 'promote'; readonly id: string };
+
+/** Leadership is handed over: to the voter of that name, or to the one that holds most. */
+export interface TransferRequest {
+  readonly kind: 'transfer';
+  readonly to: string | undefined;
+}
+
+/** What only the leader can do, beside applying commands: passed on to it by the peer that was asked. */
+export type LeaderRequest = MemberAsked | TransferRequest | { readonly kind: 'stats' };
+
+/** A change of members, and who asked for it. */
+export type MemberAsked = MemberRequest & { readonly origin: Origin };
+
+const memberSchema = z.strictObject({
+  id: z.string(),
+  storeId: z.string(),
+  api: z.string(),
+  raft: z.string(),
+});
+
+const configurationViewSchema = z.strictObject({
+  index: z.int().min(0).describe('log index from which on it is in effect'),
+  voters: z.array(memberSchema).readonly(),
+  learners: z
+    .array(z.strictObject({ ...memberSchema.shape, wants: z.enum(['voter', 'learner']) }))
+    .readonly(),
+});
+export type ConfigurationView = z.infer<typeof configurationViewSchema>;
+
+const beforeAndAfterSchema = z.strictObject({
+  before: z.int().min(0),
+  after: z.int().min(0).describe('once everything has come true that was asked, promotions included'),
+});
+
+/** Answers a change of members. */
+export const membersAnswerSchema = z.strictObject({
+  configuration: configurationViewSchema,
+  voters: beforeAndAfterSchema,
+  tolerance: beforeAndAfterSchema.describe('how many voters may be lost while the others still decide'),
+});
+export type MembersAnswer = z.infer<typeof membersAnswerSchema>;
+
+/** Answers a transfer. */
+export const transferAnswerSchema = z.strictObject({
+  ...membersAnswerSchema.shape,
+  before: z.string().describe('who led when it was asked for'),
+  leader: z.string().describe('who leads now'),
+});
+export type TransferAnswer = z.infer<typeof transferAnswerSchema>;
+
+export const pauseAnswerSchema = z.strictObject({
+  peer: z.string().describe('the leader that pauses'),
+  seconds: z.int(),
+});
+export type PauseAnswer = z.infer<typeof pauseAnswerSchema>;
+
+const peerViewSchema = z.strictObject({
+  id: z.string(),
+  storeId: z.string().nullable().describe('null while its disk has not been heard of'),
+  api: z.string(),
+  raft: z.string(),
+  role: z.enum(['leader', 'follower', 'candidate', 'learner', 'unknown']),
+  voter: z.boolean(),
+  match: z.int().min(0).nullable().describe("leader only: how far its log is known to equal the leader's"),
+  replication: z
+    .enum(['probe', 'replicate', 'snapshot'])
+    .nullable()
+    .describe(
+      'leader only: how it is kept up to date; probe: the leader looks for where their logs part; replicate: it is ' +
+        "sent what is new; snapshot: it needs what the leader's log no longer holds, and is sent the whole state",
+    ),
+  lastContactMs: z.number().min(0).nullable().describe('milliseconds since it was last heard by this peer'),
+  version: z.string().nullable(),
+  level: z
+    .int()
+    .min(1)
+    .nullable()
+    .exactOptional()
+    .describe(
+      'highest feature level that its build supports; null while this peer has no connection to it, absent in answers of the first release',
+    ),
+});
+export type PeerView = z.infer<typeof peerViewSchema>;
+
+const alarmViewSchema = z.strictObject({
+  peer: z.string().describe('id of the peer, or name of the node, that it is about'),
+  kind: z.enum([
+    'corruption',
+    'disk-full',
+    'state-differs',
+    'disk-stalled',
+    'outdated',
+    'archives',
+    'certificate',
+  ]),
+  message: z.string().describe('what happened, and what to do'),
+  sinceMs: z.number().min(0).describe('since when, in milliseconds since 1970'),
+});
+
+/** `GET /api/cluster`, answered from this peer's own knowledge alone. */
+export const clusterViewSchema = z.strictObject({
+  clusterId: z.string().nullable(),
+  name: z.string(),
+  self: z.string(),
+  leader: z.string().nullable(),
+  term: z.int().min(0),
+  commitIndex: z.int().min(0),
+  appliedIndex: z.int().min(0),
+  peers: z.array(peerViewSchema).readonly(),
+  level: z
+    .strictObject({
+      active: z
+        .int()
+        .min(1)
+        .describe('what the whole cluster can do; it rises once every member supports more'),
+      supported: z.int().min(1).describe('highest level that the build of this peer supports'),
+    })
+    .exactOptional()
+    .describe('feature levels, for upgrades one box at a time; absent in answers of the first release'),
+  quorum: z.strictObject({
+    need: z.int(),
+    have: z
+      .int()
+      .nullable()
+      .describe('voters that the leader heard within an election time-out, itself included; null elsewhere'),
+    voters: z.int(),
+  }),
+  log: z
+    .strictObject({ base: z.int().min(0), lastIndex: z.int().min(0), bytes: z.int().min(0) })
+    .describe("this peer's own: entries up to base were cut off"),
+  alarms: z
+    .array(alarmViewSchema)
+    .readonly()
+    .describe('what is wrong with any peer, as far as this one has heard of it'),
+});
+export type ClusterView = z.infer<typeof clusterViewSchema>;
+
+const diskShape = {
+  fsyncP99Ms: z
+    .number()
+    .min(0)
+    .nullable()
+    .describe('99th percentile of the last syncs of the log, in milliseconds; null before the first'),
+  logBytes: z.int().min(0).describe('size of the log'),
+};
+
+/** `GET /api/cluster/stats`, and with `ageMs` the event `stats` of a watch. */
+export const leaderStatsSchema = z.strictObject({
+  at: z.int().min(0).describe('when the leader looked, in milliseconds since 1970 by its clock'),
+  cluster: clusterViewSchema,
+  disk: z.strictObject(diskShape).describe("the leader's"),
+  peers: z
+    .record(z.string(), z.strictObject({ ...diskShape, appliedIndex: z.int().min(0) }))
+    .describe('by id: every peer that the leader has heard of'),
+  nodes: z
+    .record(
+      z.string(),
+      z.strictObject({
+        cpu: z.number().min(0).describe('cores in use'),
+        memory: z.number().min(0).describe('bytes in use'),
+        version: z.string().exactOptional().describe('build of its agent'),
+        proxy: z
+          .string()
+          .nullable()
+          .exactOptional()
+          .describe('build of its proxy; null if that does not report it'),
+        level: z.int().min(1).exactOptional().describe('highest feature level that its agent supports'),
+        atMs: z.int().min(0).describe('when it was heard, in milliseconds since 1970'),
+      }),
+    )
+    .describe('by name: every node whose agent has a session'),
+});

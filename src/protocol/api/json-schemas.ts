@@ -1,0 +1,184 @@
+// Every shape that the HTTP API takes or gives, by name, as JSON Schema (2020-12): the `components` of its OpenAPI document.
+//
+// J1. What is shown is generated from the schemas by which bodies are judged and from which the types of answers are inferred.
+//     (Bodies of one field are judged by hand, for speed; their schemas here say the same, which the fuzz test holds.)
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import {
+  applyAnswerSchema,
+  clusterViewSchema,
+  leaderStatsSchema,
+  listSchema,
+  liveAnswerSchema,
+  lossAnswerSchema,
+  membersAnswerSchema,
+  pauseAnswerSchema,
+  readyAnswerSchema,
+  revisionListSchema,
+  transferAnswerSchema,
+} from './api.ts';
+import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
+import { certificateBodySchema } from './certificate-body.ts';
+import { rolloutActions } from '../../model/command.ts';
+import { unbindBodySchema } from '../../model/services/data-schema.ts';
+import {
+  inviteAnswerSchema,
+  inviteBodySchema,
+  joinAnswerSchema,
+  joinBodySchema,
+  renewAnswerSchema,
+  renewBodySchema,
+  rotateBodySchema,
+  lockBodySchema,
+  newMachineSchema,
+  offerBodySchema,
+  securityAnswerSchema,
+} from './machines.ts';
+import { manifestSchema } from '../../model/manifest/schema.ts';
+import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
+import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
+import { addSchema } from './members.ts';
+import { auditAnswerSchema, operationSchema } from './operations.ts';
+import { problemSchema } from './problem-schema.ts';
+import { queueAnswers, queueBodies } from './queues.ts';
+import { objectSchemas } from '../../model/objects.ts';
+import { runBodySchema } from './run-body.ts';
+import { nodeHistorySchema, serviceUsageSchema, usageSchema } from '../agent/usage.ts';
+import { secretBodySchema } from './secrets.ts';
+import {
+  loginLinkSchema,
+  newTokenSchema,
+  sessionAnswerSchema,
+  tokenBodySchema,
+  whoAmISchema,
+} from './tokens.ts';
+
+type ListName = `${keyof typeof objectSchemas}List`;
+
+/** Of each kind of objects. */
+function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
+  const entries = Object.entries(objectSchemas).map(([kind, schema]) => [`${kind}List`, listSchema(schema)]);
+  return Object.fromEntries(entries) as Record<ListName, z.ZodType>;
+}
+
+/** What a peer answers. */
+const given = {
+  ...objectSchemas,
+  ...listSchemas(),
+  ...queueAnswers,
+  ApplyAnswer: applyAnswerSchema,
+  LossAnswer: lossAnswerSchema,
+  RebalanceAnswer: rebalanceAnswerSchema,
+  RevisionList: revisionListSchema,
+  LiveAnswer: liveAnswerSchema,
+  ReadyAnswer: readyAnswerSchema,
+  ClusterView: clusterViewSchema,
+  LeaderStats: leaderStatsSchema,
+  Usage: usageSchema,
+  ServiceUsage: serviceUsageSchema,
+  NodeHistory: nodeHistorySchema,
+  MembersAnswer: membersAnswerSchema,
+  PauseAnswer: pauseAnswerSchema,
+  TransferAnswer: transferAnswerSchema,
+  SecurityAnswer: securityAnswerSchema,
+  InviteAnswer: inviteAnswerSchema,
+  JoinAnswer: joinAnswerSchema,
+  RenewAnswer: renewAnswerSchema,
+  ArchiveStatus: archiveStatusSchema,
+  ArchiveList: archiveListSchema,
+  ArchiveCopies: archiveCopiesSchema,
+  Operation: operationSchema,
+  AuditAnswer: auditAnswerSchema,
+  Problem: problemSchema,
+  NewToken: newTokenSchema,
+  WhoAmI: whoAmISchema,
+  SessionAnswer: sessionAnswerSchema,
+  LoginLink: loginLinkSchema,
+};
+
+/** What a peer takes, as it is sent: before defaults are filled in. */
+const taken = {
+  Manifest: manifestSchema,
+  Manifests: z
+    .union([manifestSchema, z.array(manifestSchema).min(1)])
+    .describe('one manifest, or several; in YAML also as several documents'),
+  SettingBody: z.strictObject({
+    data: z.string().describe(`the text; at most ${limits.settingBytesMax} bytes of UTF-8`),
+  }),
+  ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
+  UndoBody: z.strictObject({
+    revision: z.int().min(1).optional().describe('one that is kept; absent: the one before what runs'),
+  }),
+  RestartBody: z.strictObject({
+    pull: z
+      .boolean()
+      .optional()
+      .describe('Pull the tag of its image again, instead of running the pinned image.'),
+  }),
+  StopBody: z.strictObject({}),
+  StartBody: z.strictObject({}),
+  CordonBody: z.strictObject({}),
+  DrainBody: drainBodySchema,
+  RunBody: runBodySchema,
+  MoveBody: moveBodySchema,
+  UnbindBody: unbindBodySchema,
+  LabelsBody: labelsBodySchema,
+  RolloutBody: z.strictObject({
+    action: z
+      .enum(rolloutActions)
+      .describe(
+        'promote: go on without waiting for the canary; abort: back to the last complete revision; pause: replace nothing more; resume: go on',
+      ),
+  }),
+  PromoteBody: z.strictObject({}),
+  ...queueBodies,
+  SecretBody: secretBodySchema,
+  CertificateBody: certificateBodySchema,
+  TokenBody: tokenBodySchema,
+  InviteBody: inviteBodySchema,
+  JoinBody: joinBodySchema,
+  RenewBody: renewBodySchema,
+  RotateBody: rotateBodySchema,
+  LockBody: lockBodySchema,
+  OfferBody: offerBodySchema,
+  NewMachine: newMachineSchema,
+  AddPeerBody: addSchema,
+  PauseBody: z.strictObject({ seconds: z.int().min(1).max(limits.pauseSecondsMax) }),
+  TransferBody: z.strictObject({
+    to: z.string().min(1).optional().describe('id of a voter; absent: the one that holds most'),
+  }),
+};
+
+export type SchemaName = keyof typeof given | keyof typeof taken;
+
+export type JsonSchema = Readonly<Record<string, unknown>>;
+
+/** Where the schema called `name` stands in the document. */
+export const schemaPath = (name: string): string => `#/components/schemas/${name}`;
+
+export function jsonSchemas(): Readonly<Record<SchemaName, JsonSchema>> {
+  return { ...generated(given, 'output'), ...generated(taken, 'input') } as Record<SchemaName, JsonSchema>;
+}
+
+function generated(
+  named: Readonly<Record<string, z.ZodType>>,
+  io: 'input' | 'output',
+): Record<string, JsonSchema> {
+  const registry = z.registry<{ id: string }>();
+  for (const [id, schema] of Object.entries(named)) registry.add(schema, { id });
+  const { schemas } = z.toJSONSchema(registry, { io, uri: schemaPath, override: showPiped });
+  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, plain(schema)]));
+}
+
+/** Without what names it from outside. */
+function plain(schema: JsonSchema): JsonSchema {
+  return Object.fromEntries(Object.entries(schema).filter(([key]) => key !== '$schema' && key !== '$id'));
+}
+
+/** A pipe that begins with a check of anything is shown by what comes behind the check. */
+function showPiped({ zodSchema, jsonSchema }: { zodSchema: z.core.$ZodTypes; jsonSchema: JsonSchema }): void {
+  const { def } = zodSchema._zod;
+  if (def.type !== 'pipe' || def.in._zod.def.type !== 'unknown') return;
+  Object.assign(jsonSchema, plain(z.toJSONSchema(def.out, { io: 'input' })));
+}

@@ -1,0 +1,174 @@
+// How machines join a protected cluster and renew their certificates, and what people hear of that: bodies and answers over HTTP.
+
+import { z } from 'zod';
+import { apiAddress, isDialable, parseAddress } from '../../lib/address.ts';
+import { limits } from '../../lib/limits.ts';
+import { nameSchema } from '../../model/name-schema.ts';
+import { timestampSchema } from '../../model/objects.ts';
+import { secretKeySchema } from './secrets.ts';
+
+const roleSchema = z.enum(['peer', 'agent']);
+const pemSchema = z.string().max(4_096);
+const boxKeySchema = z
+  .string()
+  .regex(/^[\w-]{43}$/)
+  .describe('X25519 public key in base64url');
+const ipSchema = z.union([z.ipv4(), z.ipv6()]);
+
+export const newMachineSchema = z.strictObject({
+  role: roleSchema,
+  name: nameSchema,
+  publicKey: pemSchema.describe('PEM, of the key that it made and keeps'),
+  box: boxKeySchema.describe('what is secret for this machine is sealed to it'),
+  addresses: z
+    .array(ipSchema)
+    .max(limits.certificateAddressesMax)
+    .readonly()
+    .describe('its IP addresses, for programs that call it by one'),
+  joins: z
+    .strictObject({
+      api: z.string().refine((url) => apiAddress(url) !== undefined, 'a URL of the form http://HOST:PORT'),
+      raft: z.string().refine((text) => isDialable(parseAddress(text)), 'HOST:PORT'),
+    })
+    .exactOptional()
+    .describe('of a peer: where users and other peers reach it'),
+  proof: z.string().max(256).describe('signature of all this by its key, in base64url'),
+});
+export type NewMachine = z.infer<typeof newMachineSchema>;
+
+/** `POST /api/join`. */
+export const joinBodySchema = z.strictObject({
+  secret: z.string().max(64).describe('from the token'),
+  machines: z.array(newMachineSchema).min(1).max(2).describe('a peer and an agent, or one of them'),
+});
+export type JoinBody = z.infer<typeof joinBodySchema>;
+
+/** What a machine proves to have the key for. */
+export const provedText = (
+  secret: string,
+  { role, name, publicKey, box, addresses, joins }: Omit<NewMachine, 'proof'>,
+): string =>
+  JSON.stringify([secret, role, name, publicKey, box, addresses, joins?.api ?? '', joins?.raft ?? '']);
+
+const trustShape = {
+  authorities: z.array(z.string()).readonly().describe('PEM of those that are trusted, the current one last'),
+  crosses: z
+    .array(z.string())
+    .readonly()
+    .describe('PEM of authorities that earlier ones signed: to be sent along with the certificate'),
+};
+
+export const joinAnswerSchema = z.strictObject({
+  cluster: z.string().describe('name of the cluster'),
+  certificates: z.array(z.string()).readonly().describe('PEM, in the order of the machines'),
+  ...trustShape,
+  peers: z
+    .array(z.strictObject({ id: z.string(), api: z.string(), raft: z.string() }))
+    .readonly()
+    .describe('the members of the cluster'),
+  next: z.string().exactOptional().describe('token for another box, after a peer has joined'),
+});
+export type JoinAnswer = z.infer<typeof joinAnswerSchema>;
+
+/** `POST /api/certificates/renew`. */
+export const renewBodySchema = z.strictObject({
+  addresses: z.array(ipSchema).max(limits.certificateAddressesMax),
+});
+
+export const renewAnswerSchema = z.strictObject({
+  certificate: z.string().exactOptional().describe('PEM; absent: the one that was presented is still good'),
+  ...trustShape,
+});
+export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
+
+/** `POST /api/invites`. */
+export const inviteBodySchema = z.strictObject({
+  role: roleSchema.default('peer').describe('peer: a box with peer and agent'),
+});
+
+export const inviteAnswerSchema = z.strictObject({
+  token: z.string().describe('for orion cluster join; it is valid once'),
+  expires: timestampSchema,
+});
+export type InviteAnswer = z.infer<typeof inviteAnswerSchema>;
+
+/** `POST /api/security/rotate`. */
+export const rotateBodySchema = z.strictObject({
+  finish: z
+    .boolean()
+    .default(false)
+    .describe('forget the earlier authority now, though machines have not renewed their certificates'),
+});
+
+/** `POST /api/security/offer`, of a peer to another one, and `credentials.offer` to an agent. */
+export const nonceSchema = z
+  .string()
+  .regex(/^[0-9a-f]{32}$/)
+  .describe('drawn by the caller: the machine signs it with its key');
+export const offerBodySchema = z.strictObject({ nonce: nonceSchema });
+
+/** `POST /api/security/lock`. */
+export const lockBodySchema = z.strictObject({
+  recoveryKey: boxKeySchema
+    .exactOptional()
+    .describe('public half of the recovery key: begins, and the cluster takes plain text and TLS'),
+  finish: z.boolean().default(false).describe('end plain text'),
+  force: z
+    .boolean()
+    .default(false)
+    .describe('finish, though machines are cut off that still speak plain text'),
+});
+export type LockBody = z.infer<typeof lockBodySchema>;
+export type LockRequest = z.input<typeof lockBodySchema>;
+
+/** `GET /api/security`. */
+export const securityAnswerSchema = z.strictObject({
+  mode: z
+    .enum(['open', 'converting', 'locked'])
+    .describe('converting: plain text is accepted, too, until the cluster is locked'),
+  authorities: z
+    .array(
+      z.strictObject({
+        fingerprint: z.string().describe('SHA-256 of its certificate, in hex'),
+        expires: timestampSchema,
+      }),
+    )
+    .readonly()
+    .describe('those that are trusted, the current one last'),
+  machines: z
+    .array(
+      z.strictObject({
+        role: roleSchema,
+        name: z.string(),
+        since: timestampSchema.describe('when it joined'),
+        expires: timestampSchema.describe('end of its certificate'),
+        renewed: z.boolean().describe('whether the current authority signed that'),
+      }),
+    )
+    .readonly(),
+  plain: z
+    .array(
+      z.strictObject({
+        role: roleSchema,
+        name: z.string(),
+        reason: z.string().describe('for people'),
+        isComing: z.boolean().describe('it gets its certificate within seconds'),
+      }),
+    )
+    .readonly()
+    .describe(
+      'while the cluster is converting: machines that still speak plain text, and would be cut off when that ends',
+    ),
+  secretKey: secretKeySchema
+    .exactOptional()
+    .describe('to which `orion/client` seals secrets; absent while the cluster is not locked'),
+  localAuthorities: z
+    .array(z.string())
+    .readonly()
+    .describe('PEM: sign certificates for local names, and have no rights in the cluster'),
+  token: z
+    .string()
+    .exactOptional()
+    .describe('after earlier keys were forgotten: takes the place of the access token of this request'),
+});
+export type SecurityAnswer = z.infer<typeof securityAnswerSchema>;

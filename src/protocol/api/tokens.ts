@@ -1,0 +1,39 @@
+// Access tokens, as they are asked for and answered.
+
+import { z } from 'zod';
+import { objectSchemas } from '../../model/objects.ts';
+import { roles } from '../../model/security/roles.ts';
+
+export const newTokenSchema = z.strictObject({
+  token: z.string().describe('For the header `Authorization: Bearer TOKEN`. Nobody can read it again.'),
+  object: objectSchemas.Token.describe('What the cluster keeps of it.'),
+});
+
+export const tokenBodySchema = z.strictObject({
+  name: z.string().describe('Names its bearer in the audit.'),
+  role: z.enum(roles).describe('What its bearer may do.'),
+  ttlSeconds: z.int().min(1).optional().describe('How long it is valid. Absent: until it is revoked.'),
+});
+
+export const whoAmISchema = z.strictObject({ name: z.string(), role: z.string() });
+
+export type AskedToken = z.infer<typeof tokenBodySchema>;
+export type NewToken = z.infer<typeof newTokenSchema>;
+export type WhoAmI = z.infer<typeof whoAmISchema>;
+
+export const sessionAnswerSchema = z.strictObject({
+  name: z.string().describe('Of the token that the session acts for.'),
+  role: z.enum(roles).describe('What the session may do.'),
+  ticket: z
+    .string()
+    .optional()
+    .describe('For the header `Authorization: Ticket TICKET`. Absent in an open cluster.'),
+});
+
+export const loginLinkSchema = z.strictObject({
+  path: z.string().describe('Append it to the URL of any peer. In an open cluster it is `/`.'),
+  ttlSeconds: z.int().optional().describe('How long the link is valid. Absent in an open cluster.'),
+});
+
+export type SessionAnswer = z.infer<typeof sessionAnswerSchema>;
+export type LoginLink = z.infer<typeof loginLinkSchema>;

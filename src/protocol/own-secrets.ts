@@ -1,7 +1,0 @@
-// Names under which keys of the cluster itself are among its secrets. No secret of a user has such a name, and no agent gets one of these.
-
-/** The account with a public certificate authority (acme/keeper.ts). */
-export const accountSecret = 'acme/account';
-
-/** The authorities that sign certificates for local names (security/local-authorities.ts). */
-export const localAuthoritiesSecret = 'authorities/local';

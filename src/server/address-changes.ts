@@ -1,0 +1,57 @@
+// Keeps a running peer in reach of the others while addresses change: its own, and theirs.
+// Owns: how the parts of src/platform/discovery act on API, transport and peer.
+
+import { asPeerId } from '../../raft/types.ts';
+import { Discovery } from '../platform/discovery/discovery.ts';
+import { followOwnPlace, type OwnPlace, type OwnPlaceOptions } from '../platform/discovery/own-place.ts';
+import { type Address, formatAddress, isLoopback } from '../lib/address.ts';
+import { systemClock } from '../lib/clock.ts';
+import { messageOf } from '../lib/errors.ts';
+import type { Peer } from './peer/peer.ts';
+import type { TcpTransport } from './transport/tcp-transport.ts';
+
+export interface MovingOptions extends Pick<OwnPlaceOptions, 'mayMove' | 'report'> {
+  readonly id: string;
+  readonly place: OwnPlace;
+  /** `discovery` of cluster.toml. */
+  readonly discovers: boolean;
+  readonly clusterId: () => string | undefined;
+  readonly peer: Peer;
+  readonly transport: TcpTransport;
+  /** Makes the API listen at one more address. */
+  readonly listenAlsoAt: (address: Address) => Promise<void>;
+  /** This peer is elsewhere now. */
+  readonly onMoved: (place: OwnPlace) => void;
+}
+
+/** Until the answer is called. Once that has resolved, nothing here listens anew. */
+export function keepInReach(options: MovingOptions): () => Promise<void> {
+  const { id, peer, transport, report } = options;
+  let { place } = options;
+  const listen = (listening: Promise<void>): Promise<void> =>
+    listening.catch((error: unknown) =>
+      report({ error: messageOf(error) }, 'this peer cannot listen at its new address'),
+    );
+  const stopFollowing = followOwnPlace(place, options, async (moved) => {
+    place = moved;
+    options.onMoved(moved);
+    await listen(options.listenAlsoAt(moved.apiAt));
+    await listen(transport.listenAt(formatAddress(moved.raftAt)));
+    peer.moveTo(moved);
+  });
+  const discovery = new Discovery({
+    clusterId: options.clusterId,
+    interfaces: () => [place.raftAt.host],
+    self: () => ({ id, api: place.api, raft: formatAddress(place.raftAt) }),
+    isSearching: () => peer.cluster().peers.some(({ version }) => version === null),
+    onFound: ({ id: found, raft }) => transport.hint(asPeerId(found), raft),
+    clock: systemClock,
+    report,
+  });
+  // What runs on this machine alone needs no network to be found.
+  if (options.discovers && !isLoopback(place.raftAt.host)) discovery.start();
+  return async () => {
+    discovery.stop();
+    await stopFollowing();
+  };
+}

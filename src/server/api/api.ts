@@ -1,0 +1,314 @@
+// The HTTP API of one peer: docs/http-api.md, served from a control plane.
+// Owns: routes, what is refused before them, and the form of every error. Does not own: the server's lifetime.
+//
+// H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.
+// H2. In an open cluster no request is served that calls this peer by a name it does not have, or that comes from a foreign page.
+//     Webhooks are exempt: they bring their own proof, and often arrive through a reverse proxy.
+// H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
+
+import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import { type Clock, systemClock } from '../../lib/clock.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
+import { errorMeanings } from '../../protocol/api/error-meanings.ts';
+import { hostGuard } from '../../protocol/api/hosts.ts';
+import { archiveContentRoute, archiveRoutes } from '../../features/archives/routes.ts';
+import { applyRoutes } from './resources/apply.ts';
+import { backupRoutes } from './resources/backup.ts';
+import { bindingRoutes } from './resources/bindings.ts';
+import { certificateRoutes } from '../../features/certificates/routes.ts';
+import { clusterRoutes } from './resources/cluster.ts';
+import type { ApiContext, Log } from './context.ts';
+import { type CallerFacts, Callers, everyone } from './callers.ts';
+import { Clients, type ClientSocket } from './clients.ts';
+import { SessionCredentials } from './dashboard/credentials.ts';
+import { PageOrigins } from './dashboard/origins.ts';
+import { dashboardPages, type ServePage } from './dashboard/pages.ts';
+import { sessionRoutes } from './dashboard/sessions.ts';
+import { deleteRoutes } from './resources/deleting.ts';
+import { DirectPath } from './direct/direct-path.ts';
+import { documentRoutes } from './spec/documents.ts';
+import { Drain } from './drain.ts';
+import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import type { ApiReply, RequestHead } from './exchange.ts';
+import { hookRoute, hookRoutes } from '../../features/webhooks/routes.ts';
+import { jobRoutes } from './resources/jobs.ts';
+import { lockingRoutes } from './resources/locking.ts';
+import { logRoutes } from './resources/logs.ts';
+import { countRequests, metricRoutes } from './resources/metrics.ts';
+import { nodeRoutes } from './resources/nodes.ts';
+import { rebalanceRoutes } from './resources/rebalance.ts';
+import { operationRoutes } from './resources/operations.ts';
+import { pauseRoutes } from './resources/pause.ts';
+import { queueRoutes } from '../../features/queues/queues.ts';
+import { PluginRequests } from '../../features/plugins/requests.ts';
+import { readRoutes } from './resources/reading.ts';
+import { acceptBodies } from './request.ts';
+import { assertHeaders, boundServer, servingOptions } from './serving.ts';
+import { accessTo } from './spec/table.ts';
+import { secretRoutes } from './resources/secrets.ts';
+import { securityRoutes } from './resources/security.ts';
+import { serviceRoutes } from './resources/services.ts';
+import { settingRoutes } from './resources/settings.ts';
+import { tokenRoutes } from './resources/tokens.ts';
+import { operationOf } from './submit.ts';
+import { LargeWrites } from './large-writes.ts';
+import { Turns } from './turns.ts';
+import { tunnelRoute, type TunnelSource, tunnelUpgrade } from './resources/tunnels.ts';
+import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
+import { usageRoutes } from './resources/usage.ts';
+import { watchRoutes, watchUpgrade } from './watch/watch.ts';
+import { WatchHub } from './watch/hub.ts';
+
+export interface ApiOptions extends Omit<
+  ApiContext,
+  'clients' | 'turns' | 'largeWrites' | 'access' | 'direct'
+> {
+  /** Default: everyone may do everything. */
+  readonly access?: CallerFacts;
+  /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
+  readonly allowedHosts: readonly string[];
+  /** URL of this API. Default: one of those. */
+  readonly ownApi?: () => string;
+  /** The folder of the built dashboard. Default: none is served. */
+  readonly dashboardFolder?: string;
+  /** Default: there are none. */
+  readonly tunnels?: TunnelSource;
+  /** What becomes a WebSocket here, by path, beside a watch; default: nothing. */
+  readonly upgrades?: Readonly<Record<string, GuardedUpgrade>>;
+  /** Why nothing may be asked over this connection, or undefined. Default: everything may. */
+  readonly refusalOf?: (socket: object) => OrionError | undefined;
+  /** Default: the system's. */
+  readonly clock?: Clock;
+  /** Default: those of lib/limits.ts. */
+  readonly bounds?: ServingLimits;
+}
+
+type EndingOf = (socket: ClientSocket) => OrionError | undefined;
+
+export interface Api {
+  readonly app: FastifyInstance;
+  readonly plugins: Pick<PluginRequests, 'serve'>;
+  /** Answers what was asked, refuses what comes, and ends streams, as a peer does that is about to stop. */
+  readonly drain: () => Promise<void>;
+}
+
+export function buildApi(options: ApiOptions): Api {
+  const { log, bounds = servingLimits, clock = systemClock } = options;
+  const app = Fastify({
+    ...servingOptions(bounds),
+    frameworkErrors: (error, _request, reply) => void sendProblem(reply as FastifyReply, error, log),
+  });
+  const clients = new Clients(() => performance.now(), bounds);
+  const drain = new Drain(app.server);
+  const plugins = new PluginRequests(app);
+  /** Why a request ends its connection, or undefined. */
+  const endingOf: EndingOf = (socket) =>
+    drain.refusal ??
+    clients.refusalOf(socket) ??
+    (plugins.isPlugin(socket) ? undefined : options.refusalOf?.(socket));
+  acceptBodies(app);
+  app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
+  const { access = everyone, controlPlane, dashboardFolder } = options;
+  const origins = new PageOrigins(() => controlPlane.peerApis(), access.isLocked);
+  const permitted = originGuard(options, origins);
+  const servePage = dashboardFolder === undefined ? undefined : dashboardPages(dashboardFolder, origins);
+  guardRoutes(app, { permitted, clients, endingOf, origins, servePage });
+  const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
+  const callers = new Callers(access, { controlPlane, credentials, clock });
+  guardAccess(app, callers, plugins);
+  const direct = new DirectPath(app, {
+    bounds,
+    drain,
+    metrics: options.metrics,
+    guards: {
+      isServed: (head) => endingOf(head.socket) === undefined && permitted(head),
+      admit: (head, needed) => {
+        clients.take(head.socket);
+        return callers.isLocked ? callers.admit(head, needed) : undefined;
+      },
+      sendProblem: (reply, thrown) => sendProblem(reply, thrown, log),
+    },
+  });
+  boundServer(app.server, clients, bounds);
+  const context = { ...options, access, clients, direct, turns: new Turns(), largeWrites: new LargeWrites() };
+  const hub = new WatchHub({ controlPlane, clock, bounds, log });
+  addRoutes(app, context);
+  watchRoutes(app, context, hub);
+  sessionRoutes(app, context, { credentials, clock });
+  queueRoutes(app, context, clock);
+  routeUpgrades(app.server, {
+    routes: {
+      ...options.upgrades,
+      ...(options.tunnels !== undefined && {
+        '/api/services/:name/tunnel': {
+          access: 'developer' as const,
+          upgrade: tunnelUpgrade(app, context, options.tunnels),
+        },
+      }),
+      '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },
+    },
+    admit: (request) => {
+      const { socket, rawHeaders } = request;
+      const ending = endingOf(socket);
+      if (ending !== undefined) throw ending;
+      clients.take(socket);
+      assertHeaders('GET', rawHeaders);
+      if (!permitted(request)) throw unknownHere(); // H2
+    },
+    callers,
+    log,
+  });
+  return {
+    app,
+    plugins,
+    drain: () => {
+      const error = new OrionError('NO_LEADER', 'this peer is stopping: ask another one');
+      clients.stop(error);
+      return drain.begin(error);
+    },
+  };
+}
+
+function addRoutes(app: FastifyInstance, context: ApiContext): void {
+  countRequests(app, context);
+  readRoutes(app, context);
+  deleteRoutes(app, context);
+  serviceRoutes(app, context);
+  jobRoutes(app, context);
+  hookRoutes(app, context);
+  settingRoutes(context);
+  secretRoutes(app, context);
+  certificateRoutes(app, context);
+  tokenRoutes(app, context);
+  nodeRoutes(app, context);
+  rebalanceRoutes(app, context);
+  bindingRoutes(app, context);
+  applyRoutes(app, context);
+  operationRoutes(app, context);
+  logRoutes(app, context);
+  tunnelRoute(app);
+  usageRoutes(app, context);
+  archiveRoutes(app, context);
+  backupRoutes(app, context);
+  clusterRoutes(app, context);
+  pauseRoutes(app, context);
+  securityRoutes(app, context);
+  lockingRoutes(app, context);
+  metricRoutes(app, context);
+  documentRoutes(app);
+}
+
+/** H2. Foreign pages have no credentials for a locked cluster: people may call its peers by any name. */
+function originGuard(
+  { access = everyone, allowedHosts, ownApi }: ApiOptions,
+  origins: PageOrigins,
+): (request: RequestHead) => boolean {
+  const isKnown = hostGuard(allowedHosts, ownApi);
+  return (request) => {
+    if (access.isLocked()) return true;
+    // A peer that joined later is not among the allowed hosts.
+    const origin = origins.isOfPeer(request) ? undefined : request.headers.origin;
+    return isKnown({ host: calledBy(request), origin }) && !origins.isForeign(request);
+  };
+}
+
+/** What is refused before any route sees it. */
+function guardRoutes(
+  app: FastifyInstance,
+  guards: {
+    readonly permitted: ReturnType<typeof originGuard>;
+    readonly origins: PageOrigins;
+    readonly servePage: ServePage | undefined;
+    readonly clients: Clients;
+    readonly endingOf: EndingOf;
+  },
+): void {
+  const { permitted, clients, endingOf, origins, servePage } = guards;
+  const methodsOf = trackMethods(app);
+  app.addHook('onRequest', (request, reply, done) => {
+    const { socket } = request.raw;
+    const ending = endingOf(socket);
+    if (ending !== undefined) {
+      reply.header('connection', 'close');
+      return done(ending);
+    }
+    clients.take(socket);
+    const mayCompress = request.routeOptions.url === archiveContentRoute;
+    assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
+    if (request.routeOptions.url !== hookRoute && !permitted(request.raw)) return done(unknownHere()); // H2
+    if (origins.share(request, reply)) return;
+    if (!request.is404) return done();
+    const methods = methodsOf(request.url);
+    if (methods.length === 0) {
+      const refuse = (): void => done(new OrionError('NOT_FOUND', 'There is no such route.'));
+      if (servePage === undefined) return refuse();
+      return void servePage(request, reply).then((isServed) => isServed || refuse(), done);
+    }
+    reply.header('allow', methods.join(', ')); // H3
+    return done(new OrionError('METHOD_NOT_ALLOWED', `This route takes ${methods.join(', ')}.`));
+  });
+}
+
+/** In a locked cluster, and for plugins, the table of routes decides who may call each of them. */
+function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequests): void {
+  app.addHook('onRequest', (request, _reply, done) => {
+    if (plugins.isPlugin(request.raw.socket)) {
+      plugins.admit(request);
+      return done();
+    }
+    if (!callers.isLocked) return done();
+    const method = request.method === 'HEAD' ? 'GET' : request.method;
+    const access = accessTo(method, request.routeOptions.url ?? '');
+    callers.admit(request.raw, access).then(() => done(), done);
+  });
+  app.addHook('onClose', async () => callers.close());
+}
+
+/** The name by which a request calls this peer: that of an absolute URL counts more than its Host (RFC 9112 §3.2.2). */
+function calledBy({
+  url = '',
+  headers,
+}: {
+  url?: string | undefined;
+  headers: { host?: string | undefined };
+}): string | undefined {
+  return /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i.exec(url)?.[1] ?? headers.host;
+}
+
+/** Keeps which methods each path takes, as routes are added; the answer gives those of a URL. */
+function trackMethods(app: FastifyInstance): (url: string) => readonly string[] {
+  const routes = new Map<string, { readonly pattern: RegExp; readonly methods: Set<string> }>();
+  app.addHook('onRoute', ({ url, method }) => {
+    const route = routes.get(url) ?? {
+      pattern: new RegExp(`^${url.replaceAll(/:[a-z]+/g, '[^/]+')}$`),
+      methods: new Set<string>(),
+    };
+    routes.set(url, route);
+    for (const each of [method].flat()) route.methods.add(each);
+  });
+  return (url) => {
+    const path = url.split('?', 1)[0] ?? '';
+    for (const { pattern, methods } of routes.values()) if (pattern.test(path)) return [...methods];
+    return [];
+  };
+}
+
+function sendProblem<Reply extends ApiReply>(reply: Reply, thrown: unknown, log: Log): Reply {
+  let error = asOrionError(thrown, reply.request.headers['content-length']);
+  if (error === undefined) {
+    log(
+      { error: messageOf(thrown), stack: thrown instanceof Error ? thrown.stack : undefined },
+      'request failed',
+    );
+    error = new OrionError('INTERNAL', 'This peer has a bug; its log says more.');
+  }
+  const { status, retryAfter } = errorMeanings[error.code];
+  if (retryAfter !== undefined) reply.header('retry-after', retryAfter);
+  // Who was not told to go on sends no body, and what comes next would be taken for it.
+  if (reply.request.headers.expect !== undefined) reply.header('connection', 'close');
+  reply.code(status);
+  reply.header('content-type', 'application/problem+json; charset=utf-8');
+  reply.send(JSON.stringify(problemOf(error, reply.request.method, operationOf(reply.request))));
+  return reply;
+}

@@ -1,0 +1,268 @@
+// Callers: each is identified before its route is served.
+//
+// L1. In an open cluster, and while it is being locked, everyone is anonymous and may do everything.
+// L2. In a locked cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
+// L3. A peer that passes a user's request on names the user. The next peer believes this of peers alone.
+// L4. An address from which invalid tokens come again and again gets its answers later and later. Callers with a valid token never wait.
+// L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
+// L6. A session of the dashboard counts as its token, until either of them ends.
+
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits, servingLimits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import { includes, type Access, type Role, roles } from '../../model/security/roles.ts';
+import type { Token } from '../../model/objects.ts';
+import { hasEnded } from '../../model/security/sessions.ts';
+import {
+  type Credential,
+  type CredentialForm,
+  isLogin,
+  type Seal,
+  type SessionCredentials,
+} from './dashboard/credentials.ts';
+import type { RequestHead } from './exchange.ts';
+import { TokenConnections, type TokenSubject } from './token-connections.ts';
+
+export type Caller =
+  | {
+      readonly kind: 'person' | 'plugin';
+      readonly name: string;
+      readonly role: Role;
+      readonly token?: TokenSubject;
+    }
+  | { readonly kind: 'machine'; readonly role: 'peer' | 'agent'; readonly name: string };
+
+/** What a peer knows of its cluster's security. */
+export interface CallerFacts {
+  /** L1. */
+  readonly isLocked: () => boolean;
+  /** Whose token it is; undefined for one that the cluster did not make. */
+  readonly verifyToken: (token: string) => Promise<TokenSubject | undefined>;
+  /** Whose certificate secures the connection; undefined without one that the cluster trusts. */
+  readonly machineOf: (
+    socket: RequestHead['socket'],
+  ) => { readonly role: 'peer' | 'agent'; readonly name: string } | undefined;
+  /** Makes the text of a token; undefined in an open cluster, where tokens have no effect. */
+  readonly tokenSigner: () => ((token: Token) => Promise<string>) | undefined;
+  /** Absent: there are no sessions. */
+  readonly sessionSeal?: Seal;
+}
+
+/** Of an open cluster (L1). */
+export const everyone: CallerFacts = {
+  isLocked: () => false,
+  verifyToken: () => Promise.resolve(undefined),
+  machineOf: () => undefined,
+  tokenSigner: () => undefined,
+};
+
+const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
+/** A property, since an entry in a WeakMap for each request keeps the garbage collector busy. */
+const callerKey = Symbol('caller');
+type Admitted = RequestHead & { [callerKey]?: Caller };
+
+/** Whose request it is. */
+export const callerOf = (request: Admitted): Caller => request[callerKey] ?? anonymous;
+
+/** The role by which apply restricts the caller's commands (state/authorization.ts). */
+export const restrictedRoleOf = (request: Admitted): 'developer' | undefined =>
+  callerOf(request).role === 'developer' ? 'developer' : undefined;
+
+/** For a caller that is identified. Throws FORBIDDEN. */
+export function admitAs(request: Admitted, caller: Caller, access: Access): void {
+  request[callerKey] = caller;
+  if (access !== 'public' && !may(caller, access)) throw forbidden(caller, access);
+}
+
+/** Of a request that a peer passes on for somebody (L3). */
+const callerHeader = 'orion-caller';
+
+export function callerHeaders(request: RequestHead): Record<string, string> {
+  const { kind, role, name } = callerOf(request);
+  return kind !== 'machine' ? { [callerHeader]: `${role} ${name}` } : {};
+}
+
+/** Refusals in a row that are answered at once. */
+const freeRefusals = 5;
+const waitMsMax = 4_000;
+/** Clients look for a peer with `/api/cluster`. After a second they take it for dead, and never learn that the token is the cause. */
+const probeWaitMsMax = 200;
+/** After this time without a refusal, an address begins anew. */
+const forgivenMs = 60_000;
+
+interface CallersOptions {
+  readonly controlPlane: ControlPlane;
+  readonly credentials: SessionCredentials;
+  readonly clock: Clock;
+}
+
+export class Callers {
+  readonly #facts: CallerFacts;
+  readonly #controlPlane: ControlPlane;
+  readonly #credentials: SessionCredentials;
+  readonly #clock: Clock;
+  /** By remote address. */
+  readonly #refusals = new Map<string, { count: number; lastMs: number }>();
+  readonly #connections: TokenConnections;
+  #waiting = 0;
+
+  constructor(facts: CallerFacts, options: CallersOptions) {
+    this.#facts = facts;
+    this.#controlPlane = options.controlPlane;
+    this.#credentials = options.credentials;
+    this.#clock = options.clock;
+    this.#connections = new TokenConnections((token) => this.#roleOf(token) !== undefined, options.clock);
+  }
+
+  close(): void {
+    this.#connections.close();
+  }
+
+  /** L1. */
+  get isLocked(): boolean {
+    return this.#facts.isLocked();
+  }
+
+  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot judge yet, as a read does. */
+  async admit(request: RequestHead, access: Access): Promise<void> {
+    if (access === 'public' || !this.isLocked) return;
+    const credential = this.#credentials.find(request);
+    const caller = await (credential === undefined
+      ? this.#identify(request)
+      : this.#session(credential, request.socket));
+    if (caller === undefined) {
+      // Pages do not wait (L4): they would take the peer for dead, and never show the login form.
+      if (credential !== undefined) throw invalidSession(credential.form);
+      const error = unauthenticated(request);
+      if (isLogin(request) && request.headers.authorization === undefined) throw error;
+      return this.#refuse(request, error);
+    }
+    admitAs(request, caller, access);
+  }
+
+  async #identify(request: RequestHead): Promise<Caller | undefined> {
+    const { authorization } = request.headers;
+    if (authorization !== undefined) {
+      const token = /^Bearer +([\w.-]+)$/i.exec(authorization)?.[1];
+      return token === undefined ? undefined : this.#bearer(token, request.socket);
+    }
+    const machine = this.#facts.machineOf(request.socket);
+    if (machine === undefined) return undefined;
+    return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
+  }
+
+  async #bearer(text: string, socket: RequestHead['socket']): Promise<Caller | undefined> {
+    const token = await this.#facts.verifyToken(text);
+    if (token === undefined) return undefined;
+    // A follower may not have applied a new token yet. Without a leader, its own state decides.
+    if (this.#controlPlane.view.table('token').get(token.name) === undefined)
+      await this.#controlPlane.readBarrier().catch(() => {});
+    const role = this.#roleOf(token);
+    if (role === undefined) return undefined;
+    this.#connections.onRequest(socket, token); // L5
+    return { kind: 'person', name: token.name, role, token };
+  }
+
+  /** L6. */
+  async #session(credential: Credential, socket: RequestHead['socket']): Promise<Caller | undefined> {
+    const token = this.#credentials.open(credential);
+    if (token === undefined) return undefined;
+    // A peer that has just restarted may not know the token yet, and its refusal would log the user out.
+    if (this.#controlPlane.view.table('token').get(token.name) === undefined)
+      await this.#controlPlane.readBarrier();
+    const role = this.#roleOf(token);
+    if (role === undefined) return undefined;
+    if (credential.form !== 'link') this.#connections.onRequest(socket, token); // L5
+    return { kind: 'person', name: token.name, role, token };
+  }
+
+  /** Undefined for a token that has expired, was revoked or whose key was forgotten, and for a session that has ended. */
+  #roleOf({ name, uid, session, generation = Infinity }: TokenSubject): Role | undefined {
+    const { view } = this.#controlPlane;
+    if (generation < (view.security.cluster?.secrets[0]?.generation ?? 0)) return undefined;
+    if (session !== undefined) {
+      const isOver = session.endsMs <= this.#clock.wallMs();
+      if (isOver || hasEnded(session, view.security.endedSessions(name))) return undefined;
+    }
+    const object = view.table('token').get(name);
+    if (object?.metadata.uid !== uid) return undefined;
+    const { role, expiresAt } = object.spec;
+    const isExpired = expiresAt !== undefined && Date.parse(expiresAt) <= this.#clock.wallMs();
+    return isExpired ? undefined : role;
+  }
+
+  /** L4. */
+  async #refuse({ socket, url }: RequestHead, error: OrionError): Promise<never> {
+    const mostMs = url === '/api/cluster' ? probeWaitMsMax : waitMsMax;
+    const waitMs = Math.min(mostMs, this.#waitMs(socket.remoteAddress ?? ''));
+    if (waitMs === 0) throw error;
+    if (this.#waiting >= limits.refusedWaitingMax) {
+      throw new OrionError('RATE_LIMITED', 'Too many callers without a valid token: wait a moment.');
+    }
+    this.#waiting += 1;
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        cancel();
+        socket.off('close', done);
+        resolve();
+      };
+      const cancel = this.#clock.after(waitMs, done);
+      socket.once('close', done);
+    });
+    this.#waiting -= 1;
+    throw error;
+  }
+
+  #waitMs(address: string): number {
+    const nowMs = this.#clock.monotonicMs();
+    const known = this.#refusals.get(address);
+    const count = known === undefined || nowMs - known.lastMs > forgivenMs ? 1 : known.count + 1;
+    if (this.#refusals.size >= servingLimits.clientsMax) this.#refusals.clear();
+    this.#refusals.set(address, { count, lastMs: nowMs });
+    return count <= freeRefusals ? 0 : 100 * 2 ** (count - freeRefusals);
+  }
+}
+
+/** L3. */
+function passedOn(request: RequestHead): Caller | undefined {
+  const [role = '', name = ''] = String(request.headers[callerHeader] ?? '').split(' ');
+  const known = roles.find((one) => one === role);
+  return known === undefined ? undefined : { kind: 'person', role: known, name };
+}
+
+function may(caller: Caller, access: Exclude<Access, 'public'>): boolean {
+  if (access === 'developerOrAgent') return may(caller, caller.kind === 'machine' ? 'agent' : 'developer');
+  if (caller.kind === 'machine')
+    return access === caller.role || (access === 'agent' && caller.role === 'peer');
+  return access !== 'agent' && access !== 'peer' && includes(caller.role, access);
+}
+
+function unauthenticated({ headers }: RequestHead): OrionError {
+  const why =
+    headers.authorization === undefined
+      ? 'This cluster is locked, and the request has no token'
+      : 'The token is not valid: it is of another cluster, has expired, or was revoked';
+  return new OrionError('UNAUTHENTICATED', `${why}. \`orion login URL\` uses another one.`);
+}
+
+export const invalidSession = (form: CredentialForm): OrionError =>
+  new OrionError(
+    'UNAUTHENTICATED',
+    form === 'link'
+      ? 'This link was used already, or has expired. `orion ui` makes another one.'
+      : 'This session has ended: log in again.',
+  );
+
+function forbidden(caller: Caller, access: Access): OrionError {
+  if (caller.kind === 'machine') {
+    return new OrionError(
+      'FORBIDDEN',
+      `The certificate of the ${caller.role} ${caller.name} does not permit this.`,
+    );
+  }
+  const subject = caller.kind === 'plugin' ? caller.name : `The token "${caller.name}"`;
+  const role = access === 'developerOrAgent' ? 'developer' : access;
+  const needed = role === 'agent' || role === 'peer' ? `a certificate of ${role}s` : `the role ${role}`;
+  return new OrionError('FORBIDDEN', `${subject} has the role ${caller.role}. This needs ${needed}.`);
+}

@@ -1,0 +1,103 @@
+// What every resource of the API is given, and how it answers.
+
+import type { Security } from '../../lib/endpoint.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Archives } from '../../protocol/api/archives.ts';
+import type { Applied, ControlPlane } from '../peer/control-plane.ts';
+import type { CommandResult } from '../../model/command.ts';
+import type { DryRunPlan, PlannedReplica } from '../../protocol/api/dry-run.ts';
+import type { LogSource } from '../../protocol/agent/logs.ts';
+import type { OrionObject } from '../../model/objects.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { UsageSource } from '../../protocol/agent/usage.ts';
+import type { RowChange } from '../state/view.ts';
+import type { Bodies } from './bodies.ts';
+import type { CallerFacts } from './callers.ts';
+import type { Clients } from './clients.ts';
+import type { ApiReply, ObjectRoute } from './exchange.ts';
+import type { LargeWrites } from './large-writes.ts';
+import type { Locking } from './resources/locking.ts';
+import type { Registrar } from './resources/security.ts';
+import type { Turns } from './turns.ts';
+
+/** A constant message, plus fields. */
+export type Log = (fields: object, message: string) => void;
+
+/** What the API tells of its requests, and the page that it serves of them. */
+export interface MetricSink {
+  readonly contentType: string;
+  text(): Promise<string>;
+  onRequest(ended: {
+    readonly method: string;
+    readonly route: string;
+    readonly status: number;
+    readonly milliseconds: number;
+  }): void;
+}
+
+export interface ApiContext {
+  readonly controlPlane: ControlPlane;
+  readonly logs: LogSource;
+  readonly usage: UsageSource;
+  readonly archives: Archives;
+  readonly log: Log;
+  /** How this peer and another one prove to each other who they are. Default: not at all. */
+  readonly securityToPeers?: () => Security | undefined;
+  /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
+  readonly openSecret?: (name: string) => string | undefined;
+  readonly bodies: Bodies;
+  readonly metrics: MetricSink;
+  readonly clients: Clients;
+  readonly turns: Turns;
+  /** Takes the busiest routes (direct/direct-path.ts). */
+  readonly direct: { route(route: ObjectRoute): void };
+  readonly largeWrites: LargeWrites;
+  readonly planner: Planner;
+  readonly access: CallerFacts;
+  readonly registrar: Registrar;
+  readonly locking: Locking;
+}
+
+/** What the scheduler would do, a step for each turn. */
+export interface Planner {
+  /** Were these changes made. */
+  readonly dryRun: (changes: readonly RowChange[]) => Generator<void, DryRunPlan>;
+  /** Were this node gone: the replicas that run there. */
+  readonly loss: (node: string) => Generator<void, readonly PlannedReplica[]>;
+  /** Until nodes are even. */
+  readonly rebalance: () => Generator<void, readonly PlannedMove[]>;
+}
+
+export function sendJson<Reply extends ApiReply>(reply: Reply, status: number, value: unknown): Reply {
+  reply.code(status);
+  reply.header('content-type', 'application/json; charset=utf-8');
+  reply.send(JSON.stringify(value));
+  return reply;
+}
+
+/** An object's version as its ETag. */
+export const etagOf = (version: string): string => `"${version}"`;
+
+/** `version`: the one that goes with this answer, if the object may have another one by now. */
+export function sendObject<Reply extends ApiReply>(
+  reply: Reply,
+  status: number,
+  object: OrionObject,
+  version: string = object.metadata.resourceVersion,
+): Reply {
+  reply.header('etag', etagOf(version));
+  return sendJson(reply, status, object);
+}
+
+/** What the state answered, where it did not refuse: a refusal is thrown as the error it stands for. */
+export function accepted(result: CommandResult): Exclude<CommandResult, { kind: 'refused' }> {
+  if (result.kind !== 'refused') return result;
+  throw new OrionError(result.code, result.message, { issues: result.issues });
+}
+
+/** Answers a write that leaves an object behind. */
+export function sendWritten<Reply extends ApiReply>(reply: Reply, applied: Applied): Reply {
+  const result = accepted(applied.result);
+  if (result.kind !== 'object') throw new Error(`a write of an object answered ${result.kind}`);
+  return sendObject(reply, result.created ? 201 : 200, result.object, result.version);
+}

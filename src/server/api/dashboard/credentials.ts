@@ -1,0 +1,93 @@
+// The three forms in which a browser presents a session (src/model/security/sessions.ts). None is accepted in place of another.
+//
+// cookie  Outlives the page. Accepted only from pages of this peer: SameSite alone would admit other ports of its host.
+// ticket  In the memory of the page. Other peers need it, since a browser sends the cookie to one host only.
+// link    From `orion ui`. It can only be exchanged for a session, once.
+
+import { present } from '../../../lib/assert.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import { limits } from '../../../lib/limits.ts';
+import { ticketProtocol } from '../../../model/security/sessions.ts';
+import type { View } from '../../state/view.ts';
+import type { RequestHead } from '../exchange.ts';
+import type { TokenSubject } from '../token-connections.ts';
+import { isCrossOrigin } from './origins.ts';
+
+type Request = RequestHead;
+
+export type CredentialForm = 'cookie' | 'ticket' | 'link';
+
+export interface Credential {
+  readonly form: CredentialForm;
+  readonly text: string;
+}
+
+/** security/session-seal.ts. */
+export interface Seal {
+  seal(text: string, purpose: string): string;
+  open(sealed: string, purpose: string): string | undefined;
+}
+
+type SessionSubject = TokenSubject & Required<Pick<TokenSubject, 'session'>>;
+
+interface Content {
+  readonly subject: SessionSubject;
+  readonly expiresMs: number;
+}
+
+export const isLogin = ({ method, url }: Request): boolean => method === 'POST' && url === '/api/session';
+
+export class SessionCredentials {
+  readonly #seal: Seal | undefined;
+  readonly #view: View;
+  readonly #clock: Clock;
+
+  constructor(seal: Seal | undefined, view: View, clock: Clock) {
+    this.#seal = seal;
+    this.#view = view;
+    this.#clock = clock;
+  }
+
+  /** Cookies ignore ports, so two clusters on one host need different names. */
+  get #cookieName(): string {
+    return `__Host-orion-${this.#view.clusterId.slice(0, 8)}`;
+  }
+
+  find(request: Request): Credential | undefined {
+    const { authorization, cookie, origin, 'sec-websocket-protocol': protocols } = request.headers;
+    if (authorization !== undefined) {
+      const link = isLogin(request) ? listed('link', authorization, 'Link ') : undefined;
+      return link ?? listed('ticket', authorization, 'Ticket ');
+    }
+    const ticket = listed('ticket', protocols, ticketProtocol);
+    // On the default ports, only the scheme tells a page of plain HTTP from this peer's own.
+    const isOwnPage = !isCrossOrigin(request) && origin?.startsWith('http:') !== true;
+    return ticket ?? (isOwnPage ? listed('cookie', cookie, `${this.#cookieName}=`) : undefined);
+  }
+
+  /** Undefined if it has expired, or is not of this cluster. The state says whether its token and session still count. */
+  open({ form, text }: Credential): TokenSubject | undefined {
+    const opened = this.#seal?.open(text, form);
+    if (opened === undefined) return undefined;
+    const { subject, expiresMs } = JSON.parse(opened) as Content;
+    return expiresMs > this.#clock.wallMs() ? subject : undefined;
+  }
+
+  issue(form: CredentialForm, subject: SessionSubject): string {
+    const content: Content = { subject, expiresMs: this.#clock.wallMs() + limits.sessionIdleMs };
+    return present(this.#seal, 'a locked cluster seals sessions').seal(JSON.stringify(content), form);
+  }
+
+  /** For Set-Cookie. Without a subject, it removes the cookie. */
+  cookie(subject: SessionSubject | undefined): string {
+    const [value, ms] =
+      subject === undefined ? ['', 0] : [this.issue('cookie', subject), limits.sessionIdleMs];
+    return `${this.#cookieName}=${value}; Max-Age=${ms / 1_000}; Path=/; Secure; HttpOnly; SameSite=Strict`;
+  }
+}
+
+/** The item of a header's list that starts with `prefix`. */
+function listed(form: CredentialForm, header: string | undefined, prefix: string): Credential | undefined {
+  const item = header?.split(/[,;] */).find((one) => one.startsWith(prefix));
+  return item === undefined ? undefined : { form, text: item.slice(prefix.length) };
+}

@@ -1,0 +1,84 @@
+// `/api/session`: login, renewal, logout, and the login links of `orion ui`.
+
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { Clock } from '../../../lib/clock.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { randomId } from '../../../lib/hash.ts';
+import { limits } from '../../../lib/limits.ts';
+import { loginFragment, type Session } from '../../../model/security/sessions.ts';
+import type { LoginLink } from '../../../protocol/api/tokens.ts';
+import { callerOf, invalidSession } from '../callers.ts';
+import { accepted, type ApiContext, sendJson } from '../context.ts';
+import { queryOf } from '../request.ts';
+import { keylessOrigin } from '../submit.ts';
+import type { TokenSubject } from '../token-connections.ts';
+import type { SessionCredentials } from './credentials.ts';
+import { isCrossOrigin } from './origins.ts';
+
+export function sessionRoutes(
+  app: FastifyInstance,
+  { controlPlane }: ApiContext,
+  { credentials, clock }: { readonly credentials: SessionCredentials; readonly clock: Clock },
+): void {
+  const start = (lifeMs: number): Session => {
+    const startedMs = clock.wallMs();
+    return { id: randomId(), startedMs, endsMs: startedMs + lifeMs };
+  };
+  /** False if another request ended it first. It takes no Idempotency-Key, which would let a link succeed twice. */
+  const end = async (request: FastifyRequest, token: string, session: Session): Promise<boolean> => {
+    const { result } = await controlPlane.propose(
+      { kind: 'session.end', token, session },
+      keylessOrigin(request),
+    );
+    if (result.kind === 'refused' && result.code === 'CONFLICT') return false;
+    accepted(result);
+    return true;
+  };
+
+  app.post('/api/session', async (request, reply) => {
+    queryOf(request, []);
+    const { name, role } = callerOf(request.raw);
+    const token = tokenOf(request);
+    if (token === undefined) return sendJson(reply, 200, { name, role });
+    let { session } = token;
+    if (session !== undefined && credentials.find(request.raw)?.form === 'link') {
+      if (!(await end(request, name, session))) throw invalidSession('link');
+      session = undefined;
+    }
+    const subject = { ...token, session: session ?? start(limits.sessionLifeMs) };
+    if (!isCrossOrigin(request.raw)) reply.header('set-cookie', credentials.cookie(subject));
+    return sendJson(reply, 200, { name, role, ticket: credentials.issue('ticket', subject) });
+  });
+
+  app.delete('/api/session', async (request, reply) => {
+    queryOf(request, []);
+    const token = tokenOf(request);
+    if (token?.session !== undefined) {
+      // The browser drops the cookie even if the cluster has no quorum to record the end.
+      reply.headers({ 'set-cookie': credentials.cookie(undefined), connection: 'close' });
+      await end(request, token.name, token.session);
+    }
+    return reply.code(204).send();
+  });
+
+  app.post('/api/session/links', async (request, reply) => {
+    queryOf(request, []);
+    const token = tokenOf(request);
+    if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
+    if (token.session !== undefined) {
+      throw new OrionError(
+        'FORBIDDEN',
+        'A session cannot make login links: use a token, as `orion ui` does.',
+      );
+    }
+    const code = credentials.issue('link', { ...token, session: start(limits.loginLinkMs) });
+    const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: limits.loginLinkMs / 1_000 };
+    return sendJson(reply, 200, link);
+  });
+}
+
+/** Undefined in an open cluster. */
+function tokenOf({ raw }: FastifyRequest): TokenSubject | undefined {
+  const caller = callerOf(raw);
+  return caller.kind === 'person' ? caller.token : undefined;
+}

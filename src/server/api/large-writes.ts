@@ -1,0 +1,68 @@
+// Large writes: how many of them are on their way to the log at once.
+// Why: what is in the log is applied, however late. Where more comes than the disks and the network take in the time of a request, each
+// write would be late, and no client would hear what became of its own.
+//
+// L1. At most `servingLimits.largeWritesBytesMax` bytes of them at once, or a single one; the others wait in the order in which they came.
+// L2. One that has too little time left for its commit, going by how long the last ones took, is BUSY: nothing was applied, and it may be
+//     sent again. One that has just come always has enough.
+
+import { OrionError } from '../../lib/errors.ts';
+import { limits, servingLimits } from '../../lib/limits.ts';
+
+/** What a commit is expected to need at most, in milliseconds: more than that is left of a request that has just come. */
+const neededMsMax = limits.requestMs * 0.75;
+
+interface Waiting {
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  readonly settle: (hasBegun: boolean) => void;
+}
+
+export class LargeWrites {
+  #bytes = 0;
+  readonly #waiting = new Set<Waiting>();
+  /** What a write needs, in milliseconds: half as much again as the last one, never less at once than three quarters of before. */
+  #neededMs: number = limits.commitReserveMs;
+
+  /** What `write` resolves with. `leftMs`: until its client must have an answer. Throws BUSY when it cannot begin in time. */
+  async run<T>({ bytes, leftMs }: { bytes: number; leftMs: number }, write: () => Promise<T>): Promise<T> {
+    const hasBegun = await new Promise<boolean>((resolve) => {
+      const timer = setTimeout(() => waiting.settle(false), leftMs - limits.commitReserveMs);
+      const waiting: Waiting = {
+        bytes,
+        deadlineMs: performance.now() + leftMs,
+        settle: (begins) => {
+          clearTimeout(timer);
+          this.#waiting.delete(waiting);
+          resolve(begins);
+        },
+      };
+      this.#waiting.add(waiting);
+      this.#letIn();
+    });
+    if (!hasBegun) {
+      this.#letIn();
+      throw new OrionError('BUSY', 'too many large writes wait for their commit: send it again, less often');
+    }
+    const startMs = performance.now();
+    try {
+      return await write();
+    } finally {
+      const tookMs = performance.now() - startMs;
+      const neededMs = Math.max(tookMs * 1.5, this.#neededMs * 0.75, limits.commitReserveMs);
+      this.#neededMs = Math.min(neededMs, neededMsMax);
+      this.#bytes -= bytes;
+      this.#letIn();
+    }
+  }
+
+  #letIn(): void {
+    for (const { bytes, deadlineMs, settle } of this.#waiting) {
+      const isLate = deadlineMs - performance.now() < this.#neededMs; // L2
+      const hasRoom = this.#bytes === 0 || this.#bytes + bytes <= servingLimits.largeWritesBytesMax; // L1
+      if (!isLate && !hasRoom) return;
+      if (!isLate) this.#bytes += bytes;
+      settle(!isLate);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// Requests that the leader alone can answer, since the agents hold their sessions to it: any other peer passes them on, once.
+
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { ApiEndpoint } from '../../lib/endpoint.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { nodeHttp, type NodeStreamAnswer } from '../../platform/net/node-http.ts';
+import { callerHeaders } from './callers.ts';
+import type { ApiContext } from './context.ts';
+import { ReplyStream } from './reply-stream.ts';
+
+/** Names the peer that passed a request on: the next one answers it, or refuses. */
+export const forwardedHeader = 'x-orion-forwarded';
+
+/** Answers as the leader does, and no other peer. */
+export async function passOn(
+  { controlPlane, clients, log, securityToPeers }: ApiContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const leader = controlPlane.leaderApi();
+  if (leader === undefined || request.headers[forwardedHeader] !== undefined) {
+    throw new OrionError('NO_LEADER', 'No leader is known that has the agents: ask again.');
+  }
+  const gone = new AbortController();
+  const stream = new ReplyStream(request, reply, clients);
+  const answer = await leaderAnswer({ target: leader, security: securityToPeers?.() }, request, gone);
+  stream.start(answer.status, passedHeaders(answer), () => gone.abort());
+  copyBody(answer, stream).catch((error: unknown) => {
+    if (gone.signal.aborted) return; // its reader has left
+    log({ error: messageOf(error) }, 'a log stream from the leader broke off');
+    stream.end(new OrionError('NO_LEADER', 'The leader went away.', { cause: error }));
+  });
+  return reply;
+}
+
+async function leaderAnswer(
+  leader: ApiEndpoint,
+  request: FastifyRequest,
+  gone: AbortController,
+): Promise<NodeStreamAnswer> {
+  const headers = {
+    accept: request.headers.accept ?? '*/*',
+    [forwardedHeader]: '1',
+    ...callerHeaders(request.raw),
+  };
+  const timer = setTimeout(() => gone.abort(), limits.requestMs);
+  try {
+    return await nodeHttp.stream(leader, { path: request.url, headers, signal: gone.signal });
+  } catch (error) {
+    throw new OrionError('NO_LEADER', 'The leader did not answer: ask again.', { cause: error });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function passedHeaders({ headers }: NodeStreamAnswer): Record<string, string> {
+  const passed: Record<string, string> = {};
+  for (const name of ['content-type', 'retry-after']) {
+    const value = headers[name];
+    if (typeof value === 'string') passed[name] = value;
+  }
+  return passed;
+}
+
+async function copyBody({ body }: NodeStreamAnswer, stream: ReplyStream): Promise<void> {
+  for await (const chunk of body) await stream.write(chunk);
+  stream.end();
+}

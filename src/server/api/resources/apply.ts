@@ -1,0 +1,122 @@
+// `POST /api/apply`: manifests become services, all or nothing.
+
+import type { FastifyInstance } from 'fastify';
+import { assert } from '../../../lib/assert.ts';
+import { isOrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { Applied } from '../../peer/control-plane.ts';
+import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import type { ArchiveName } from '../../../protocol/api/archives.ts';
+import type { CommandBody, CommandResult, Origin } from '../../../model/command.ts';
+import { programsIn } from '../../../model/jobs/jobs.ts';
+import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
+import { withoutStopMarks } from '../../../model/services/stop-signal.ts';
+import type { Bodies } from '../bodies.ts';
+import { restrictedRoleOf } from '../callers.ts';
+import { type ApiContext, accepted, sendJson } from '../context.ts';
+import { diffOf } from './diff.ts';
+import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from '../request.ts';
+import { submit } from '../submit.ts';
+
+type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
+
+export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
+  app.post('/api/apply', async (request, reply) => {
+    const query = queryOf(request, ['dryRun', 'prune']);
+    const dryRun = flag(query, 'dryRun');
+    const prune = flag(query, 'prune');
+    const preconditions = preconditionsOf(request, { match: true, create: true });
+    const body = bodyTextOf(request);
+    const parsed = await context.bodies.manifests(body);
+    const manifests = context.controlPlane.view.level < 3 ? parsed.map(withoutStopMarks) : parsed;
+    const command: ApplyCommand = { kind: 'manifest.apply', manifests, prune, ...preconditions };
+    if (dryRun)
+      return sendJson(reply, 200, await tried(context, command, body, restrictedRoleOf(request.raw)));
+    await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
+    const { index, result } = await submit(context, request, command);
+    const located = await withLines(context.bodies, body, result);
+    const answer = answerOf('accepted', { index, result: located });
+    const warnings = [...stopped(context, answer), ...idleRoutes(context, answer), ...mistakesOf(command)];
+    return sendJson(reply, 202, warnings.length === 0 ? answer : { ...answer, warnings });
+  });
+}
+
+/** Each once. */
+function archivesIn({ manifests }: ApplyCommand): readonly ArchiveName[] {
+  const sources = manifests.flatMap(programsIn).flatMap(({ spec }) => spec.source ?? []);
+  return [...new Map(sources.map((source) => [source.digest, source])).values()];
+}
+
+/** What only the state could judge, told with the line where it stands in the text; without, where that takes too long. */
+async function withLines(bodies: Bodies, body: BodyText, result: CommandResult): Promise<CommandResult> {
+  if (result.kind !== 'refused' || result.issues.length === 0) return result;
+  const paths = result.issues.map(({ path }) => path);
+  const lines = await bodies.lines(body, paths).catch((error: unknown) => {
+    if (isOrionError(error, 'BUSY')) return [];
+    throw error;
+  });
+  const issues = result.issues.map((issue, at) => {
+    const line = lines[at];
+    return line === undefined ? issue : { ...issue, line };
+  });
+  return { ...result, issues };
+}
+
+async function tried(
+  { controlPlane, bodies, planner, turns }: ApiContext,
+  command: ApplyCommand,
+  body: BodyText,
+  role: Origin['role'],
+): Promise<ApplyAnswer> {
+  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), role);
+  const located = await withLines(bodies, body, result);
+  const answer = answerOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
+  const { placement, warnings } = await turns.run(planner.dryRun(changes));
+  return {
+    ...answer,
+    diff: diffOf(changes),
+    placement,
+    warnings: [
+      ...warnings,
+      ...stopped({ controlPlane }, answer),
+      ...idleRoutes({ controlPlane }, answer),
+      ...mistakesOf(command),
+    ],
+  };
+}
+
+/** Services that stay stopped: an apply starts none. */
+const stopped = (
+  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
+  { changes }: ApplyAnswer,
+): readonly string[] =>
+  changes.flatMap(({ kind, name, action }) =>
+    kind === 'Service' && action !== 'deleted' && controlPlane.view.services.get(name)?.spec.stopped === true
+      ? [`service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`]
+      : [],
+  );
+
+/** Routes that lose their service: those of other owners, which stay. */
+function idleRoutes(
+  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
+  { changes }: ApplyAnswer,
+): readonly string[] {
+  const gone = changes.filter(({ action }) => action === 'deleted');
+  const isGone = (kind: 'Service' | 'Route', name: string | undefined): boolean =>
+    gone.some((one) => one.kind === kind && one.name === name);
+  if (!gone.some(({ kind }) => kind === 'Service')) return [];
+  return [...controlPlane.view.table('route').values()].flatMap(({ metadata: { name }, spec }) =>
+    isGone('Service', spec.service) && !isGone('Route', name)
+      ? [`route "${name}" answers 503 from now on: its service "${spec.service}" is deleted`]
+      : [],
+  );
+}
+
+const mistakesOf = ({ manifests }: ApplyCommand): readonly string[] =>
+  manifests.flatMap(mistakesIn).slice(0, limits.issuesMax).map(mistakeText);
+
+function answerOf(status: ApplyAnswer['status'], applied: Applied): ApplyAnswer {
+  const result = accepted(applied.result);
+  assert(result.kind === 'applied', 'a manifest is applied or refused');
+  return { status, resourceVersion: String(applied.index), changes: result.changes };
+}

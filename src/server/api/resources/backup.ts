@@ -1,0 +1,76 @@
+// `GET /api/backup`: the whole state at one index with the files of services, as one file. Any peer serves it, while it goes on with its work.
+//
+// A1. One at a time on a peer; the next is BUSY.
+// A2. Whoever goes away early ends it: nothing is read for nobody. So does one that takes nothing for `answerStallMs`.
+
+import { Readable } from 'node:stream';
+import type { FastifyInstance } from 'fastify';
+import { messageOf, OrionError } from '../../../lib/errors.ts';
+import type { BackupSource } from '../../peer/control-plane.ts';
+import type { ArchiveName, Archives } from '../../../protocol/api/archives.ts';
+import { type BackupHeader, writeBackup } from '../../../protocol/backup.ts';
+import type { ApiContext } from '../context.ts';
+import { viewFor } from './reading.ts';
+
+export function backupRoutes(
+  app: FastifyInstance,
+  { controlPlane, archives, clients, log }: ApiContext,
+): void {
+  let isTaken = false; // A1
+
+  app.get('/api/backup', async (request, reply) => {
+    if (request.method === 'HEAD') {
+      await viewFor(request, reply, controlPlane);
+      return reply.header('content-type', 'application/octet-stream').send();
+    }
+    if (isTaken) {
+      throw new OrionError('BUSY', 'this peer writes another backup: wait for its end, or ask another peer');
+    }
+    isTaken = true;
+    try {
+      await viewFor(request, reply, controlPlane);
+      const { socket } = request.raw;
+      clients.openStream({ socket, answer: reply.raw, onStop: () => void reply.raw.destroy() });
+      clients.onWaiting(socket, true); // A2: it is never silent by itself
+      const before = archives.named();
+      const source = await controlPlane.openBackup();
+      const header = await withArchives(source, [...before, ...archives.named()], archives);
+      const content = writeBackup(header, source.chunks, ({ digest }) => contentOf(archives, digest));
+      const stream = Readable.from(content, { objectMode: false });
+      stream.once('end', () => (isTaken = false)); // before whoever asked hears of its end
+      stream.once('close', () => {
+        isTaken = false;
+        source.close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2
+      });
+      return await reply.header('content-type', 'application/octet-stream').send(stream);
+    } catch (error) {
+      isTaken = false;
+      throw error;
+    }
+  });
+}
+
+/** The header of `source`, which is closed where that fails. Throws BUSY. */
+async function withArchives(
+  source: BackupSource,
+  named: readonly ArchiveName[],
+  archives: Archives,
+): Promise<BackupHeader> {
+  try {
+    const { here, lost } = await archives.sort([...new Map(named.map((one) => [one.digest, one])).values()]);
+    return {
+      ...source.header,
+      ...(here.length > 0 && { archives: here.map(nameOf) }),
+      ...(lost.length > 0 && { lost: lost.map(nameOf) }),
+    };
+  } catch (error) {
+    await source.close();
+    throw error;
+  }
+}
+
+const nameOf = ({ digest, bytes }: ArchiveName): ArchiveName => ({ digest, bytes });
+
+async function* contentOf(archives: Archives, digest: string): AsyncGenerator<Uint8Array, void, undefined> {
+  yield* await archives.read(digest, 0);
+}

@@ -1,0 +1,136 @@
+// A list as text, in pieces: whoever shares the event loop has a turn between two, however many objects there are.
+
+import { Readable } from 'node:stream';
+import type { FastifyReply } from 'fastify';
+import { present } from '../../../lib/assert.ts';
+import { firstWhere } from '../../../lib/first-where.ts';
+import { hash128 } from '../../../lib/hash.ts';
+import { servingLimits } from '../../../lib/limits.ts';
+import type { OrionObject } from '../../../model/objects.ts';
+import { isKnown, sendNotModified } from '../entity-tag.ts';
+import { itemBytes, ListItems } from './list-items.ts';
+import type { ListRequest } from './list-request.ts';
+import type { Turns } from '../turns.ts';
+
+const listed = new ListItems(servingLimits);
+
+/** `rows`: in the order of their names, all of one version, which is `index`. */
+export async function sendList(
+  reply: FastifyReply,
+  request: ListRequest,
+  list: { readonly rows: readonly OrionObject[]; readonly index: number; readonly turns: Turns },
+): Promise<FastifyReply> {
+  const { rows, index, turns } = list;
+  const page = await turns.run(selectPage(request, rows, index));
+  if (isKnown(reply, page.tag)) return sendNotModified(reply);
+  const rest = `"resourceVersion":"${index}"${page.end}}`;
+  return sendPieces(
+    reply,
+    listPieces(page.objects, (object) => listed.bytesOf(object), rest),
+    turns,
+  );
+}
+
+/** A list of few that may be large: `{items, ...rest}`. */
+export async function sendItems(
+  reply: FastifyReply,
+  items: readonly unknown[],
+  { rest, turns }: { readonly rest: object; readonly turns: Turns },
+): Promise<FastifyReply> {
+  await turns.take();
+  return sendPieces(reply, listPieces(items, itemBytes, JSON.stringify(rest).slice(1)), turns);
+}
+
+/** `pieces`: of a JSON text, at least one; each takes a millisecond or two to make. The caller has a turn for the first. */
+async function sendPieces(
+  reply: FastifyReply,
+  pieces: Iterator<Buffer, void>,
+  turns: Turns,
+): Promise<FastifyReply> {
+  reply.header('content-type', 'application/json; charset=utf-8');
+  const first = present(pieces.next().value ?? undefined, 'a list has a piece');
+  const second = pieces.next();
+  if (second.done === true) return reply.send(first);
+  return reply.send(Readable.from(inTurns([first, second.value], pieces, turns), { objectMode: false }));
+}
+
+async function* inTurns(
+  first: readonly Buffer[],
+  rest: Iterator<Buffer, void>,
+  turns: Turns,
+): AsyncGenerator<Buffer, void, undefined> {
+  yield* first;
+  for (;;) {
+    await turns.take();
+    const piece = rest.next();
+    if (piece.done === true) return;
+    yield piece.value;
+  }
+}
+
+interface Page {
+  readonly objects: readonly OrionObject[];
+  /** What follows its version in the text: where the next page begins. */
+  readonly end: string;
+  /** A weak ETag: it says which objects these are, while the list's own version rises with everything that is applied. */
+  readonly tag: string;
+}
+
+/** The objects of one page; a step for each few that are looked at. */
+function* selectPage(
+  request: ListRequest,
+  rows: readonly OrionObject[],
+  index: number,
+): Generator<void, Page> {
+  const { after, limit, selects, sight } = request;
+  const objects: OrionObject[] = [];
+  let end = '';
+  let versions = '';
+  let looked = 0;
+  for (let at = firstBehind(rows, after); at < rows.length; at += 1) {
+    const whole = rows[at] as OrionObject;
+    const row = sight === undefined ? whole : sight(whole);
+    if (row !== undefined && (selects === undefined || selects(row))) {
+      const last = objects.at(-1)?.metadata.name;
+      if (objects.length === limit && last !== undefined) {
+        end = `,"continue":"${request.continueAfter(last, index)}"`;
+        if (selects === undefined) end += `,"remaining":${rows.length - at}`;
+        break;
+      }
+      objects.push(row);
+      versions += `${row.metadata.name} ${row.metadata.resourceVersion} `;
+    }
+    looked += 1;
+    if (looked % servingLimits.listPieceObjects !== 0) continue;
+    versions = hash128(versions);
+    yield;
+  }
+  return { objects, end, tag: `W/"${hash128(versions + end)}"` };
+}
+
+const listStart = Buffer.from('{"items":[');
+
+/** `bytesOf`: an item with a comma before it. `rest`: the other fields of the list, and its closing brace. */
+function* listPieces<T>(
+  items: readonly T[],
+  bytesOf: (item: T) => Buffer,
+  rest: string,
+): Generator<Buffer, void, undefined> {
+  let parts: Buffer[] = [listStart];
+  let size = 0;
+  for (let at = 0; at < items.length; at += 1) {
+    const bytes = bytesOf(items[at] as T);
+    parts.push(at === 0 ? bytes.subarray(1) : bytes);
+    size += bytes.length;
+    if (size < servingLimits.listPieceBytes) continue;
+    yield Buffer.concat(parts);
+    parts = [];
+    size = 0;
+  }
+  yield Buffer.concat([...parts, Buffer.from(`],${rest}`)]);
+}
+
+/** Position of the first whose name is above `name`. */
+function firstBehind(rows: readonly OrionObject[], name: string): number {
+  return firstWhere(rows, ({ metadata }) => metadata.name > name);
+}

@@ -1,0 +1,157 @@
+// `GET /api/{services,jobs,runs}/:name/logs`: lines as they come from the agents, no faster than the reader takes them.
+// Agents hold their sessions to the leader, so any other peer passes the request on (pass-on.ts).
+
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { parseMoment } from '../../../lib/moment.ts';
+import { askedOf } from '../../../model/scheduling/every-node.ts';
+import { kinds } from '../../../model/kinds.ts';
+import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
+import { lineTestOf, type LogSelection } from '../../../protocol/agent/log-selection.ts';
+import { type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
+import type { View } from '../../state/view.ts';
+import { callerOf } from '../callers.ts';
+import type { ApiContext } from '../context.ts';
+import { passOn } from '../pass-on.ts';
+import { absent } from './reading.ts';
+import { ReplyStream } from '../reply-stream.ts';
+import { count, flag, type Query, queryOf } from '../request.ts';
+
+const ndjson = 'application/x-ndjson';
+const plain = 'text/plain; charset=utf-8';
+
+export function logRoutes(app: FastifyInstance, context: ApiContext): void {
+  logRoute(app, context, { collection: 'services', prefix: '' });
+  logRoute(app, context, { collection: 'jobs', prefix: 'job/' });
+  logRoute(app, context, { collection: 'runs', prefix: 'run/' });
+}
+
+function logRoute(
+  app: FastifyInstance,
+  context: ApiContext,
+  { collection, prefix }: { readonly collection: string; readonly prefix: string },
+): void {
+  const { controlPlane, logs } = context;
+
+  app.get<{ Params: { name: string } }>(`/api/${collection}/:name/logs`, async (request, reply) => {
+    const logRequest = logRequestOf(request, `${prefix}${request.params.name}`);
+    const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
+    if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    await controlPlane.readBarrier();
+    assertExists(controlPlane.view, logRequest);
+    const isReadonly = callerOf(request.raw).role === 'readonly';
+    const isHidden = (): boolean => isReadonly && mayContainSecrets(controlPlane.view, logRequest);
+    if (isHidden()) throw hidden();
+    const asJson = wantsJson(request.headers.accept);
+    const type = asJson ? ndjson : plain;
+    if (isHead) return reply.header('content-type', type).send();
+    const stream = new ReplyStream(request, reply, context.clients);
+    const close = logs.open(logRequest, {
+      // A rollout may add secrets while the stream is open.
+      onLines: async (lines) =>
+        isHidden() ? stream.end(hidden()) : stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
+      onEnd: (error) => stream.end(error),
+    });
+    stream.start(200, { 'content-type': type }, close);
+    return reply;
+  });
+}
+
+const selecting = ['since', 'until', 'grep', 'ignoreCase', 'level'] as const;
+
+function logRequestOf(request: FastifyRequest, service: string): LogRequest {
+  const ofServices = logSubjectOf(service).kind === 'Service' ? (['previous', 'access'] as const) : [];
+  const query = queryOf(request, ['follow', 'tail', 'replica', ...ofServices, ...selecting]);
+  const previous = flag(query, 'previous');
+  if (previous && flag(query, 'follow')) {
+    throw new OrionError('MALFORMED', '"previous" logs do not go on: leave "follow" out.');
+  }
+  const access = flag(query, 'access');
+  if (access && (previous || query.replica !== undefined)) {
+    throw new OrionError(
+      'MALFORMED',
+      '"access" logs are those of all replicas: leave "previous" and "replica" out.',
+    );
+  }
+  const select = selecting.some((key) => query[key] !== undefined) ? selectionOf(query) : undefined;
+  if (select?.until !== undefined && flag(query, 'follow')) {
+    throw new OrionError('MALFORMED', 'Lines "until" a time do not go on: leave "follow" out.');
+  }
+  const tail = select === undefined ? limits.logTailLines : limits.logTailLinesMax;
+  return {
+    service,
+    ...(select !== undefined && { select }),
+    ...(previous && { previous }),
+    ...(access && { access }),
+    replica: count(query, 'replica', limits.replicasMax, undefined),
+    tail: count(query, 'tail', limits.logTailLinesMax, tail),
+    follow: flag(query, 'follow'),
+  };
+}
+
+function selectionOf(query: Query<(typeof selecting)[number]>): LogSelection {
+  const { since, until, grep, level } = query;
+  const nowMs = Date.now();
+  const selection = {
+    ...(since !== undefined && { since: parseMoment(since, 'since', nowMs) }),
+    ...(until !== undefined && { until: parseMoment(until, 'until', nowMs) }),
+    ...(grep !== undefined && { grep }),
+    ...(flag(query, 'ignoreCase') && { ignoreCase: true }),
+    ...(level !== undefined && { level: levelNamed(level) }),
+  };
+  if (grep === undefined && 'ignoreCase' in selection) {
+    throw new OrionError('MALFORMED', '"ignoreCase" needs a text: give "grep".');
+  }
+  if (grep === '' || (grep?.length ?? 0) > limits.logGrepChars) {
+    throw new OrionError('MALFORMED', `"grep" is a text of 1 to ${limits.logGrepChars} characters.`);
+  }
+  lineTestOf(selection); // Throws for an expression that is none.
+  return selection;
+}
+
+function levelNamed(text: string): LogLevel {
+  const level = logLevels.find((one) => one === text);
+  if (level !== undefined) return level;
+  throw new OrionError('MALFORMED', `"level" is one of ${logLevels.join(', ')}, not "${text}".`);
+}
+
+/** A replica exists while its service wants it, and for as long as anything of it is left. */
+function assertExists(view: View, { service, replica, previous }: LogRequest): void {
+  if (previous === true) return; // Nodes keep logs of what was deleted, too.
+  const { kind, name } = logSubjectOf(service);
+  if (kind !== 'Service') {
+    if (view.table(kinds[kind].table).get(name) === undefined) throw absent(kinds[kind].plural, name);
+    return;
+  }
+  const row = view.services.get(service);
+  if (row === undefined) throw absent('services', service);
+  if (replica === undefined || askedOf(row).has(replica)) return;
+  if (view.assignmentsOfService(service).some(({ spec }) => spec.index === replica)) return;
+  const message = `Service ${service} has no replica ${replica}: it has ${row.status.desired}, counted from 0.`;
+  throw new OrionError('NOT_FOUND', message);
+}
+
+/** Logs are not masked. A developer can get the secrets of a service anyway. */
+function mayContainSecrets(view: View, { service, access }: LogRequest): boolean {
+  if (access === true) return false;
+  const { kind, name } = logSubjectOf(service);
+  if (kind !== 'Service') {
+    const job = view.table('job').get(kind === 'Job' ? name : (view.table('run').get(name)?.spec.job ?? ''));
+    return job === undefined || job.spec.secrets !== undefined;
+  }
+  const row = view.services.get(name); // Of a deleted one, nothing is known.
+  return row === undefined || [row, ...view.revisionsOf(name)].some(({ spec }) => spec.secrets !== undefined);
+}
+
+const hidden = (): OrionError =>
+  new OrionError(
+    'FORBIDDEN',
+    'These logs may contain secrets. Reading them needs the role developer or admin.',
+  );
+
+const wantsJson = (accept: string | undefined): boolean =>
+  /\bapplication\/(x-)?ndjson\b|\bapplication\/json\b/.test(accept ?? '');
+
+const textLine = ({ index, time, line }: LogLine): string => `${index} ${time} ${line}\n`;
+const jsonLine = (line: LogLine): string => `${JSON.stringify(line)}\n`;

@@ -1,0 +1,61 @@
+// Nodes: what agents registered. They are maintained here, and forgotten once they are down; of any, the API tells what its loss would
+// mean.
+
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { LossAnswer } from '../../../protocol/api/api.ts';
+import { drainBodySchema, labelsBodySchema } from '../../../protocol/api/maintenance.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
+import { type ApiContext, sendJson, sendWritten } from '../context.ts';
+import { absent, viewFor } from './reading.ts';
+import { bodyTextOf, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
+import { submit } from '../submit.ts';
+
+type Named = { Params: { name: string } };
+
+export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { controlPlane, planner, turns } = context;
+
+  app.get<{ Params: { name: string } }>('/api/nodes/:name/loss', async (request, reply) => {
+    const view = await viewFor(request, reply, controlPlane);
+    const { name } = request.params;
+    if (view.nodes.get(name) === undefined) throw absent('nodes', name);
+    const answer: LossAnswer = { placement: await turns.run(planner.loss(name)) };
+    return sendJson(reply, 200, answer);
+  });
+
+  for (const [verb, schedulable] of [
+    ['cordon', false],
+    ['uncordon', true],
+  ] as const) {
+    app.post<Named>(`/api/nodes/:name/${verb}`, async (request, reply) => {
+      const target = targetOf(request);
+      await context.bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
+      return sendWritten(
+        reply,
+        await submit(context, request, { kind: 'node.schedule', schedulable, ...target }),
+      );
+    });
+  }
+
+  app.post<Named>('/api/nodes/:name/drain', async (request, reply) => {
+    const target = targetOf(request);
+    const names = { required: [], optional: ['deadlineSeconds'] };
+    const fields = await context.bodies.fields(optionalBodyOf(request), names);
+    const asked = parseFields(drainBodySchema, fields);
+    return sendWritten(reply, await submit(context, request, { kind: 'node.drain', ...asked, ...target }));
+  });
+
+  app.post<Named>('/api/nodes/:name/labels', async (request, reply) => {
+    const target = targetOf(request);
+    const fields = await context.bodies.fields(bodyTextOf(request), { required: ['labels'], optional: [] });
+    const { labels } = parseFields(labelsBodySchema, fields);
+    return sendWritten(reply, await submit(context, request, { kind: 'node.label', labels, ...target }));
+  });
+}
+
+/** The node that a write is for, and its preconditions. Throws MALFORMED for a query. */
+function targetOf(request: FastifyRequest<Named>): { readonly name: string; readonly ifMatch?: string } {
+  queryOf(request, []);
+  const { ifMatch } = preconditionsOf(request, { match: true, create: false });
+  return { name: request.params.name, ...(ifMatch !== undefined && { ifMatch }) };
+}

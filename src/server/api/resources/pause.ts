@@ -1,0 +1,46 @@
+// The fault of `orion rehearse`: the leader stands still for some seconds, as under SIGSTOP.
+// It blocks its own thread with a time-out, so the pause ends without a further request, signal or supervisor, and nothing is stored.
+// Only the leader pauses, because only the leader knows whether all other voters are present.
+
+import type { FastifyInstance } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { PauseAnswer } from '../../../protocol/api/api.ts';
+import { requireSpareVoter } from '../../../protocol/api/rehearsal.ts';
+import { type ApiContext, sendJson } from '../context.ts';
+import { invalid, optionalBodyOf, queryOf } from '../request.ts';
+import { keylessOrigin } from '../submit.ts';
+
+export function pauseRoutes(app: FastifyInstance, { controlPlane, bodies, log }: ApiContext): void {
+  let isPausing = false;
+
+  app.post('/api/cluster/pause', async (request, reply) => {
+    const { actor, from } = keylessOrigin(request);
+    queryOf(request, []);
+    const { seconds } = await bodies.fields(optionalBodyOf(request), { required: ['seconds'], optional: [] });
+    if (
+      typeof seconds !== 'number' ||
+      !Number.isInteger(seconds) ||
+      seconds < 1 ||
+      seconds > limits.pauseSecondsMax
+    ) {
+      throw invalid([{ path: 'seconds', message: `a whole number from 1 to ${limits.pauseSecondsMax}` }]);
+    }
+    const view = controlPlane.cluster();
+    if (isPausing || controlPlane.controlTerm() === undefined) {
+      throw new OrionError(
+        'NO_LEADER',
+        `Only the leader pauses, and ${view.self} does not lead: ask the leader.`,
+      );
+    }
+    requireSpareVoter(view);
+    log({ seconds, actor, from }, 'pausing for a rehearsal');
+    isPausing = true;
+    // The answer leaves first.
+    setImmediate(() => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
+      isPausing = false;
+    });
+    return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseAnswer);
+  });
+}

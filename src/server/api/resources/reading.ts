@@ -1,0 +1,80 @@
+// Reads: linearizable unless the reader asks for what this peer has at once, and always saying how fresh they are.
+
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import type { ControlPlane } from '../../peer/control-plane.ts';
+import { type Collection, kinds, type TableName } from '../../../model/kinds.ts';
+import type { View } from '../../state/view.ts';
+import { type ApiContext, etagOf, sendObject } from '../context.ts';
+import { isKnown, sendNotModified } from '../entity-tag.ts';
+import type { ApiReply, ObjectRoute } from '../exchange.ts';
+import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
+import { sendList } from './list-text.ts';
+import { queryOf } from '../request.ts';
+import { sightOf } from './visible.ts';
+
+/** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */
+export function readRoutes(app: FastifyInstance, context: ApiContext): void {
+  for (const { plural, table } of Object.values(kinds)) readRoutesOf(app, context, plural, table);
+}
+
+function readRoutesOf(
+  app: FastifyInstance,
+  { controlPlane, turns, direct }: ApiContext,
+  collection: Collection,
+  table: TableName,
+): void {
+  app.get(`/api/${collection}`, async (request, reply) => {
+    const query = queryOf(request, listKeys);
+    const list = listRequestOf(collection, query, sightOf(request.raw));
+    const view = await viewAs(query.consistency, reply, controlPlane);
+    const index = list.at ?? view.appliedIndex;
+    assertKnown(view, index, query.consistency !== undefined);
+    const rows = index === view.appliedIndex ? view.table(table).values() : view.valuesAt(table, index);
+    return sendList(reply, list, { rows: [...rows], index, turns });
+  });
+
+  const handler: ObjectRoute['handler'] = async (request, reply) => {
+    const query = queryOf(request, ['consistency', 'at']);
+    const at = versionOf(query.at);
+    const view = await viewAs(query.consistency, reply, controlPlane);
+    if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
+    const { name } = request.params;
+    const whole = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
+    const sight = sightOf(request.raw);
+    const object = whole === undefined || sight === undefined ? whole : sight(whole);
+    if (object === undefined) throw absent(collection, request.params.name);
+    if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
+    return sendObject(reply, 200, object);
+  };
+  direct.route({ method: 'GET', url: `/api/${collection}/:name`, handler });
+}
+
+export function absent(collection: Collection, name: string): OrionError {
+  return new OrionError('NOT_FOUND', `There is no "${name}" among the ${collection}.`);
+}
+
+/** The view that this request may read, once it may; its freshness goes into the answer's headers. */
+export async function viewFor(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  controlPlane: ControlPlane,
+): Promise<View> {
+  return viewAs(queryOf(request, ['consistency']).consistency, reply, controlPlane);
+}
+
+/** The same, where the query holds more: `consistency` is what it says of that. */
+export async function viewAs(
+  consistency: string | undefined,
+  reply: ApiReply,
+  controlPlane: ControlPlane,
+): Promise<View> {
+  if (consistency === undefined) await controlPlane.readBarrier();
+  else if (consistency !== 'stale') throw new OrionError('MALFORMED', 'consistency is "stale" or left out.');
+  controlPlane.assertReadable();
+  const { index, leader, lastContactMs } = controlPlane.freshness();
+  reply.header('x-orion-index', index);
+  reply.header('x-orion-leader', leader ?? '');
+  if (lastContactMs !== undefined) reply.header('x-orion-last-contact-ms', Math.round(lastContactMs));
+  return controlPlane.view;
+}

@@ -1,0 +1,31 @@
+// Replicas that move so that nodes become even: the plan, and one move at a time.
+
+import type { FastifyInstance } from 'fastify';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
+import { moveBodySchema, type RebalanceAnswer } from '../../../protocol/api/rebalance.ts';
+import { type ApiContext, sendJson, sendWritten } from '../context.ts';
+import { viewFor } from './reading.ts';
+import { bodyTextOf, preconditionsOf, queryOf } from '../request.ts';
+import { submit } from '../submit.ts';
+
+export function rebalanceRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { bodies, controlPlane, planner, turns } = context;
+
+  app.get('/api/rebalance', async (request, reply) => {
+    await viewFor(request, reply, controlPlane);
+    const answer: RebalanceAnswer = { moves: await turns.run(planner.rebalance()) };
+    return sendJson(reply, 200, answer);
+  });
+
+  app.post<{ Params: { name: string } }>('/api/services/:name/move', async (request, reply) => {
+    queryOf(request, []);
+    const { name } = request.params;
+    const fields = await bodies.fields(bodyTextOf(request), { required: ['index', 'node'], optional: [] });
+    const wanted = parseFields(moveBodySchema, fields);
+    const preconditions = preconditionsOf(request, { match: true, create: false });
+    return sendWritten(
+      reply,
+      await submit(context, request, { kind: 'service.move', name, ...wanted, ...preconditions }),
+    );
+  });
+}

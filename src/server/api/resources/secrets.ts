@@ -1,0 +1,51 @@
+// Secrets of services: set and deleted here. What they say is in no answer: it does not stand in their objects.
+
+import type { FastifyInstance } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
+import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
+import type { SealedSecret } from '../../../model/security/security.ts';
+import { type ApiContext, sendWritten } from '../context.ts';
+import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
+import type { Registrar } from './security.ts';
+import { submit } from '../submit.ts';
+
+export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
+  app.put<{ Params: { name: string } }>('/api/secrets/:name', async (request, reply) => {
+    queryOf(request, []);
+    const { name } = request.params;
+    const fields = await context.bodies.fields(bodyTextOf(request), {
+      required: [],
+      optional: ['data', 'sealed'],
+    });
+    if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
+    const body = parseFields(secretBodySchema, fields);
+    const preconditions = preconditionsOf(request, { match: true, create: true });
+    const sealed = sealedIn(name, body, context.registrar);
+    const bytes = secretBytesOf(sealed.data);
+    return sendWritten(
+      reply,
+      await submit(context, request, { kind: 'secret.put', sealed, bytes, ...preconditions }),
+    );
+  });
+}
+
+/** Throws INVALID or TOO_LARGE. */
+function sealedIn(
+  name: string,
+  { data, sealed }: SecretBody,
+  registrar: Pick<Registrar, 'sealSecret'>,
+): SealedSecret {
+  if ((data === undefined) === (sealed === undefined)) {
+    throw invalid([{ path: '', message: 'exactly one of data and sealed is needed' }]);
+  }
+  if (sealed !== undefined) return { name, ...sealed };
+  const secret = Buffer.from(data ?? '');
+  if (secret.length > limits.secretBytesMax) {
+    const message = `The data has ${secret.length} bytes, and a secret holds at most ${limits.secretBytesMax}.`;
+    throw new OrionError('TOO_LARGE', message);
+  }
+  return registrar.sealSecret(name, secret);
+}

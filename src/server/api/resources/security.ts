@@ -1,0 +1,89 @@
+// How the cluster is protected: who may join, which certificates there are, and the replacement of the authority.
+
+import type { FastifyInstance } from 'fastify';
+import { limits } from '../../../lib/limits.ts';
+import type { CertificateBody } from '../../../protocol/api/certificate-body.ts';
+import type { CommandBody, Origin } from '../../../model/command.ts';
+import {
+  inviteBodySchema,
+  type InviteAnswer,
+  type JoinAnswer,
+  type JoinBody,
+  joinBodySchema,
+  type RenewAnswer,
+  renewBodySchema,
+  rotateBodySchema,
+  type SecurityAnswer,
+} from '../../../protocol/api/machines.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
+import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
+import { callerOf } from '../callers.ts';
+import { type ApiContext, sendJson } from '../context.ts';
+import { bodyTextOf, optionalBodyOf, queryOf } from '../request.ts';
+import { allowAnswer } from '../serving.ts';
+import { keylessOrigin } from '../submit.ts';
+import { sparing } from '../token-connections.ts';
+
+/** Who admits machines (security/registrar.ts). */
+export interface Registrar {
+  status(): SecurityAnswer;
+  invite(role: MachineRole, origin: Origin): Promise<InviteAnswer>;
+  join(body: JoinBody, origin: Origin): Promise<JoinAnswer>;
+  /** For the machine at the other end of `socket`. */
+  renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewAnswer>;
+  /** For the state. Throws CONFLICT unless the cluster is locked. */
+  sealSecret(name: string, secret: Uint8Array): SealedSecret;
+  /** For the state. Throws CONFLICT unless the cluster is locked, and INVALID for files that do not serve. */
+  readCertificate(name: string, files: CertificateBody): Extract<CommandBody, { kind: 'certificate.put' }>;
+  rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityAnswer>;
+}
+
+export function securityRoutes(
+  app: FastifyInstance,
+  { registrar, bodies, controlPlane, access }: ApiContext,
+): void {
+  app.get('/api/security', async (request, reply) => {
+    queryOf(request, []);
+    return sendJson(reply, 200, registrar.status());
+  });
+
+  app.post('/api/invites', async (request, reply) => {
+    const origin = keylessOrigin(request);
+    queryOf(request, []);
+    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['role'] });
+    const { role } = parseFields(inviteBodySchema, fields);
+    return sendJson(reply, 201, await registrar.invite(role, origin));
+  });
+
+  app.post('/api/join', async (request, reply) => {
+    const origin = keylessOrigin(request);
+    queryOf(request, []);
+    const names = { required: ['secret', 'machines'], optional: [] };
+    const body = parseFields(joinBodySchema, await bodies.fields(bodyTextOf(request), names));
+    allowAnswer(request, limits.joinMs);
+    return sendJson(reply, 200, await registrar.join(body, origin));
+  });
+
+  app.post('/api/certificates/renew', async (request, reply) => {
+    const origin = keylessOrigin(request);
+    queryOf(request, []);
+    const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: [] });
+    const { addresses } = parseFields(renewBodySchema, fields);
+    allowAnswer(request, limits.joinMs);
+    return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin));
+  });
+
+  app.post('/api/security/rotate', async (request, reply) => {
+    const origin = keylessOrigin(request);
+    queryOf(request, []);
+    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['finish'] });
+    const asked = parseFields(rotateBodySchema, fields);
+    allowAnswer(request, limits.rotateMs);
+    return sparing(request.raw.socket, async () => {
+      const answer = await registrar.rotate(asked, origin);
+      const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
+      const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
+      return sendJson(reply, 200, { ...answer, ...(token !== undefined && { token }) });
+    });
+  });
+}

@@ -1,0 +1,42 @@
+// Settings: one text each. `PUT` is the busiest write of the API, hence hand-written checks and no schema.
+
+import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
+import { checkSetting } from '../../../model/reserved-settings.ts';
+import { type ApiContext, sendWritten } from '../context.ts';
+import type { ObjectRoute } from '../exchange.ts';
+import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
+import { submit } from '../submit.ts';
+
+export function settingRoutes(context: ApiContext): void {
+  const handler: ObjectRoute['handler'] = async (request, reply) => {
+    queryOf(request, []);
+    const { name } = request.params;
+    const data = dataOf(await context.bodies.field(bodyTextOf(request), 'data'));
+    if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
+    checkSetting(name, data);
+    const preconditions = preconditionsOf(request, { match: true, create: true });
+    return sendWritten(
+      reply,
+      await submit(context, request, { data, ...preconditions, kind: 'setting.put', name }),
+    );
+  };
+  context.direct.route({ method: 'PUT', url: '/api/settings/:name', handler });
+}
+
+/** Half of a surrogate pair would be another character on every peer that reads it from the log. */
+const halfPair = /\p{Surrogate}/u;
+
+function dataOf(value: unknown): string {
+  if (typeof value !== 'string') throw invalid([{ path: 'data', message: 'a text is needed' }]);
+  if (halfPair.test(value)) throw invalid([{ path: 'data', message: 'it holds half of a surrogate pair' }]);
+  const bytes = Buffer.byteLength(value);
+  if (bytes > limits.settingBytesMax) {
+    throw new OrionError(
+      'TOO_LARGE',
+      `The data has ${bytes} bytes, and a setting holds at most ${limits.settingBytesMax}.`,
+    );
+  }
+  return value;
+}

@@ -1,0 +1,68 @@
+// Access tokens: made and revoked here, listed like every other kind. A token is answered once, and never stored.
+
+import type { FastifyInstance } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
+import type { Token } from '../../../model/objects.ts';
+import { type Role, roles } from '../../../model/security/roles.ts';
+import { callerOf } from '../callers.ts';
+import { type ApiContext, accepted, sendJson } from '../context.ts';
+import { bodyTextOf, invalid, queryOf } from '../request.ts';
+import { submit } from '../submit.ts';
+
+/** 100 years. */
+const ttlSecondsMax = 3_153_600_000;
+
+export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
+  app.get('/api/whoami', async (request, reply) => {
+    queryOf(request, []);
+    const { name, role } = callerOf(request.raw);
+    return sendJson(reply, 200, { name, role });
+  });
+
+  app.post('/api/tokens', async (request, reply) => {
+    queryOf(request, []);
+    const fields = { required: ['name', 'role'], optional: ['ttlSeconds'] };
+    const asked = askedToken(await context.bodies.fields(bodyTextOf(request), fields));
+    // A peer that has just restarted may not have applied the locking of its cluster yet.
+    if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
+    const sign = context.access.tokenSigner();
+    if (sign === undefined && context.controlPlane.view.security.cluster !== undefined) {
+      throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');
+    }
+    if (sign === undefined) {
+      const remedy = 'Lock it first: orion cluster lock.';
+      throw new OrionError('CONFLICT', `This cluster is open, and tokens have no effect. ${remedy}`);
+    }
+    const machine = context.access.machineOf(request.raw.socket);
+    const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
+    const { result } = await submit(context, request, {
+      kind: 'token.create',
+      ...asked,
+      ...(isForMachine && { machine: machine.name }),
+    });
+    const answer = accepted(result);
+    if (answer.kind !== 'object') throw new Error(`a token was made, and the answer is ${answer.kind}`);
+    const object = answer.object as Token;
+    return sendJson(reply, 201, { token: await sign(object), object });
+  });
+}
+
+interface AskedToken {
+  readonly name: string;
+  readonly role: Role;
+  readonly ttlSeconds?: number;
+}
+
+/** Throws INVALID. */
+function askedToken({ name, role, ttlSeconds }: Readonly<Record<string, unknown>>): AskedToken {
+  const known = roles.find((one) => one === role);
+  if (typeof name !== 'string' || !namePattern.test(name))
+    throw invalid([{ path: 'name', message: nameRule }]);
+  if (known === undefined) throw invalid([{ path: 'role', message: `one of ${roles.join(', ')}` }]);
+  if (ttlSeconds === undefined) return { name, role: known };
+  const isTime =
+    Number.isSafeInteger(ttlSeconds) && Number(ttlSeconds) >= 1 && Number(ttlSeconds) <= ttlSecondsMax;
+  if (!isTime) throw invalid([{ path: 'ttlSeconds', message: `a whole number from 1 to ${ttlSecondsMax}` }]);
+  return { name, role: known, ttlSeconds: Number(ttlSeconds) };
+}

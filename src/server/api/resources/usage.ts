@@ -1,0 +1,47 @@
+// What replicas and nodes use: told by the leader, to which the agents hold their sessions.
+
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { OrionError } from '../../../lib/errors.ts';
+import { type ApiContext, sendJson } from '../context.ts';
+import { passOn } from '../pass-on.ts';
+import { absent } from './reading.ts';
+import { queryOf } from '../request.ts';
+
+type Named = { Params: { name: string } };
+
+export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { controlPlane, usage } = context;
+  const { view } = controlPlane;
+
+  /** `read` is asked on the leader alone. */
+  const answer = async (
+    request: FastifyRequest,
+    reply: FastifyReply,
+    read: () => unknown,
+  ): Promise<FastifyReply> => {
+    queryOf(request, []);
+    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    return sendJson(reply, 200, await read());
+  };
+
+  app.get('/api/usage', (request, reply) => answer(request, reply, () => usage.now()));
+
+  app.get<Named>('/api/services/:name/usage', (request, reply) =>
+    answer(request, reply, () => {
+      const { name } = request.params;
+      if (view.services.get(name) === undefined) throw absent('services', name);
+      return usage.ofService(name);
+    }),
+  );
+
+  app.get<Named>('/api/nodes/:name/usage', (request, reply) =>
+    answer(request, reply, async () => {
+      const { name } = request.params;
+      if (view.nodes.get(name) === undefined) throw absent('nodes', name);
+      const history = await usage.ofNode(name);
+      if (history !== undefined) return history;
+      const message = `Node ${name} tells no history: it is not connected, or its agent is of an earlier version.`;
+      throw new OrionError('NOT_FOUND', message);
+    }),
+  );
+}

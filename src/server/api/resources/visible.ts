@@ -1,0 +1,76 @@
+// What a caller sees of objects: the role `readonly` sees no values of settings, wherever they stand, no inputs of runs, and no
+// secrets; tokens are for admins.
+//
+// V1. Selectors judge what their caller sees, so that nobody finds a value out by asking for it.
+
+import type { Assignment, OrionObject, Run } from '../../../model/objects.ts';
+import { callerOf } from '../callers.ts';
+import type { RequestHead } from '../exchange.ts';
+
+/** The object as it may be seen; undefined when it may not be. */
+export type Sight = (object: OrionObject) => OrionObject | undefined;
+
+/** In the place of a value that may not be seen. */
+const hiddenText = '(hidden)';
+
+/** One for each role. Undefined: everything is seen as it is. */
+export function sightOf(request: RequestHead): Sight | undefined {
+  const { role } = callerOf(request);
+  return role === 'readonly' ? readonlySight : role === 'developer' ? developerSight : undefined;
+}
+
+const developerSight: Sight = (object) => (object.kind === 'Token' ? undefined : object);
+const readonlySight: Sight = (object) =>
+  object.kind === 'Token' || object.kind === 'Secret' ? undefined : withoutValues(object);
+
+function withoutValues(object: OrionObject): OrionObject {
+  switch (object.kind) {
+    case 'Setting':
+      return { ...object, spec: { data: hiddenText } };
+    case 'Assignment':
+      return withoutSettings(object);
+    case 'Run':
+      return withoutInput(object);
+    default:
+      return object;
+  }
+}
+
+const hiddenValues = (env: object): Record<string, string> =>
+  Object.fromEntries(Object.keys(env).map((name) => [name, hiddenText]));
+
+function withoutInput(run: Run): Run {
+  const { env, input } = run.spec;
+  return {
+    ...run,
+    spec: {
+      ...run.spec,
+      ...(env !== undefined && { env: hiddenValues(env) }),
+      ...(input !== undefined && { input: { data: hiddenText } }),
+    },
+  };
+}
+
+/** Its variables and files have settings filled in. */
+function withoutSettings(object: Assignment): Assignment {
+  const { workload } = object.spec;
+  const env = hiddenValues(workload.env);
+  const files = workload.files?.map((file) => ({ ...file, data: hiddenText }));
+  const { usedSecrets, run } = workload;
+  const secretEnv = Object.keys(usedSecrets?.env ?? {}).map((name) => [name, [hiddenText]]);
+  return {
+    ...object,
+    spec: {
+      ...object.spec,
+      workload: {
+        ...workload,
+        env,
+        ...(run?.input !== undefined && { run: { ...run, input: { data: hiddenText } } }),
+        ...(files !== undefined && { files }),
+        ...(usedSecrets !== undefined && {
+          usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) },
+        }),
+      },
+    },
+  };
+}

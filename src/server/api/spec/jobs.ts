@@ -1,0 +1,81 @@
+// The routes of jobs and runs, beside the reads that every kind has.
+
+import { limits } from '../../../lib/limits.ts';
+import { deletion } from './object-writes.ts';
+import { logAnswers, selectingLines } from './objects.ts';
+import {
+  countParameter,
+  flagParameter,
+  idempotencyKey,
+  ifMatch,
+  objectAnswer,
+  type Route,
+  submitting,
+  unavailable,
+} from './route.ts';
+
+const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): Route => ({
+  method: 'get',
+  path: `/api/${collection}/{name}/logs`,
+  access: 'readonly',
+  tag: collection,
+  summary,
+  description: 'In the form of the logs of a service; INDEX is that of the task.',
+  query: [
+    flagParameter('follow', follow),
+    countParameter(
+      'tail',
+      `lines before the end to begin with, of each attempt; absent: ${limits.logTailLines}`,
+      limits.logTailLinesMax,
+    ),
+    countParameter('replica', 'only the task of that index', limits.replicasMax),
+    ...selectingLines,
+  ],
+  answers: logAnswers,
+  errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
+});
+
+export const routesOfJobs: readonly Route[] = [
+  deletion('Job', {
+    summary: 'Delete a job',
+    description: 'Its runs are stopped, and deleted with their logs.',
+  }),
+  {
+    method: 'post',
+    path: '/api/jobs/{name}/run',
+    access: 'developer',
+    tag: 'jobs',
+    summary: 'Start a run of a job',
+    description: "The run is pending until a node has room, and the job's overlap permits it.",
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'RunBody', required: false },
+    answers: { 201: objectAnswer('Run', 'the new run') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
+  {
+    method: 'post',
+    path: '/api/jobs/{name}/unbind',
+    access: 'developer',
+    tag: 'jobs',
+    summary: 'Let a job leave the node that has its data',
+    description: 'No data is copied or deleted.',
+    headers: [ifMatch, idempotencyKey],
+    body: { schema: 'UnbindBody', required: false },
+    answers: { 200: objectAnswer('Job', 'the job, with its bindings') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
+  },
+  logs('jobs', 'Read the output of the kept runs of a job', 'go on with new lines and new runs'),
+  {
+    method: 'delete',
+    path: '/api/runs/{name}',
+    access: 'developer',
+    tag: 'runs',
+    summary: 'Cancel a run',
+    description:
+      'Its state is cancelled once its processes have ended. CONFLICT if it has succeeded or failed.',
+    headers: [ifMatch, idempotencyKey],
+    answers: { 200: objectAnswer('Run', 'the run') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
+  },
+  logs('runs', 'Read the output of a run', 'go on with new lines until the run ends'),
+];

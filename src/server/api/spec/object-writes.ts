@@ -1,0 +1,55 @@
+// Routes that write one object of a kind, in the form that all kinds share.
+
+import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
+import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
+import {
+  idempotencyKey,
+  ifMatch,
+  ifNoneMatch,
+  nothing,
+  objectAnswer,
+  type Route,
+  submitting,
+} from './route.ts';
+
+interface Words {
+  readonly summary: string;
+  readonly description?: string;
+}
+
+/** `answer`: what is true after it. */
+export function deletion(
+  kind: ObjectKind,
+  words: Words,
+  {
+    access = 'developer',
+    answer = 'it is deleted',
+  }: { readonly access?: Route['access']; answer?: string } = {},
+): Route {
+  return {
+    method: 'delete',
+    path: `/api/${collectionOf(kind)}/{name}`,
+    access,
+    tag: collectionOf(kind),
+    ...words,
+    headers: [ifMatch, idempotencyKey],
+    answers: { 204: nothing(answer) },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
+  };
+}
+
+/** Of an object whose content nobody can read again. */
+export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, words: Words): Route => ({
+  method: 'put',
+  path: `/api/${collectionOf(kind)}/{name}`,
+  access: 'developer',
+  tag: collectionOf(kind),
+  ...words,
+  headers: [ifMatch, ifNoneMatch, idempotencyKey],
+  body: { schema: body, required: true },
+  answers: {
+    200: objectAnswer(kind, 'it was there, and is another one now'),
+    201: objectAnswer(kind, 'it is new'),
+  },
+  errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
+});

@@ -1,0 +1,135 @@
+// The routes of queues. The role readonly sees the number of messages, but not their data.
+
+import { queueLimits } from '../../../lib/limits.ts';
+import {
+  consistency,
+  countParameter,
+  fresh,
+  idempotencyKey,
+  jsonAnswer,
+  nothing,
+  type Route,
+  unavailable,
+  writing,
+} from './route.ts';
+
+const queue = '/api/queues/{name}';
+const common = { tag: 'queues', access: 'developer' } as const;
+const read = { ...common, method: 'get', query: [consistency], errors: ['INVALID', ...unavailable] } as const;
+const writeErrors = ['INVALID', 'CONFLICT', ...writing] as const;
+
+const push = {
+  ...common,
+  method: 'post',
+  headers: [
+    {
+      ...idempotencyKey,
+      description: `a repeated request adds nothing while its message is in the queue, or among the last ${queueLimits.tombstonesMax} deleted ones`,
+    },
+  ],
+  errors: [...writeErrors, 'IDEMPOTENCY_MISMATCH'],
+} as const;
+
+const list = {
+  ...read,
+  query: [
+    consistency,
+    {
+      name: 'limit',
+      description: `how many at most; absent: ${queueLimits.listed}`,
+      schema: { type: 'integer', minimum: 1, maximum: queueLimits.listedMax },
+    },
+    countParameter('offset', 'how many to skip', queueLimits.queueMax.messages),
+  ],
+  answers: { 200: fresh(jsonAnswer('MessageList', 'the messages')) },
+};
+
+const change = {
+  ...common,
+  answers: { 204: nothing('done') },
+  errors: [...writeErrors, 'NOT_FOUND'],
+} as const;
+const bulk = { ...change, answers: { 200: jsonAnswer('MessageCount', 'the number of messages') } };
+
+export const routesOfQueues: readonly Route[] = [
+  {
+    ...read,
+    path: '/api/queues',
+    access: 'readonly',
+    summary: 'List the queues that have messages',
+    answers: { 200: fresh(jsonAnswer('QueueList', 'sorted by name')) },
+    errors: unavailable,
+  },
+  {
+    ...read,
+    path: queue,
+    access: 'readonly',
+    summary: 'Count the messages of a queue',
+    answers: { 200: fresh(jsonAnswer('Queue', 'zeros for a queue that was never used')) },
+  },
+  {
+    ...push,
+    path: `${queue}/messages`,
+    summary: 'Push a message',
+    description: 'A full queue answers 409.',
+    body: { schema: 'PushBody', required: true },
+    answers: { 201: jsonAnswer('Pushed', 'a majority of the peers has stored the message') },
+  },
+  {
+    ...push,
+    path: `${queue}/batch`,
+    summary: 'Push several messages, all or none',
+    body: { schema: 'PushBatchBody', required: true },
+    answers: { 201: jsonAnswer('PushedBatch', 'their ids, in the same order') },
+  },
+  {
+    ...common,
+    method: 'get',
+    path: `${queue}/next`,
+    summary: 'Take the next message',
+    description: 'The message is delivered again unless the consumer deletes it within `hideSeconds`.',
+    query: [
+      countParameter('waitSeconds', 'how long to wait for a message; absent: 0', queueLimits.waitSecondsMax),
+      {
+        name: 'hideSeconds',
+        description: `the visibility timeout; absent: ${queueLimits.hideSeconds}`,
+        schema: { type: 'integer', minimum: 1, maximum: queueLimits.timerSecondsMax },
+      },
+    ],
+    answers: {
+      200: jsonAnswer('Delivery', 'the oldest ready message of the highest priority'),
+      204: nothing('no message is ready'),
+    },
+    errors: writeErrors,
+  },
+  { ...change, method: 'delete', path: `${queue}/messages/{id}`, summary: 'Delete a message that is done' },
+  {
+    ...change,
+    method: 'post',
+    path: `${queue}/messages/{id}/release`,
+    summary: 'Return a message after a failure',
+    body: { schema: 'ReleaseBody', required: true },
+  },
+  {
+    ...change,
+    method: 'post',
+    path: `${queue}/messages/{id}/extend`,
+    summary: 'Restart the visibility timeout of a message',
+    body: { schema: 'ExtendBody', required: true },
+  },
+  {
+    ...list,
+    path: `${queue}/messages`,
+    summary: 'List hidden, ready and delayed messages without taking them',
+  },
+  { ...list, path: `${queue}/dead`, summary: 'List dead letters' },
+  {
+    ...bulk,
+    method: 'post',
+    path: `${queue}/requeue`,
+    summary: 'Make dead letters ready again, with all their retries',
+    body: { schema: 'RequeueBody', required: false },
+  },
+  { ...bulk, method: 'delete', path: `${queue}/dead`, summary: 'Delete all dead letters' },
+  { ...bulk, method: 'delete', path: queue, summary: 'Delete all messages, dead letters included' },
+];

@@ -1,0 +1,53 @@
+// Every route of the HTTP API, in the order in which it is documented.
+
+import { routesOfArchives } from './archives.ts';
+import { routesOfCluster } from './cluster.ts';
+import { routesOfHooks } from './hooks.ts';
+import { routesOfObjects } from './objects.ts';
+import { routesOfQueues } from './queues.ts';
+import { routesOfPlugins } from './plugins.ts';
+import type { Access } from '../../../model/security/roles.ts';
+import { routesOfJobs } from './jobs.ts';
+import type { Route } from './route.ts';
+import { routesOfSecrets } from './secrets.ts';
+import { routesOfSecurity } from './security.ts';
+import { routesOfSessions } from './sessions.ts';
+import { routesOfUsage } from './usage.ts';
+import { routesOfTokens } from './tokens.ts';
+import { routesOfWatches } from './watch.ts';
+
+export const routes: readonly Route[] = [
+  ...routesOfObjects,
+  ...routesOfHooks,
+  ...routesOfQueues,
+  ...routesOfJobs,
+  ...routesOfUsage,
+  ...routesOfSecrets,
+  ...routesOfTokens,
+  ...routesOfPlugins,
+  ...routesOfSessions,
+  ...routesOfWatches,
+  ...routesOfArchives,
+  ...routesOfCluster,
+  ...routesOfSecurity,
+];
+
+const byPath = new Map(
+  routes.map((route) => [
+    `${route.method.toUpperCase()} ${route.path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
+    route,
+  ]),
+);
+
+/** Who may call a route; `path` as the server writes it, with `:name`. Only admins may call a route that is not in the table. */
+export const accessTo = (method: string, path: string): Access =>
+  byPath.get(`${method} ${path}`)?.access ?? 'admin';
+
+/** Whether each answer of a route is one JSON document, or empty. */
+export function answersJson(method: string, path: string): boolean {
+  const answers = byPath.get(`${method} ${path}`)?.answers;
+  if (answers === undefined) return false;
+  return Object.values(answers).every(
+    ({ content }) => content === undefined || content.type === 'application/json',
+  );
+}

@@ -1,0 +1,98 @@
+// The one way from a user's request to a command: whose write it is, and which one, so that it is applied once however
+// often it comes, and found again afterwards (src/model/records.ts, OperationRow).
+//
+// O1. Without an `Idempotency-Key` each request is an operation of its own, with a random id.
+// O2. With one, the id follows from actor, method, path and key, on whichever peer it comes in; and what else the request
+//     says goes along as a digest, so that the same key with another request is found out.
+
+import { OrionError } from '../../lib/errors.ts';
+import { hash128, randomId } from '../../lib/hash.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Applied } from '../peer/control-plane.ts';
+import type { CommandBody, Origin } from '../../model/command.ts';
+import { callerOf, restrictedRoleOf } from './callers.ts';
+import type { ApiContext } from './context.ts';
+import type { ApiRequest } from './exchange.ts';
+import { type BodyText, leftMs, queryTextOf } from './request.ts';
+
+const operationKey = Symbol('operation');
+type Submitted = ApiRequest & { [operationKey]?: string };
+
+/** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
+export function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
+  const role = restrictedRoleOf(request.raw);
+  const origin = role === undefined ? originOf(request) : { ...originOf(request), role };
+  request[operationKey] = origin.operation;
+  const sent = request.body as BodyText | undefined | null;
+  const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, leftMs(sent));
+  const bytes = sent?.text.length ?? 0;
+  if (bytes <= limits.inlineBodyChars) return propose();
+  return context.largeWrites.run({ bytes, leftMs: leftMs(sent) }, propose);
+}
+
+/** The operation that `request` was submitted as; undefined when it never came so far. */
+export function operationOf(request: Submitted): string | undefined {
+  return request[operationKey];
+}
+
+/** Throws MALFORMED for an invalid Idempotency-Key. */
+export function originOf(request: ApiRequest): Origin {
+  const { method, headers, url } = request;
+  const queryAt = url.indexOf('?');
+  const wholePath = queryAt < 0 ? url : url.slice(0, queryAt);
+  const key = idempotencyKeyOf(request);
+  const actor = callerOf(request.raw).name;
+  const agent = printable(headers['user-agent'] ?? '').slice(0, limits.operationAgentCharsMax);
+  const from = request.ip;
+  const path = wholePath.slice(0, limits.operationPathCharsMax);
+  // In the order in which they are encoded.
+  if (key === undefined) return { actor, agent, from, method, operation: randomId(), path }; // O1
+  const { operation, bodyDigest, since } = keyed(request, wholePath, key);
+  const origin = { actor, agent, bodyDigest, from, method, operation, path };
+  return since === undefined ? origin : { ...origin, since };
+}
+
+/** O2. */
+function keyed(
+  request: ApiRequest,
+  path: string,
+  key: string,
+): { readonly operation: string; readonly bodyDigest: string; readonly since: number | undefined } {
+  const { method, headers } = request;
+  // A digest of a short secret would tell it.
+  const isSecret = path.startsWith('/api/secrets/');
+  const body = isSecret ? '' : ((request.body as BodyText | null | undefined)?.text ?? '');
+  const said = [queryTextOf(request), headers['if-match'] ?? '', headers['if-none-match'] ?? '', body];
+  const seen = /^rv:(\d{1,15}):/.exec(key)?.[1];
+  return {
+    operation: hash128([callerOf(request.raw).name, method, path, key].join('\n')),
+    bodyDigest: hash128(said.join('\n')),
+    since: seen === undefined ? undefined : Number(seen),
+  };
+}
+
+/** Throws MALFORMED for anything but 1 to 128 visible characters of ASCII. */
+function idempotencyKeyOf({ headers }: ApiRequest): string | undefined {
+  const key = headers['idempotency-key'];
+  if (key === undefined) return undefined;
+  if (typeof key === 'string' && /^[\x21-\x7e]{1,128}$/.test(key)) return key;
+  throw new OrionError('MALFORMED', 'An Idempotency-Key has 1 to 128 visible characters of ASCII.');
+}
+
+/** Of what is no command, and so would be done again: it takes no key. Throws MALFORMED. */
+export function keylessOrigin(request: ApiRequest): Origin {
+  if (request.headers['idempotency-key'] !== undefined) {
+    throw new OrionError('MALFORMED', 'This request takes no Idempotency-Key: leave it out.');
+  }
+  return originOf(request);
+}
+
+/** The same for a change of members, which is remembered as an operation once it is committed. Throws MALFORMED. */
+export function memberOrigin(request: Submitted): Origin {
+  const origin = keylessOrigin(request);
+  request[operationKey] = origin.operation;
+  return origin;
+}
+
+/** Header values are bytes; the state keeps text that every peer writes alike. */
+const printable = (text: string): string => text.replaceAll(/[^\x20-\x7e]/g, '?');

@@ -1,0 +1,62 @@
+// Connections of callers with a token. They end with the token, and so do the watches and logs that they carry.
+
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Session } from '../../model/security/sessions.ts';
+import { cut } from './cuts.ts';
+
+/** What names a token (security/tokens.ts). */
+export interface TokenSubject {
+  readonly name: string;
+  readonly uid: string;
+  /** Of the cluster secret that signed it. Absent in sessions of earlier releases. */
+  readonly generation?: number;
+  /** The session of the dashboard that acts for the token. */
+  readonly session?: Session;
+}
+
+interface Socket {
+  once(event: 'close', listener: () => void): unknown;
+  destroy(): unknown;
+}
+
+const spared = new WeakSet<object>();
+
+/** Keeps a connection open during a request that may end the caller's own token, so that the caller gets the response. */
+export async function sparing<T>(socket: object, request: () => Promise<T>): Promise<T> {
+  spared.add(socket);
+  try {
+    return await request();
+  } finally {
+    spared.delete(socket);
+  }
+}
+
+export class TokenConnections {
+  readonly #isValid: (token: TokenSubject) => boolean;
+  readonly #clock: Clock;
+  /** The token that was used last over each of them. */
+  readonly #tokens = new Map<Socket, TokenSubject>();
+  #cancelLook: (() => void) | undefined;
+
+  constructor(isValid: (token: TokenSubject) => boolean, clock: Clock) {
+    this.#isValid = isValid;
+    this.#clock = clock;
+  }
+
+  onRequest(socket: Socket, token: TokenSubject): void {
+    if (!this.#tokens.has(socket)) socket.once('close', () => this.#tokens.delete(socket));
+    this.#tokens.set(socket, token);
+    this.#cancelLook ??= this.#clock.after(limits.tokenLookMs, () => this.#look());
+  }
+
+  close(): void {
+    this.#cancelLook?.();
+  }
+
+  #look(): void {
+    for (const [socket, token] of this.#tokens) if (!this.#isValid(token) && !spared.has(socket)) cut(socket);
+    this.#cancelLook =
+      this.#tokens.size === 0 ? undefined : this.#clock.after(limits.tokenLookMs, () => this.#look());
+  }
+}

@@ -1,0 +1,92 @@
+// Requests that become WebSockets: one router for all of them, beside that of the API.
+//
+// G1. Whoever is refused hears it as HTTP, and holds no socket, whether or not he closes his side.
+// G2. Nothing but a WebSocket of version 13 comes out of an upgrade; a client that offers HTTP/2 beside is told to leave that out.
+
+import type { WebSocketServer } from 'ws';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import type { Access } from '../../model/security/roles.ts';
+import type { Callers } from './callers.ts';
+import type { Log } from './context.ts';
+import { asOrionError } from './errors.ts';
+import { endWith } from './serving.ts';
+
+type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
+
+/** Takes over a connection. What it throws, or rejects with, is answered. */
+export type Upgrade = (
+  request: Arguments[0],
+  socket: Arguments[1],
+  head: Arguments[2],
+) => void | Promise<void>;
+
+export interface GuardedUpgrade {
+  /** Who may use it in a locked cluster. */
+  readonly access: Access;
+  readonly upgrade: Upgrade;
+}
+
+/** G2. Throws MALFORMED. */
+function assertWebSocket({ method, headers }: Arguments[0]): void {
+  const protocol = headers.upgrade ?? '';
+  if (protocol.toLowerCase() !== 'websocket') {
+    throw new OrionError(
+      'MALFORMED',
+      `This speaks HTTP/1.1, and WebSocket: leave "Upgrade: ${protocol}" out.`,
+    );
+  }
+  if (method !== 'GET') throw new OrionError('MALFORMED', 'A WebSocket begins with GET.');
+  if (headers['sec-websocket-version'] !== '13') {
+    throw new OrionError('MALFORMED', 'Sec-WebSocket-Version is 13.');
+  }
+  if (!/^[+/0-9A-Za-z]{22}==$/.test(headers['sec-websocket-key'] ?? '')) {
+    throw new OrionError('MALFORMED', 'Sec-WebSocket-Key is 16 bytes in base64.');
+  }
+}
+
+/** The route of a path, which may have `:name` in place of one part. */
+function routeOf(
+  routes: Readonly<Record<string, GuardedUpgrade>>,
+  url: string | undefined,
+): GuardedUpgrade | undefined {
+  const parts = (url ?? '').split('?', 1)[0]?.split('/') ?? [];
+  const isRoute = (pattern: string): boolean => {
+    const wanted = pattern.split('/');
+    return wanted.length === parts.length && wanted.every((part, i) => part === ':name' || part === parts[i]);
+  };
+  return Object.entries(routes).find(([pattern]) => isRoute(pattern))?.[1];
+}
+
+export function routeUpgrades(
+  server: { on(event: 'upgrade', listener: Upgrade): unknown },
+  options: {
+    /** By path. */
+    readonly routes: Readonly<Record<string, GuardedUpgrade>>;
+    /** Throws for who may not come in. */
+    readonly admit: (request: Arguments[0]) => void;
+    readonly callers: Pick<Callers, 'isLocked' | 'admit'>;
+    readonly log: Log;
+  },
+): void {
+  const { routes, admit, callers, log } = options;
+  const refuse = (socket: Arguments[1], error: unknown): void => {
+    const refusal = asOrionError(error);
+    if (refusal === undefined) log({ error: messageOf(error) }, 'request failed');
+    endWith(socket, refusal ?? new OrionError('INTERNAL', 'This peer has a bug; its log says more.')); // G1
+  };
+  const serve: Upgrade = async (request, socket, head) => {
+    admit(request);
+    assertWebSocket(request); // G2
+    const route = routeOf(routes, request.url);
+    if (route === undefined) throw new OrionError('NOT_FOUND', 'Nothing here becomes a WebSocket.');
+    if (callers.isLocked) await callers.admit(request, route.access);
+    if (!socket.destroyed) await route.upgrade(request, socket, head);
+  };
+  server.on('upgrade', (request, socket, head) => {
+    const onError = (): void => void socket.destroy();
+    socket.on('error', onError); // Nobody else may listen yet.
+    Promise.resolve(serve(request, socket, head))
+      .catch((error: unknown) => refuse(socket, error))
+      .finally(() => socket.off('error', onError));
+  });
+}

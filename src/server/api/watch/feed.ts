@@ -1,0 +1,102 @@
+// What the watchers of one selection are told of the changes: each change is put into text once for all of them.
+//
+// Why not in a worker thread: cloning an object for it takes the main thread longer than serialising the object.
+
+import type { OrionObject } from '../../../model/objects.ts';
+import type { WatchChange, WatchMessage } from '../../../protocol/api/watch.ts';
+import type { Change } from '../../state/view.ts';
+import type { Selector } from '../resources/selectors.ts';
+import type { Sight } from '../resources/visible.ts';
+import type { Selection } from './request.ts';
+import type { TextsOfFeed, WatchTexts } from './texts.ts';
+
+/** How a watcher is spoken to. */
+export type WatchForm = 'sse' | 'webSocket';
+
+/** One message, as bytes in each form. */
+export class WatchText {
+  readonly #event: WatchMessage['event'];
+  readonly #id: string | undefined;
+  readonly #data: string;
+  readonly #bytes: Partial<Record<WatchForm, Buffer>> = {};
+
+  constructor(message: WatchMessage) {
+    this.#event = message.event;
+    this.#id = 'id' in message ? message.id : undefined;
+    this.#data = JSON.stringify(message.data);
+  }
+
+  /** About what it takes in memory, once it was told in both forms. */
+  get size(): number {
+    return this.#data.length * 3;
+  }
+
+  bytes(form: WatchForm): Buffer {
+    this.#bytes[form] ??= Buffer.from(form === 'sse' ? this.#asServerSentEvent() : this.#asJson());
+    return this.#bytes[form];
+  }
+
+  /** JSON has no line feed, so that all of it is one line of data. */
+  #asServerSentEvent(): string {
+    const id = this.#id === undefined ? '' : `id: ${this.#id}\n`;
+    return `event: ${this.#event}\n${id}data: ${this.#data}\n\n`;
+  }
+
+  #asJson(): string {
+    const id = this.#id === undefined ? '' : `"id":"${this.#id}",`;
+    return `{${id}"event":"${this.#event}","data":${this.#data}}`;
+  }
+}
+
+export class WatchFeed {
+  /** The same text selects the same objects. */
+  readonly key: string;
+  /** Watchers of this selection. */
+  readers = 0;
+  readonly #selects: Selector;
+  readonly #sight: Sight | undefined;
+  readonly #kept: WatchTexts;
+  /** Of the changes that are being told; none while a single reader would look at each only once. */
+  readonly #texts: TextsOfFeed = new Map();
+
+  constructor({ key, selects, sight }: Selection, kept: WatchTexts) {
+    this.key = key;
+    this.#selects = selects;
+    this.#sight = sight;
+    this.#kept = kept;
+  }
+
+  /** Undefined when nothing of `change` is selected. */
+  textOf(change: Change): WatchText | undefined {
+    const { index } = change;
+    const kept = this.#texts.get(index);
+    if (kept !== undefined || this.#texts.has(index)) return kept;
+    const text = this.#made(change);
+    if (this.readers > 1) this.#kept.keep(this.#texts, index, text);
+    return text;
+  }
+
+  #made({ index, changes }: Change): WatchText | undefined {
+    const told: WatchChange[] = [];
+    for (const { before, after } of changes) {
+      const seen = this.#seen(before, after);
+      if (seen !== undefined) told.push(seen);
+    }
+    if (told.length === 0) return undefined;
+    const id = String(index);
+    return new WatchText({ event: 'change', id, data: { resourceVersion: id, changes: told } });
+  }
+
+  #seen(wholeBefore: OrionObject | undefined, wholeAfter: OrionObject | undefined): WatchChange | undefined {
+    const before = this.#selected(wholeBefore);
+    const after = this.#selected(wholeAfter);
+    if (after !== undefined) return { type: before === undefined ? 'ADDED' : 'MODIFIED', object: after };
+    return before === undefined ? undefined : { type: 'DELETED', object: before };
+  }
+
+  /** The object as its watchers see it, if they selected it. */
+  #selected(whole: OrionObject | undefined): OrionObject | undefined {
+    const object = whole === undefined || this.#sight === undefined ? whole : this.#sight(whole);
+    return object !== undefined && this.#selects(object) ? object : undefined;
+  }
+}

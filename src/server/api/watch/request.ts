@@ -1,0 +1,77 @@
+// What a watch asks for: kinds, selectors, from where. The same over server-sent events and over a WebSocket.
+
+import { OrionError } from '../../../lib/errors.ts';
+import { firstKinds, isKind, objectKinds } from '../../../model/kinds.ts';
+import type { View } from '../../state/view.ts';
+import { flag, type Query } from '../request.ts';
+import { fieldSelector, labelSelector, type Selector } from '../resources/selectors.ts';
+import type { Sight } from '../resources/visible.ts';
+import { fellBehind } from './watcher.ts';
+
+export const watchKeys = ['kind', 'from', 'cluster', 'labelSelector', 'fieldSelector', 'stats'] as const;
+
+export interface Selection {
+  /** The same text selects and shows the same. */
+  readonly key: string;
+  readonly selects: Selector;
+  /** What the watcher sees of an object. Undefined: all of it. */
+  readonly sight: Sight | undefined;
+}
+
+export interface WatchRequest {
+  readonly selection: Selection;
+  /** Told are changes with an index above it. */
+  readonly from: number;
+  readonly wantsStats: boolean;
+}
+
+/** `lastEventId`: the header, which a reader that comes again sends by itself. Throws MALFORMED, EXPIRED or NO_LEADER. */
+export function watchRequestOf(
+  query: Query<(typeof watchKeys)[number]>,
+  lastEventId: string | undefined,
+  view: View,
+  sight?: Sight,
+): WatchRequest {
+  const wantsStats = query.stats === undefined || flag(query, 'stats');
+  const from = versionOf(lastEventId, 'Last-Event-ID') ?? versionOf(query.from, 'from') ?? view.appliedIndex;
+  const selection = selectionOf(query, sight);
+  if (query.cluster !== undefined && query.cluster !== view.clusterId) throw foreign(query.cluster, view);
+  if (from < view.windowStart) throw fellBehind(view.windowStart, 'EXPIRED');
+  return { selection, from, wantsStats };
+}
+
+function versionOf(text: string | undefined, name: string): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new OrionError('MALFORMED', `"${name}" is a resourceVersion: digits.`);
+}
+
+function foreign(cluster: string, { clusterId }: View): OrionError {
+  if (clusterId === '') return new OrionError('NO_LEADER', 'This peer belongs to no cluster yet.');
+  return new OrionError(
+    'EXPIRED',
+    `This is the cluster ${clusterId}, and versions of "${cluster}" mean nothing here.`,
+  );
+}
+
+function selectionOf(query: Query<(typeof watchKeys)[number]>, sight: Sight | undefined): Selection {
+  const { kind, labelSelector: labels, fieldSelector: fields } = query;
+  const tests: Selector[] = [];
+  if (kind !== '*') tests.push(kindSelector(kind));
+  if (labels !== undefined) tests.push(labelSelector(labels));
+  if (fields !== undefined) tests.push(fieldSelector(fields));
+  return {
+    key: JSON.stringify([kind, labels, fields, sight?.name]),
+    selects: (object) => tests.every((test) => test(object)),
+    sight,
+  };
+}
+
+function kindSelector(text: string | undefined): Selector {
+  const wanted: readonly string[] = text?.split(',') ?? firstKinds;
+  for (const kind of wanted) {
+    if (isKind(kind)) continue;
+    throw new OrionError('MALFORMED', `"${kind}" is no kind: ${objectKinds.join(', ')}, or * for all.`);
+  }
+  return ({ kind }) => wanted.includes(kind);
+}

@@ -1,0 +1,41 @@
+// The texts of changes, kept while several watchers of one selection are being told of them.
+//
+// X1. At most `watchTextsBytesMax` are kept for all selections together. Beyond that all are dropped, and made again where needed.
+//
+// Why no bound on their number: watchers take turns, so with fewer texts than one turn tells, each watcher makes all of them again.
+
+import type { ServingLimits } from '../../../lib/limits.ts';
+import type { WatchText } from './feed.ts';
+
+/** By index; undefined where nothing was selected. */
+export type TextsOfFeed = Map<number, WatchText | undefined>;
+
+/** Memory of an entry, beside its text. */
+const entryBytes = 128;
+
+export class WatchTexts {
+  readonly #bytesMax: number;
+  readonly #feeds = new Set<TextsOfFeed>();
+  #bytes = 0;
+
+  constructor(bounds: Pick<ServingLimits, 'watchTextsBytesMax'>) {
+    this.#bytesMax = bounds.watchTextsBytesMax;
+  }
+
+  /** X1. `texts`: those of one feed. */
+  keep(texts: TextsOfFeed, index: number, text: WatchText | undefined): void {
+    const bytes = entryBytes + (text?.size ?? 0);
+    if (bytes > this.#bytesMax) return;
+    if (this.#bytes + bytes > this.#bytesMax) this.clear();
+    texts.set(index, text);
+    this.#feeds.add(texts);
+    this.#bytes += bytes;
+  }
+
+  clear(): void {
+    if (this.#bytes === 0) return;
+    for (const texts of this.#feeds) texts.clear();
+    this.#feeds.clear();
+    this.#bytes = 0;
+  }
+}

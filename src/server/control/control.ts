@@ -1,0 +1,400 @@
+// Control runs the controllers, on the leader alone, within one term.
+// Owns: the queue of services to reconcile, commands in flight, the liveness of nodes. Does not own: decisions (the reconciler, the
+// scheduler), and the check of fences (apply).
+//
+// K1. Nothing is proposed before `start` or after `stop`, and late answers to an earlier run change nothing.
+// K2. A service is not planned again until the commands of its last plan have settled.
+// K3. Callbacks only enqueue. One loop does the work, once for all changes that came meanwhile. The queue is a set of service names,
+//     so that it never holds more than there are services.
+// K4. Commands of services in flight are at most `controlCommandsMax`, those of nodes one a node. Planning goes on once half of them have
+//     settled: each pass looks at all nodes, whatever it places.
+// K5. Planning goes on for `controlTurnMs` at most before everything else has its turn: heartbeats must not wait for it.
+// K6. Replicas that fit no node are looked at again with the first change of nodes or room after a tick, and then once for all
+//     that change until the next one.
+// K7. If nothing has to change, nothing is proposed, however often all services are checked.
+// K8. Services with a higher priority are planned first: room that they wait for is not given to others.
+// K9. A plan may name a time at which it wants to be made anew: a rollout waits until replicas have been ready for a while.
+// K10. Jobs share the queue and the scheduling passes, under the name `job/NAME`. When the wall clock jumps, they are planned anew.
+
+import { backoffMs } from '../../lib/backoff.ts';
+import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { Node } from '../../model/objects.ts';
+import { isReserving, priorityOf } from '../../model/services/replica.ts';
+import type { RowChange, View } from '../state/view.ts';
+import { isAvailable } from './services/dependencies.ts';
+import { stepOfDrain } from './drains.ts';
+import { JobReconciler } from './jobs/job-reconciler.ts';
+import { Liveness } from './liveness.ts';
+import { batched, type ControlCommand } from './plan.ts';
+import type { PluginScores } from './scheduler/plugin-scores.ts';
+import { type Claim, type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
+import { reconcileService } from './services/service-reconciler.ts';
+import { Standings } from './scheduler/standings.ts';
+
+export interface ControlOptions {
+  readonly view: View;
+  /** Has a command applied in `term`, or throws an OrionError. Resolves once the view has it. */
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  /** Monotonic milliseconds. */
+  readonly nowMs: () => number;
+  /** Milliseconds since 1970. */
+  readonly wallMs: () => number;
+  /** Calls `callback` once everything else had its turn. */
+  readonly soon: (callback: () => void) => void;
+  /** A bug of a controller, or of apply: the service concerned is tried again, later and later. */
+  readonly onError: (error: unknown) => void;
+  /** Default: `placement.plugin` has no effect. */
+  readonly scores?: PluginScores;
+}
+
+/** All that one term of control remembers: a new one starts from nothing (K1). */
+interface Run {
+  readonly term: number;
+  /** When it began, in milliseconds since 1970. */
+  readonly wallMs: number;
+  readonly liveness: Liveness;
+  readonly queue: Set<string>;
+  /** Services whose priority is not the default (K8). */
+  readonly ranked: Set<string>;
+  /** The creations of each service whose commands have not settled (K2). */
+  readonly inFlight: Map<string, readonly Reservation[]>;
+  commandsInFlight: number;
+  readonly nodesInFlight: Set<string>;
+  /** Services whose plan failed: how often in a row, and when to look again. */
+  readonly retries: Map<string, { readonly attempt: number; readonly dueMs: number | undefined }>;
+  /** When time alone may change the plan of a service (K9), by the monotonic clock. */
+  readonly dueMs: Map<string, number>;
+  /** Services with a replica that fits no node. */
+  readonly unplaced: Set<string>;
+  /** Room that those wait for, by service. */
+  readonly claims: Map<string, Claim>;
+  /** Whether those were looked at since the last tick, and whether nodes or room have changed since (K6). */
+  newRoom: 'unseen' | 'seen' | 'due';
+  /** A node is not ready any more: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere with the next tick. */
+  hasLostNode: boolean;
+  readonly standings: Standings;
+  readonly jobs: JobReconciler;
+  /** The wall clock minus the monotonic one, when all jobs were planned last (K10). */
+  clockOffsetMs: number;
+  resyncedMs: number;
+  isAwake: boolean;
+}
+
+/** A replica has ended: its ports, its cpu and its memory are free. */
+function givesRoomBack({ before, after }: RowChange): boolean {
+  if (before?.kind !== 'Assignment' || !isReserving(before)) return false;
+  return after?.kind !== 'Assignment' || !isReserving(after);
+}
+
+/** Its replicas may have to leave it, or need not any more. */
+function mayMoveReplicas(before: Node, after: Node): boolean {
+  const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
+  return isDrainNew || before.metadata.labels !== after.metadata.labels;
+}
+
+/** K10: attempts that are planned and not applied yet reserve room, too. */
+const withJobs = (view: View): SchedulingView => ({
+  nodes: view.nodes,
+  assignmentsOfNode: (name) => view.assignmentsOfNode(name),
+  assignmentsOfService: (name) => view.assignmentsOfService(name),
+  services: {
+    get(name) {
+      const job = view.table('job').get(jobNameOf(name) ?? '');
+      return job === undefined ? view.services.get(name) : asService(job);
+    },
+  },
+});
+
+export class Control {
+  readonly #options: ControlOptions;
+  #run: Run | undefined;
+
+  constructor(options: ControlOptions) {
+    this.#options = options;
+  }
+
+  /** Begins to decide for the cluster in `term`. Every node has a full grace, and no session yet. */
+  start(term: number): void {
+    const nowMs = this.#options.nowMs();
+    const wallMs = this.#options.wallMs();
+    this.#run = {
+      term,
+      wallMs,
+      liveness: new Liveness({ monotonicMs: nowMs, wallMs }),
+      queue: new Set(),
+      ranked: new Set(
+        [...this.#options.view.services.values()]
+          .filter((one) => priorityOf(one) !== 0)
+          .map(({ metadata }) => metadata.name),
+      ),
+      inFlight: new Map(),
+      commandsInFlight: 0,
+      nodesInFlight: new Set(),
+      retries: new Map(),
+      dueMs: new Map(),
+      unplaced: new Set(),
+      claims: new Map(),
+      newRoom: 'unseen',
+      hasLostNode: false,
+      standings: new Standings(),
+      jobs: new JobReconciler(this.#options.view, this.#options.scores),
+      clockOffsetMs: wallMs - nowMs,
+      resyncedMs: nowMs,
+      isAwake: false,
+    };
+    this.#enqueueAll(this.#run);
+  }
+
+  stop(): void {
+    this.#run = undefined;
+    this.#options.scores?.clear();
+  }
+
+  /** Names of the nodes with a live session. */
+  get liveNodes(): ReadonlySet<string> {
+    return this.#run?.liveness.sessions ?? new Set();
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    this.#options.scores?.onChanges(changes);
+    run.standings.onChanges(changes);
+    for (const { before, after } of changes) {
+      const row = after ?? before;
+      if (row?.kind === 'Service') {
+        if (after === undefined || priorityOf(row) === 0) run.ranked.delete(row.metadata.name);
+        else run.ranked.add(row.metadata.name);
+        this.#enqueue(run, [row.metadata.name]);
+      }
+      if (
+        after?.kind === 'Service' &&
+        isAvailable(after) &&
+        !(before?.kind === 'Service' && isAvailable(before))
+      ) {
+        this.#onNewRoom(run); // those that depend on it wait like those without room
+      }
+      if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
+      if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
+      if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
+      if (before?.kind === 'Node' && after?.kind === 'Node' && mayMoveReplicas(before, after)) {
+        const replicas = this.#options.view.assignmentsOfNode(after.metadata.name);
+        this.#enqueue(run, new Set(replicas.map(({ spec }) => spec.service)));
+      }
+      // A node takes nothing before its session is open, which is told apart.
+      const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
+      if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
+      if (isUsable || givesRoomBack({ before, after })) this.#onNewRoom(run);
+    }
+  }
+
+  sessionOpened(node: string): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    run.liveness.sessionOpened(node, this.#options.nowMs());
+    this.#onNewRoom(run);
+  }
+
+  /** `isGoodbye`: the agent ended it. */
+  sessionClosed(node: string, isGoodbye = false): void {
+    this.#run?.liveness.sessionClosed(node, isGoodbye);
+  }
+
+  heartbeat(node: string): void {
+    this.#run?.liveness.heartbeat(node, this.#options.nowMs());
+  }
+
+  /** To be called several times a second, at even distances: a late tick counts as a sleep of this process. */
+  tick(): void {
+    const run = this.#run;
+    if (run === undefined) return;
+    const nowMs = this.#options.nowMs();
+    for (const command of run.liveness.tick(nowMs, this.#options.view.nodes.values())) {
+      if (!run.nodesInFlight.has(command.node)) void this.#changeNode(run, command.node, command);
+    }
+    this.#continueDrains(run);
+    for (const [name, { attempt, dueMs }] of run.retries) {
+      if (dueMs === undefined || dueMs > nowMs) continue;
+      run.retries.set(name, { attempt, dueMs: undefined });
+      this.#enqueue(run, [name]);
+    }
+    for (const [name, dueMs] of run.dueMs) {
+      if (dueMs > nowMs) continue;
+      run.dueMs.delete(name);
+      this.#enqueue(run, [name]);
+    }
+    if (Math.abs(this.#options.wallMs() - nowMs - run.clockOffsetMs) > limits.controlTickMs)
+      this.#enqueueJobs(run); // K10
+    const isRoomDue = run.newRoom === 'due';
+    run.newRoom = 'unseen';
+    if (isRoomDue) this.#onNewRoom(run);
+    if (run.hasLostNode) this.#enqueue(run, run.unplaced);
+    run.hasLostNode = false;
+    if (nowMs - run.resyncedMs >= limits.controlResyncMs) {
+      run.resyncedMs = nowMs;
+      this.#enqueueAll(run);
+    }
+  }
+
+  #continueDrains(run: Run): void {
+    const { view, wallMs } = this.#options;
+    let pass: SchedulingPass | undefined;
+    const draining = { view, wallMs: wallMs(), pass: () => (pass ??= this.#schedulingPass(run)) };
+    for (const node of view.nodes.values()) {
+      const { name } = node.metadata;
+      const command = run.nodesInFlight.has(name) ? undefined : stepOfDrain(node, draining);
+      if (command !== undefined) void this.#changeNode(run, name, command);
+    }
+  }
+
+  /** K6. */
+  #onNewRoom(run: Run): void {
+    if (run.unplaced.size === 0) return;
+    if (run.newRoom === 'unseen') this.#enqueue(run, run.unplaced);
+    run.newRoom = run.newRoom === 'unseen' ? 'seen' : 'due';
+  }
+
+  #enqueueAll(run: Run): void {
+    const { view } = this.#options;
+    for (const { metadata } of view.services.values()) run.queue.add(metadata.name);
+    this.#enqueueJobs(run);
+  }
+
+  #enqueueJobs(run: Run): void {
+    const { view, wallMs, nowMs } = this.#options;
+    run.clockOffsetMs = wallMs() - nowMs();
+    for (const { metadata } of view.table('job').values()) run.queue.add(serviceNameOf(metadata.name));
+    this.#wake(run);
+  }
+
+  #enqueue(run: Run, names: Iterable<string>): void {
+    for (const name of names) run.queue.add(name);
+    this.#wake(run);
+  }
+
+  /** K3. */
+  #wake(run: Run, later: (callback: () => void) => void = queueMicrotask): void {
+    if (run.isAwake || run.queue.size === 0) return;
+    run.isAwake = true;
+    later(() => {
+      run.isAwake = false;
+      if (this.#run === run) this.#work(run); // K1
+    });
+  }
+
+  #work(run: Run): void {
+    if (run.commandsInFlight > limits.controlCommandsMax / 2) return; // K4: the next that settles wakes it
+    const names = this.#byPriority(run);
+    const endMs = this.#options.nowMs() + limits.controlTurnMs;
+    const pass = this.#schedulingPass(run);
+    for (const name of names) {
+      const room = limits.controlCommandsMax - run.commandsInFlight; // K4
+      if (room === 0) return;
+      if (this.#options.nowMs() >= endMs) return this.#wake(run, (work) => this.#afterTurn(work)); // K5
+      if (run.inFlight.has(name) || run.retries.get(name)?.dueMs !== undefined) continue; // K2
+      run.queue.delete(name);
+      const commands = this.#plan(run, name, pass).slice(0, room);
+      if (commands.length > 0) void this.#execute(run, name, commands);
+      else if (run.retries.get(name)?.dueMs === undefined) run.retries.delete(name);
+    }
+  }
+
+  /** K5. Planning that a change has woken runs early in a turn of the event loop, and one `soon` would continue it in the same turn. */
+  #afterTurn(work: () => void): void {
+    const { soon } = this.#options;
+    soon(() => soon(work));
+  }
+
+  /** K8. */
+  #byPriority({ queue, ranked }: Run): readonly string[] {
+    const { services } = this.#options.view;
+    const priority = (name: string): number => (ranked.has(name) ? priorityOf(services.get(name)) : 0);
+    return ranked.size === 0 ? [...queue] : [...queue].sort((a, b) => priority(b) - priority(a));
+  }
+
+  #schedulingPass(run: Run): SchedulingPass {
+    return new SchedulingPass({
+      view: withJobs(this.#options.view),
+      liveNodes: run.liveness.sessions,
+      reservations: new Array<Reservation>().concat(...run.inFlight.values()),
+      wallMs: this.#options.wallMs(),
+      claims: run.claims,
+      standings: run.standings,
+      scores: this.#options.scores,
+    });
+  }
+
+  #plan(run: Run, name: string, pass: SchedulingPass): readonly ControlCommand[] {
+    const service = this.#options.view.services.get(name);
+    if (service !== undefined && this.#options.scores?.prepare(service) === false) {
+      run.dueMs.set(name, 0); // with the next tick
+      return [];
+    }
+    try {
+      const job = jobNameOf(name);
+      const { commands, unplaced, claim, lookAgainMs } =
+        job !== undefined
+          ? run.jobs.reconcile(job, pass, this.#options.nowMs())
+          : reconcileService(name, {
+              view: this.#options.view,
+              pass,
+              ledSinceMs: run.wallMs,
+            });
+      if (lookAgainMs === undefined) run.dueMs.delete(name);
+      else run.dueMs.set(name, this.#options.nowMs() + Math.max(0, lookAgainMs - pass.wallMs)); // K9
+      if (claim === undefined) run.claims.delete(name);
+      else run.claims.set(name, claim);
+      if (unplaced) run.unplaced.add(name);
+      else run.unplaced.delete(name);
+      return commands;
+    } catch (error) {
+      this.#options.onError(error);
+      this.#retryLater(run, name);
+      return [];
+    }
+  }
+
+  async #execute(run: Run, name: string, commands: readonly ControlCommand[]): Promise<void> {
+    run.inFlight.set(
+      name,
+      commands.filter((command) => command.kind === 'assignment.create' || command.kind === 'run.place'),
+    );
+    run.commandsInFlight += commands.length;
+    const proposed = batched(commands, this.#options.view.level);
+    const settled = await Promise.all(proposed.map((command) => this.#propose(run, command)));
+    if (this.#run !== run) return; // K1
+    run.inFlight.delete(name);
+    run.commandsInFlight -= commands.length;
+    if (settled.every(Boolean)) run.retries.delete(name);
+    else this.#retryLater(run, name);
+    this.#enqueue(run, [name]);
+  }
+
+  async #changeNode(run: Run, node: string, command: ControlCommand): Promise<void> {
+    run.nodesInFlight.add(node);
+    await this.#propose(run, command);
+    run.nodesInFlight.delete(node); // a refused one is due again with the next tick
+  }
+
+  /** True when it was applied, false when it should be planned anew; never throws. */
+  async #propose(run: Run, command: ControlCommand): Promise<boolean> {
+    try {
+      const fenced = Object.assign({}, command, { fence: { term: run.term } }); // a spread takes six times as long
+      const { result } = await this.#options.propose(run.term, fenced);
+      if (result.kind !== 'refused') return true;
+      if (result.code !== 'STALE') this.#options.onError(new OrionError(result.code, result.message));
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
+    }
+    return false;
+  }
+
+  #retryLater(run: Run, name: string): void {
+    const attempt = (run.retries.get(name)?.attempt ?? -1) + 1;
+    const waitMs = backoffMs(attempt, 1, { baseMs: limits.controlRetryMs, maxMs: limits.controlRetryMaxMs });
+    run.retries.set(name, { attempt, dueMs: this.#options.nowMs() + waitMs });
+  }
+}

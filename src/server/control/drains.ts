@@ -1,0 +1,106 @@
+// Drains of nodes: how far each one is, what blocks it, and its deadline. The service reconciler moves the replicas (relocation.ts).
+// Pure: the node says all that is known of its drain, so that a new leader continues it.
+//
+// D1. A node is drained when nothing runs on it any more but replicas of services with `everyNode`.
+// D2. After the deadline the replicas that are left are asked to stop, in one entry.
+// D3. The condition Drained changes only with what it says: a drain that waits writes nothing.
+
+import { boundNode, unbindHint } from '../../model/services/binding.ts';
+import { drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
+import type { Assignment, Condition, Node, Service } from '../../model/objects.ts';
+import { progressingType } from '../../model/services/progress.ts';
+import { isLive, isReserving } from '../../model/services/replica.ts';
+import { hasFailed } from '../../model/services/rollout.ts';
+import type { View } from '../state/view.ts';
+import type { DrainCommand } from './plan.ts';
+import type { SchedulingPass } from './scheduler/scheduler.ts';
+
+/** Obstacles that the condition of a node names; of the others it gives the number. */
+const obstaclesShownMax = 5;
+
+interface Draining {
+  readonly view: View;
+  /** Made when it is needed: most drains have nothing new to say. */
+  readonly pass: () => SchedulingPass;
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
+}
+
+/** The next command for a node that is drained; undefined while there is nothing to do, and for other nodes. */
+export function stepOfDrain(node: Node, draining: Draining): DrainCommand | undefined {
+  const { drain } = node.spec;
+  if (drain === undefined) return undefined;
+  const { name, resourceVersion } = node.metadata;
+  const { view } = draining;
+  const stays = ({ spec }: Assignment): boolean => view.services.get(spec.service)?.spec.everyNode === true;
+  const left = view.assignmentsOfNode(name).filter((one) => isReserving(one) && !stays(one)); // D1
+  const isOver = drain.deadline !== undefined && Date.parse(drain.deadline) <= draining.wallMs;
+  if (isOver && left.some((one) => isLive(one) && one.spec.evicted !== true)) {
+    return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
+  }
+  const condition = conditionOf(left, node, draining);
+  const said = node.status.conditions.find(({ type }) => type === drainedType);
+  if (said?.status === condition.status && said.message === condition.message) return undefined; // D3
+  return { kind: 'node.drained', node: name, resourceVersion, condition };
+}
+
+function conditionOf(
+  left: readonly Assignment[],
+  node: Node,
+  draining: Draining,
+): Omit<Condition, 'lastTransitionTime'> {
+  const type = drainedType;
+  if (left.length === 0) {
+    return { type, status: 'True', reason: 'Empty', message: 'no replica is left' };
+  }
+  const obstacles = left.flatMap((one) => {
+    const obstacle = obstacleTo(one, node, draining);
+    return obstacle === undefined ? [] : [`${one.spec.service} ${one.spec.index}: ${obstacle}`];
+  });
+  const more = obstacles.length - obstaclesShownMax;
+  const parts = [
+    left.length === 1 ? '1 replica is left' : `${left.length} replicas are left`,
+    ...obstacles.slice(0, obstaclesShownMax),
+    ...(more > 0 ? [`${more} more wait, too`] : []),
+  ];
+  const reason = obstacles.length === 0 ? 'Moving' : 'Blocked';
+  return { type, status: 'False', reason, message: drainMessageOf(parts) };
+}
+
+/** Why a replica does not move; undefined while it does, or only waits for its turn. */
+function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining): string | undefined {
+  const { spec } = assignment;
+  if (!isLive(assignment) || spec.evicted === true) return undefined; // it is being stopped
+  if (spec.workload.restart === 'never') return 'it runs only once, and the drain waits for its end';
+  const service = view.services.get(spec.service);
+  if (service === undefined) return undefined;
+  if (boundNode(service, spec.index) === spec.node) return `its data is on this node: ${unbindHint(service)}`;
+  const { revision, conditions } = service.status;
+  const successor = view
+    .assignmentsOfService(spec.service)
+    .find((one) => one.spec.index === spec.index && one.spec.revision === revision && one !== assignment);
+  if (successor !== undefined) {
+    if (!hasFailed(successor)) return undefined;
+    const { reason = 'it does not run' } = successor.status;
+    return `its replacement on ${successor.spec.node} failed: ${reason}`;
+  }
+  const progressing = conditions.find(({ type }) => type === progressingType);
+  if (spec.revision !== revision && progressing?.status === 'False') {
+    return `the rollout of revision ${revision} has failed`;
+  }
+  const isHeldBack = progressing?.reason === 'Paused' || progressing?.reason === 'Canary';
+  if (spec.revision !== revision && isHeldBack) return progressing.message;
+  const placement = pass().wouldPlace(service, spec.index, [assignment]);
+  if (placement.kind === 'placed' || placement.isProvisional) return undefined;
+  const labels = labelsNowhereElse(service, node, view);
+  return labels.length > 0
+    ? `no other node has the label${labels.length > 1 ? 's' : ''} ${labels.join(' ')}`
+    : `no other node takes it: ${placement.explanation}`;
+}
+
+function labelsNowhereElse(service: Service, node: Node, view: View): readonly string[] {
+  const others = [...view.nodes.values()].filter((one) => one.metadata.name !== node.metadata.name);
+  return Object.entries(service.spec.placement.labels)
+    .filter(([key, value]) => others.every(({ metadata }) => metadata.labels[key] !== value))
+    .map(([key, value]) => `${key}=${value}`);
+}

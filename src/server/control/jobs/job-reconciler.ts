@@ -1,0 +1,174 @@
+// The job reconciler: it returns the commands that fire the ticks of a job (ticks.ts) and place the attempts of its runs, oldest first.
+// Owns: since when failed attempts wait for their retries, within one term.
+//
+// B1. The back-off counts by the monotonic clock, from when this leader first saw the failure: no wall clock can stall a retry.
+// B2. A retry prefers nodes on which its task has not failed for a reason of the node.
+// B3. A run that cannot start says why, once.
+// B4. Only placement waits for a scheduling plugin; ticks never do.
+
+import { backoffMs } from '../../../lib/backoff.ts';
+import { jobLimits, limits } from '../../../lib/limits.ts';
+import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
+import { bindingOf } from '../../../model/services/binding.ts';
+import type { Attempt } from '../../../model/jobs/job-schema.ts';
+import {
+  asService,
+  blockingAttempt,
+  blockingRun,
+  isActive,
+  lastAttempts,
+  needsAttempt,
+  startDeadlineMs,
+} from '../../../model/jobs/jobs.ts';
+import type { Assignment, Job, Run, Service } from '../../../model/objects.ts';
+import { isReasonOfNode } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+import type { ControlCommand } from '../plan.ts';
+import type { PluginScores } from '../scheduler/plugin-scores.ts';
+import type { Placement, SchedulingPass } from '../scheduler/scheduler.ts';
+import type { ServicePlan } from '../services/service-reconciler.ts';
+import { planTicks } from './ticks.ts';
+
+export class JobReconciler {
+  readonly #view: View;
+  readonly #scores: PluginScores | undefined;
+  /** B1: by job, then by assignment. */
+  readonly #failedSinceMs = new Map<string, ReadonlyMap<string, number>>();
+  /** When nothing is due for a version of a job, by the wall clock: cron expressions are too slow for each look at an idle job. */
+  readonly #idle = new WeakMap<Job, { readonly fromMs: number; readonly nextMs: number }>();
+
+  constructor(view: View, scores?: PluginScores) {
+    this.#view = view;
+    this.#scores = scores;
+  }
+
+  /** `nowMs`: monotonic. */
+  reconcile(name: string, pass: SchedulingPass, nowMs: number): ServicePlan {
+    const job = this.#view.table('job').get(name);
+    const runs = this.#view.runsOf(name).filter(isActive);
+    const backOffLeftMs = this.#backOffs(name, runs, nowMs);
+    if (job === undefined) return { commands: [], unplaced: false };
+    const service = asService(job);
+    const attempts = this.#view.assignmentsOfService(service.metadata.name);
+    const { command: tick, nextMs = Infinity } = this.#planTicks(job, pass.wallMs);
+    const commands: ControlCommand[] = [];
+    let lookAgainMs = nextMs;
+    let unplaced = false;
+    for (const run of runs) {
+      const deadlineMs = (run.status.attempts === 0 ? startDeadlineMs(job, run) : undefined) ?? Infinity;
+      if (pass.wallMs > deadlineMs) {
+        commands.push({ kind: 'run.expire', ...versionOf(run) });
+        continue;
+      }
+      lookAgainMs = Math.min(lookAgainMs, deadlineMs);
+      if (blockingRun(job, run.spec.number, { runs, attempts }) !== undefined) {
+        commands.push(...waiting(run, 'OVERLAP', 'it waits for an earlier run to end'));
+        continue;
+      }
+      const due: Task[] = [];
+      let blocker: Assignment | undefined;
+      for (const [index, last] of lastAttempts(run).entries()) {
+        if (!needsAttempt(run, last)) continue;
+        const leftMs = last === undefined ? 0 : backOffLeftMs(last);
+        const earlier = last && blockingAttempt(job, { run, task: index }, attempts);
+        if (earlier !== undefined) blocker = earlier;
+        else if (leftMs > 0) lookAgainMs = Math.min(lookAgainMs, pass.wallMs + leftMs);
+        else due.push({ index, revision: (last?.number ?? 0) + 1 });
+      }
+      if (due.length === 0) {
+        const message = blocker && `its retry waits for the attempt on ${blocker.spec.node} to end`;
+        if (message !== undefined) commands.push(...waiting(run, 'OVERLAP', message));
+        continue;
+      }
+      if (this.#scores?.prepare(service) === false) {
+        lookAgainMs = pass.wallMs; // B4
+        continue;
+      }
+      const plan = placeTasks(service, run, due, pass);
+      commands.push(...plan.commands);
+      unplaced ||= plan.unplaced;
+    }
+    // Last: a run that expires now does not make the tick overlap.
+    if (tick !== undefined) commands.push(tick);
+    return { commands, unplaced, lookAgainMs: lookAgainMs === Infinity ? undefined : lookAgainMs };
+  }
+
+  #planTicks(job: Job, wallMs: number): ReturnType<typeof planTicks> {
+    const idle = this.#idle.get(job);
+    if (idle !== undefined && idle.fromMs <= wallMs && wallMs < idle.nextMs) return idle;
+    const plan = planTicks(job, wallMs);
+    if (plan.nextMs !== undefined) this.#idle.set(job, { fromMs: wallMs, nextMs: plan.nextMs });
+    return plan;
+  }
+
+  /** B1. Answers how much longer the retry of an attempt has to wait, in milliseconds. */
+  #backOffs(job: string, runs: readonly Run[], nowMs: number): (attempt: Attempt) => number {
+    const known = this.#failedSinceMs.get(job);
+    const failed = runs.flatMap((run) =>
+      lastAttempts(run).flatMap((last) => (last !== undefined && needsAttempt(run, last) ? [last] : [])),
+    );
+    const since = new Map(failed.map(({ assignment }) => [assignment, known?.get(assignment) ?? nowMs]));
+    if (since.size === 0) this.#failedSinceMs.delete(job);
+    else this.#failedSinceMs.set(job, since);
+    return ({ assignment, number }) =>
+      (since.get(assignment) ?? nowMs) + backoffMs(number - 1, 1, jobLimits.retryBackoff) - nowMs;
+  }
+}
+
+interface Task {
+  readonly index: number;
+  /** The number of its next attempt. */
+  readonly revision: number;
+}
+
+function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: SchedulingPass): ServicePlan {
+  const { name, uid } = run.metadata;
+  const commands: ControlCommand[] = [];
+  let first: Extract<Placement, { kind: 'unplaced' }> | undefined;
+  for (const task of tasks) {
+    const placement = place(service, run, task.index, pass);
+    if (placement.kind === 'unplaced') {
+      first ??= placement;
+      if (service.status.bindings === undefined) break; // Only bound tasks differ in where they fit.
+      continue;
+    }
+    commands.push({
+      kind: 'run.place',
+      run: name,
+      service: service.metadata.name,
+      serviceUid: uid,
+      ...task,
+      node: placement.node,
+    });
+  }
+  if (first === undefined) return { commands, unplaced: false };
+  const isNews = commands.length === 0 && !first.isProvisional;
+  return { commands: isNews ? waiting(run, 'UNPLACED', first.explanation) : commands, unplaced: true };
+}
+
+/** B2. */
+function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
+  if (bindingOf(job, task) !== undefined) return pass.place(job, task);
+  const turn = spec.number - 1 + task; // `roundRobin` goes on from run to run.
+  // The scheduler would take the binding of the task with that number.
+  const service =
+    job.status.bindings === undefined ? job : { ...job, status: { ...job.status, bindings: [] } };
+  const avoided = status.history
+    .filter((one) => one.task === task && isReasonOfNode(one.reason))
+    .map(({ node }) => ({ node, untilMs: pass.wallMs + limits.nodeAvoidMs, failure: '' }));
+  if (avoided.length === 0) return pass.place(service, turn);
+  const conditions = [{ ...nodesUsable(service, avoided), lastTransitionTime: metadata.updatedAt }];
+  const elsewhere = pass.place({ ...service, status: { ...service.status, conditions } }, turn);
+  return elsewhere.kind === 'placed' ? elsewhere : pass.place(service, turn);
+}
+
+/** B3. */
+const waiting = (run: Run, reason: string, message: string): readonly ControlCommand[] =>
+  run.status.state !== 'pending' || run.status.message === message
+    ? []
+    : [{ kind: 'run.wait', ...versionOf(run), reason, message }];
+
+const versionOf = ({ metadata }: Run): { readonly run: string; readonly resourceVersion: string } => ({
+  run: metadata.name,
+  resourceVersion: metadata.resourceVersion,
+});

@@ -1,0 +1,108 @@
+// Makes voters of peers that joined with an invitation, on the leader alone. They become learners at once, and voters as soon as that gives
+// an odd number: with two voters, the loss of either would stop the cluster.
+//
+// V1. Each step is written down with the credentials of the peer, so that the next leader continues.
+// V2. A peer that was a member and is none any more was removed: its credentials end.
+// V3. One change is under way at a time, and one that fails is tried again with a later look.
+
+import { isOrionError, messageOf } from '../../lib/errors.ts';
+import { LeaderSteps } from './leader-steps.ts';
+import { limits } from '../../lib/limits.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
+import type { ClusterView, MemberRequest, PeerView } from '../../protocol/api/api.ts';
+import type { CommandBody, Origin } from '../../model/command.ts';
+import type { CredentialRow, JoiningPeer } from '../../model/security/security.ts';
+import type { View } from '../state/view.ts';
+
+export interface JoiningPeersOptions {
+  readonly view: Pick<View, 'security'>;
+  readonly cluster: () => ClusterView;
+  readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
+  readonly changeMembers: (request: MemberRequest, origin: Origin) => Promise<unknown>;
+  readonly nowMs: () => number;
+  readonly report: (fields: object, message: string) => void;
+}
+
+type Step =
+  | { readonly kind: 'change'; readonly request: MemberRequest }
+  | { readonly kind: 'write'; readonly body: CommandBody };
+
+/** Voters beyond this number add nothing but work. */
+const votersMax = 5;
+
+export class JoiningPeers extends LeaderSteps {
+  readonly #options: JoiningPeersOptions;
+  #lookedMs = Number.NEGATIVE_INFINITY;
+  /** Told once. */
+  #problem = '';
+
+  constructor(options: JoiningPeersOptions) {
+    super();
+    this.#options = options;
+  }
+
+  protected next(term: number): (() => Promise<void>) | undefined {
+    const { view, cluster, nowMs } = this.#options;
+    const isEarly = nowMs() - this.#lookedMs < limits.joinRetryMs;
+    if (isEarly || view.security.cluster === undefined) return undefined;
+    this.#lookedMs = nowMs();
+    const step = nextStep(term, view.security.credentials(), cluster().peers);
+    return step && (() => this.#take(term, step));
+  }
+
+  async #take(term: number, step: Step): Promise<void> {
+    const { propose, changeMembers, report } = this.#options;
+    try {
+      if (step.kind === 'write') await propose(term, step.body);
+      else await changeMembers(step.request, ownOrigin(step.request.id, '/api/join'));
+      this.#problem = '';
+    } catch (error) {
+      const isRemoved = step.kind === 'change' && isOrionError(error, 'REMOVED');
+      if (isRemoved) await propose(term, removal(step.request.id)).catch(() => undefined); // tried again
+      const problem = messageOf(error);
+      if (problem !== this.#problem) report({ problem }, 'a peer that joined waits to become a member');
+      this.#problem = problem;
+    }
+  }
+}
+
+/** What brings the peers of `credentials` closer to a vote; undefined while there is nothing to do. */
+export function nextStep(
+  term: number,
+  credentials: readonly CredentialRow[],
+  members: readonly PeerView[],
+): Step | undefined {
+  const fence = { term };
+  const waiting: string[] = [];
+  for (const { role, name, joins } of credentials) {
+    if (role !== 'peer') continue;
+    const member = members.find(({ id, storeId }) => id === name && storeId !== joins?.replaces);
+    if (member === undefined) {
+      const isNew = joins !== undefined && joins.isLearner === undefined;
+      if (!isNew) return { kind: 'write', body: removal(name) }; // V2
+      return { kind: 'change', request: additionOf(name, joins, members) };
+    }
+    if (joins === undefined) continue;
+    if (member.voter || joins.isLearner === undefined) {
+      const state = member.voter ? 'voter' : 'learner';
+      return { kind: 'write', body: { kind: 'machine.progress', fence, name, state } }; // V1
+    }
+    const isReplacing = members.some(({ storeId }) => storeId === joins.replaces);
+    if (!isReplacing && isHeard(member)) waiting.push(name);
+  }
+  const voters = members.filter(({ voter }) => voter).length;
+  const needed = voters % 2 === 0 ? 1 : 2;
+  const [id] = waiting;
+  if (id === undefined || waiting.length < needed || voters + needed > votersMax) return undefined;
+  return { kind: 'change', request: { kind: 'promote', id } };
+}
+
+const isHeard = ({ lastContactMs }: PeerView): boolean =>
+  lastContactMs !== null && lastContactMs < limits.nodeUnknownMs;
+
+const removal = (name: string): CommandBody => ({ kind: 'machine.remove', role: 'peer', name });
+
+function additionOf(id: string, { api, raft }: JoiningPeer, members: readonly PeerView[]): MemberRequest {
+  const replace = members.some((member) => member.id === id);
+  return { kind: 'add', id, api, raft, as: replace ? 'voter' : 'learner', replace };
+}

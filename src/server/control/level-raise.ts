@@ -1,0 +1,44 @@
+// Raises the active level of the cluster, on the leader alone (src/model/level.ts, L2).
+//
+// V1. The level rises only while every member is connected and supports the higher one: a member that is off, or older, could not
+//     apply what would follow. It is upgraded or removed first.
+// V2. One command is in flight. One that fails is proposed again with a later tick.
+
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import { LeaderSteps } from './leader-steps.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { View } from '../state/view.ts';
+
+export interface LevelRaiseOptions {
+  readonly view: Pick<View, 'level'>;
+  /** The highest level that this build supports. */
+  readonly supportedLevel: number;
+  /** The highest level that each member supports; null for one that is not connected. */
+  readonly members: () => readonly (number | null)[];
+  readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
+  readonly onError: (error: unknown) => void;
+}
+
+export class LevelRaise extends LeaderSteps {
+  readonly #options: LevelRaiseOptions;
+
+  constructor(options: LevelRaiseOptions) {
+    super();
+    this.#options = options;
+  }
+
+  protected next(term: number): (() => Promise<void>) | undefined {
+    const { view, supportedLevel, members } = this.#options;
+    if (view.level >= supportedLevel) return undefined;
+    const level = members().reduce<number>((common, one) => Math.min(common, one ?? 0), supportedLevel); // V1
+    return level > view.level ? () => this.#propose(term, level) : undefined;
+  }
+
+  async #propose(term: number, level: number): Promise<void> {
+    try {
+      await this.#options.propose(term, { kind: 'level.raise', fence: { term }, level });
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
+    }
+  }
+}

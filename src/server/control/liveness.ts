@@ -1,0 +1,142 @@
+// The liveness of nodes, in the leader's memory: heartbeats never reach the log, only changes of a node's state do.
+// Owns: the time of each node's last heartbeat, and its session. Times are monotonic milliseconds, passed in.
+//
+// L1. A node is unknown after `nodeUnknownMs` of silence and down after `nodeDownMs`: its row says so, once.
+// L2. A leader that slept could hear nobody: the sleep is no silence of any node. Agents may have left the leader meanwhile,
+//     so each node has a full grace to come back, but only once until it is heard again: a leader that sleeps now and then
+//     still finds out which nodes are dead.
+// L3. A new leader gives every node a full grace, too. A node that was unknown before it led has been silent since: only
+//     `nodeUnknownMs` of its grace are left at least, in which a living agent finds the new leader. So a node is given up in
+//     time although leaders change.
+// L4. A node that is down comes back by registering, never by a heartbeat alone: only then is known what it still runs.
+// L5. A node whose machine shuts down is given up as soon as its agent has said goodbye: nothing runs there then. If the session ends
+//     otherwise, replicas may still be stopping.
+
+import { limits } from '../../lib/limits.ts';
+import type { Node, NodeState } from '../../model/objects.ts';
+import type { NodeStateCommand } from './plan.ts';
+
+interface Silence {
+  /** It counts from here on. */
+  sinceMs: number;
+  /** The node was heard at that moment; else it was given a grace, which is no sign of life. */
+  isHeard: boolean;
+  /** The grace after a sleep was given (L2). */
+  isExcused: boolean;
+}
+
+/** Ticks that are further apart are a sleep of this process. */
+const sleepMs = limits.nodeUnknownMs / 2;
+
+export class Liveness {
+  readonly #sessions = new Set<string>();
+  /** A copy, made on the first read after a change. */
+  #sessionsNow: ReadonlySet<string> | undefined;
+  /** Nodes whose agents said goodbye, and have no session since. */
+  readonly #parted = new Set<string>();
+  readonly #silences = new Map<string, Silence>();
+  readonly #startMs: number;
+  /** The same moment by the wall clock. */
+  readonly #startWallMs: number;
+  #tickedMs: number;
+
+  constructor(now: { readonly monotonicMs: number; readonly wallMs: number }) {
+    this.#startMs = now.monotonicMs;
+    this.#startWallMs = now.wallMs;
+    this.#tickedMs = now.monotonicMs;
+  }
+
+  /** Names of the nodes with a live session, as of now: the set never changes. */
+  get sessions(): ReadonlySet<string> {
+    this.#sessionsNow ??= new Set(this.#sessions);
+    return this.#sessionsNow;
+  }
+
+  sessionOpened(node: string, nowMs: number): void {
+    this.#sessions.add(node);
+    this.#sessionsNow = undefined;
+    this.#parted.delete(node);
+    this.#heard(node, nowMs);
+  }
+
+  /** `isGoodbye`: the agent ended it. */
+  sessionClosed(node: string, isGoodbye = false): void {
+    this.#sessions.delete(node);
+    this.#sessionsNow = undefined;
+    if (isGoodbye) this.#parted.add(node);
+  }
+
+  heartbeat(node: string, nowMs: number): void {
+    if (this.#sessions.has(node)) this.#heard(node, nowMs);
+  }
+
+  /** The states that have changed by `nowMs`: at most one command for each node of `nodes`, all that there are. */
+  tick(nowMs: number, nodes: Iterable<Node>): NodeStateCommand[] {
+    const elapsedMs = nowMs - this.#tickedMs;
+    if (elapsedMs > sleepMs) this.#excuse(nowMs, elapsedMs);
+    this.#tickedMs = nowMs;
+    const commands: NodeStateCommand[] = [];
+    const known = new Set<string>();
+    for (const node of nodes) {
+      const { metadata, status } = node;
+      known.add(metadata.name);
+      const state = this.#judge(node, nowMs);
+      if (state === status.state) continue;
+      commands.push({
+        kind: 'node.state',
+        node: metadata.name,
+        resourceVersion: metadata.resourceVersion,
+        state,
+        reason: reasonOf(state, node),
+      });
+    }
+    for (const node of this.#silences.keys()) {
+      if (!known.has(node) && !this.#sessions.has(node)) this.#silences.delete(node);
+    }
+    for (const node of this.#parted) if (!known.has(node)) this.#parted.delete(node);
+    return commands;
+  }
+
+  #heard(node: string, nowMs: number): void {
+    this.#silences.set(node, { sinceMs: nowMs, isHeard: true, isExcused: false });
+  }
+
+  /** L2. */
+  #excuse(nowMs: number, sleptMs: number): void {
+    for (const silence of this.#silences.values()) {
+      silence.sinceMs = silence.isExcused ? Math.min(nowMs, silence.sinceMs + sleptMs) : nowMs;
+      silence.isHeard = false;
+      silence.isExcused = true;
+    }
+  }
+
+  #judge(node: Node, nowMs: number): NodeState {
+    const { name } = node.metadata;
+    const { state } = node.status;
+    if (state === 'down') return 'down'; // L4
+    let silence = this.#silences.get(name);
+    if (silence === undefined) {
+      silence = { sinceMs: this.#startMs - this.#silentBeforeMs(node), isHeard: false, isExcused: false };
+      this.#silences.set(name, silence);
+    }
+    if (node.status.leaving === true && this.#parted.has(name)) return 'down'; // L5
+    const silentMs = nowMs - silence.sinceMs;
+    if (silentMs > limits.nodeDownMs) return 'down';
+    if (silentMs > limits.nodeUnknownMs) return 'unknown';
+    return this.#sessions.has(name) && silence.isHeard ? 'ready' : state;
+  }
+
+  /** L3: how long a node had been silent when this leader began, as far as that counts. */
+  #silentBeforeMs({ status }: Node): number {
+    if (status.state !== 'unknown') return 0;
+    const ready = status.conditions.find(({ type }) => type === 'Ready');
+    const saidMs = this.#startWallMs - Date.parse(ready?.lastTransitionTime ?? '');
+    const silentMs = limits.nodeUnknownMs + (saidMs > 0 ? saidMs : 0);
+    return Math.min(silentMs, limits.nodeDownMs - limits.nodeUnknownMs);
+  }
+}
+
+function reasonOf(state: NodeState, { status }: Node): string {
+  if (state === 'ready') return 'HeartbeatResumed';
+  return status.leaving === true ? 'ShutDown' : 'HeartbeatMissed';
+}

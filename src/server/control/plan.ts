@@ -1,0 +1,80 @@
+// The commands of controllers, without their fence: Control adds it when it sends them.
+
+import { limits } from '../../lib/limits.ts';
+import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../../model/command.ts';
+import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
+
+type Unfenced<T> = T extends unknown ? Omit<T, 'fence'> : never;
+type Of<Kind extends CommandBody['kind']> = Unfenced<Extract<CommandBody, { kind: Kind }>>;
+
+export type CreateCommand = Of<'assignment.create'>;
+type CreateSomeCommand = Of<'assignment.createSome'>;
+export type StopCommand = Of<'assignment.stop'>;
+type ReleaseCommand = Of<'assignment.release'>;
+export type PreemptCommand = Of<'assignment.preempt'>;
+export type ConditionsCommand = Of<'service.conditions'>;
+export type NodeStateCommand = Of<'node.state'>;
+export type DrainCommand = Of<'node.evict' | 'node.drained'>;
+
+export type HookCommand = Of<'hook.give' | 'hook.lose'>;
+
+export type RolloutCommand = Of<'rollout.promote' | 'rollout.revert'>;
+
+export type TickCommand = Of<'job.tick'>;
+
+export type ControlCommand =
+  | JobControlCommand
+  | CreateCommand
+  | CreateSomeCommand
+  | StopCommand
+  | ReleaseCommand
+  | PreemptCommand
+  | ConditionsCommand
+  | NodeStateCommand
+  | DrainCommand
+  | RolloutCommand
+  | HookCommand;
+
+/** A replica of the current revision of `service` for `node`. */
+export function creation(service: Service, index: number, node: string): CreateCommand {
+  return { kind: 'assignment.create', ...rolloutKey(service), index, node };
+}
+
+/** The plan of one service as it is proposed at `level`: creations that follow each other share an entry of the log. */
+export function batched(commands: readonly ControlCommand[], level: number): readonly ControlCommand[] {
+  if (level < commandLevels['assignment.createSome']) return commands;
+  const result: ControlCommand[] = [];
+  let replicas: NewReplica[] | undefined;
+  for (const command of commands) {
+    if (command.kind !== 'assignment.create' || command.held === true) {
+      result.push(command);
+      replicas = undefined;
+      continue;
+    }
+    const { service, serviceUid, generation, revision, index, node, replaces } = command;
+    if (replicas === undefined || replicas.length === limits.controlBatchMax) {
+      replicas = [];
+      result.push({ kind: 'assignment.createSome', service, serviceUid, generation, revision, replicas });
+    }
+    replicas.push(replaces === undefined ? { index, node } : { index, node, replaces });
+  }
+  return result;
+}
+
+/** What a command about the rollout of `service` was planned on. */
+export function rolloutKey({ metadata, status }: Service): PlannedOn {
+  const { name, uid, generation } = metadata;
+  return { service: name, serviceUid: uid, generation, revision: status.revision };
+}
+
+export function releasing({ metadata }: Assignment, service: Service): ReleaseCommand {
+  return { kind: 'assignment.release', ...rolloutKey(service), assignmentId: metadata.name };
+}
+
+/** `service`: the one of the assignment's service name, as it was planned on. */
+export function stopping(assignment: Assignment, service: Service | undefined): StopCommand {
+  const { name, resourceVersion } = assignment.metadata;
+  const generation = service?.metadata.generation ?? 0;
+  return { kind: 'assignment.stop', assignmentId: name, resourceVersion, generation };
+}

@@ -1,0 +1,59 @@
+// The nodes as one scheduling pass goes on: their standings, less what the pass has placed (D1 of scheduler.ts).
+// Most passes look at few nodes, so a candidate is made when it is first asked for.
+
+import { present } from '../../../lib/assert.ts';
+import { milli, type Room, roomWith } from '../../../model/scheduling/fit.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { Standing, StandingsNow, Use } from './standings.ts';
+
+export interface Candidate {
+  readonly standing: Standing;
+  room: Room;
+  use: Use;
+}
+
+export class Candidates {
+  readonly now: StandingsNow;
+  /** By position. */
+  readonly #made = new Map<number, Candidate>();
+  /** Nodes of the replicas placed in this pass, by service. */
+  readonly #placed = new Map<string, Candidate[]>();
+
+  constructor(now: StandingsNow) {
+    this.now = now;
+  }
+
+  at(position: number): Candidate {
+    const made = this.#made.get(position);
+    if (made !== undefined) return made;
+    const standing = present(this.now.byName[position], 'a position has a standing');
+    const candidate = { standing, room: standing.room, use: standing.use };
+    this.#made.set(position, candidate);
+    return candidate;
+  }
+
+  on(node: string): Candidate | undefined {
+    const position = this.now.positions.get(node);
+    return position === undefined ? undefined : this.at(position);
+  }
+
+  /** One for each replica of `service` that this pass has placed. */
+  placedFor(service: string): readonly Candidate[] {
+    return this.#placed.get(service) ?? [];
+  }
+
+  /** Places a replica of `service`. */
+  add(candidate: Candidate, service: Service): void {
+    const { cpu, memory } = service.spec.resources;
+    candidate.room = roomWith(candidate.room, service);
+    const { use } = candidate;
+    candidate.use = {
+      milliCpu: use.milliCpu + milli(cpu),
+      memory: use.memory + memory,
+      replicas: use.replicas + 1,
+    };
+    const placed = this.#placed.get(service.metadata.name);
+    if (placed === undefined) this.#placed.set(service.metadata.name, [candidate]);
+    else placed.push(candidate);
+  }
+}

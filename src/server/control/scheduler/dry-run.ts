@@ -1,0 +1,155 @@
+// The plan of a dry run: the node of each replica if the request were applied, and warnings. Pure: it runs the scheduler on the rows
+// as the request would leave them.
+//
+// Y1. A replica that would be kept is listed with its node; a missing or replaced one with the node that the scheduler would choose
+//     now. Nodes may come and go before the real request.
+// Y2. At most `limits.dryRunReplicasMax` replicas are planned; a warning says if there are more.
+// Y3. The plan is made in steps of a millisecond or two, between which rows may change.
+
+import { limits } from '../../../lib/limits.ts';
+import { sharesData } from '../../../model/services/binding.ts';
+import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
+import { asService } from '../../../model/jobs/jobs.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isRecreated } from '../../../model/services/recreate.ts';
+import { isLive } from '../../../model/services/replica.ts';
+import type { RowChange, View } from '../../state/view.ts';
+import { preempt } from './preemption.ts';
+import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import { type Slot, slotsOf } from '../services/slots.ts';
+
+/** Nodes looked at, for one replica each, in one step. */
+const stepNodes = 1_000;
+
+/**
+ * `liveNodes`: names of nodes with a session. Undefined on a peer that does not lead, which knows no sessions: there all ready nodes
+ * count as live. `wallMs`: milliseconds since 1970.
+ */
+export function* planDryRun(
+  view: View,
+  changes: readonly RowChange[],
+  { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
+): Generator<void, DryRunPlan> {
+  const hypothetical = afterwards(view, changes);
+  const pass = new SchedulingPass({
+    view: hypothetical,
+    liveNodes: liveNodes ?? readyNodes(view),
+    reservations: [],
+    wallMs,
+  });
+  const placement: PlannedReplica[] = [];
+  const warnings: string[] = [];
+  let looked = 0;
+  for (const { before, after } of changes) {
+    if (after?.kind === 'Service') {
+      const slots = slotsOf(after, hypothetical.assignmentsOfService(after.metadata.name));
+      const planned: PlannedReplica[] = [];
+      for (const slot of slots.slice(0, limits.dryRunReplicasMax - placement.length)) {
+        planned.push(planSlot(after, slot, { view: hypothetical, pass }));
+        looked += hypothetical.nodes.size;
+        if (looked < stepNodes) continue;
+        looked = 0;
+        yield; // Y3
+      }
+      placement.push(...planned);
+      warnings.push(...warningsOf(after, slots, { planned, level: view.level }));
+    } else if (before?.kind === 'Service') {
+      warnings.push(deletion(before, view));
+    } else if (after?.kind === 'Job') {
+      const { reason } = nodeOf(pass.wouldPlace(asService(after), 0, []));
+      if (reason !== undefined)
+        warnings.push(`job "${after.metadata.name}": a run fits no node now: ${reason}`);
+      yield; // Y3
+    } else if (before?.kind === 'Job') {
+      warnings.push(
+        `job "${before.metadata.name}" is deleted with its runs, of which ${before.status.active} are active`,
+      );
+    }
+  }
+  return { placement, warnings };
+}
+
+function planSlot(
+  service: Service,
+  { index, current, old }: Slot,
+  { view, pass }: { readonly view: SchedulingView; readonly pass: SchedulingPass },
+): PlannedReplica {
+  const replica = { service: service.metadata.name, index };
+  if (current !== undefined) return { ...replica, node: current.spec.node };
+  const live = old.filter(isLive);
+  const placement = pass.place(service, index, live);
+  if (placement.kind === 'placed') return { ...replica, ...nodeOf(placement) };
+  // Where an old replica is in the way of the new one, it goes first; that of another service goes with its own rollout.
+  const afterOwn = pass.wouldPlace(service, index, live);
+  if (afterOwn.kind === 'placed') return { ...replica, ...nodeOf(afterOwn) };
+  const afterOthers = pass.wouldPlace(service, index, [...pass.leaving.values()].flat());
+  const preemption =
+    afterOthers.kind === 'placed' ? undefined : preempt(service, { index, own: live }, { view, pass });
+  return { ...replica, ...(preemption === undefined ? nodeOf(afterOthers) : { node: preemption.node }) };
+}
+
+function nodeOf(placement: Placement): Pick<PlannedReplica, 'node' | 'reason'> {
+  return placement.kind === 'placed'
+    ? { node: placement.node }
+    : { node: null, reason: placement.explanation };
+}
+
+function warningsOf(
+  service: Service,
+  slots: readonly Slot[],
+  { planned, level }: { readonly planned: readonly PlannedReplica[]; readonly level: number },
+): string[] {
+  const { name } = service.metadata;
+  const warnings: string[] = [];
+  const unplaced = planned.filter(({ node }) => node === null);
+  const [first] = unplaced;
+  if (first !== undefined) {
+    warnings.push(
+      `service "${name}": ${unplaced.length} of ${slots.length} replica(s) fit no node: ${first.reason}`,
+    );
+  }
+  const replaced = slots.filter(({ current, old }) => current === undefined && old.some(isLive)).length;
+  if (replaced > 0) {
+    const hasData = level >= 3 && slots.some(({ old }) => old.some((one) => sharesData(service, one)));
+    const how =
+      isRecreated(service) || hasData ? 'stop before new ones start' : 'are replaced, one after the other';
+    warnings.push(`service "${name}": ${replaced} running replica(s) ${how}`);
+  }
+  if (planned.length < slots.length) {
+    warnings.push(`service "${name}": ${slots.length - planned.length} more replica(s) were not planned`); // Y2
+  }
+  return warnings;
+}
+
+function deletion({ metadata }: Service, view: View): string {
+  const live = view.assignmentsOfService(metadata.name).filter(isLive).length;
+  return `service "${metadata.name}" is deleted, and ${live} replica(s) of it are stopped`;
+}
+
+function readyNodes(view: View): ReadonlySet<string> {
+  const ready = [...view.nodes.values()].filter(({ status }) => status.state === 'ready');
+  return new Set(ready.map(({ metadata }) => metadata.name));
+}
+
+/** The rows as `changes` leave them. They place no replica: no assignment is new. */
+function afterwards(view: View, changes: readonly RowChange[]): SchedulingView {
+  const services = new Map<string, Service | undefined>();
+  const assignments = new Map<string, Assignment | undefined>();
+  for (const { before, after } of changes) {
+    const row = after ?? before;
+    if (row?.kind === 'Service') services.set(row.metadata.name, after as Service | undefined);
+    if (row?.kind === 'Assignment') assignments.set(row.metadata.name, after as Assignment | undefined);
+  }
+  const left = (rows: readonly Assignment[]): readonly Assignment[] =>
+    rows.flatMap((row) => {
+      const { name } = row.metadata;
+      const after = assignments.has(name) ? assignments.get(name) : row;
+      return after === undefined ? [] : [after];
+    });
+  return {
+    nodes: view.nodes,
+    services: { get: (name) => (services.has(name) ? services.get(name) : view.services.get(name)) },
+    assignmentsOfService: (name) => left(view.assignmentsOfService(name)),
+    assignmentsOfNode: (name) => left(view.assignmentsOfNode(name)),
+  };
+}

@@ -1,0 +1,131 @@
+// Preemption: a replica that finds no room takes the room of replicas whose services have a lower priority.
+//
+// P1. Only a strictly lower priority gives way, so that a replica never takes back what it gave up.
+// P2. The lowest priorities go, so that what had to go pushes out as little as possible; of these, the fewest.
+// P3. A program that runs at most once is never stopped for another one: it could not be started again.
+// P4. The freed room is claimed until the replica is placed (scheduler.ts, D8), so that what was preempted does not return to it.
+
+import { milli, portsOf, type Room, roomWithout, takenPorts } from '../../../model/scheduling/fit.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isReserving, priorityOf } from '../../../model/services/replica.ts';
+import type { PreemptCommand } from '../plan.ts';
+import type { SchedulingPass, SchedulingView } from './scheduler.ts';
+
+/** Nodes that are tried after the best one: what a filter needs beside cpu, memory and ports is found out there. */
+const triesMax = 8;
+
+interface Victim {
+  readonly assignment: Assignment;
+  readonly priority: number;
+}
+
+interface Preemption {
+  readonly node: string;
+  readonly commands: readonly PreemptCommand[];
+}
+
+/** Makes room for replica `index` of `service`, in the place of `own`; undefined if none can be made. */
+export function preempt(
+  service: Service,
+  { index, own }: { readonly index: number; readonly own: readonly Assignment[] },
+  { view, pass }: { readonly view: Pick<SchedulingView, 'services'>; readonly pass: SchedulingPass },
+): Preemption | undefined {
+  const priority = priorityOf(service);
+  const found = pass.fullNodes(service, index).flatMap((full) => {
+    const lower = full.assignments
+      .filter(({ spec }) => spec.desired === 'running' && spec.workload.restart !== 'never') // P3
+      .filter(isReserving)
+      .map((assignment) => ({ assignment, priority: priorityOf(view.services.get(assignment.spec.service)) }))
+      .filter((victim) => victim.priority < priority); // P1
+    const freed = own.filter(({ spec }) => spec.node === full.node);
+    const room = freed.reduce(roomWithout, full.room);
+    const levels = [...new Set(lower.map((victim) => victim.priority))].sort((a, b) => a - b);
+    for (const level of levels) {
+      const victims = victimsIn(
+        room,
+        service,
+        lower.filter((victim) => victim.priority <= level),
+      );
+      if (victims !== undefined) return [{ node: full.node, victims }];
+    }
+    return [];
+  });
+  found.sort((a, b) => highest(a.victims) - highest(b.victims) || a.victims.length - b.victims.length); // P2
+  for (const { node, victims } of found.slice(0, triesMax)) {
+    const gone = victims.map(({ assignment }) => assignment);
+    if (pass.wouldPlace(service, index, [...own, ...gone]).kind === 'unplaced') continue;
+    return { node, commands: gone.map((one) => preempting(one, service)) };
+  }
+  return undefined;
+}
+
+const highest = (victims: readonly Victim[]): number => Math.max(...victims.map(({ priority }) => priority));
+
+/** The fewest of `lower` without which `service` has cpu, memory, ports and graphics processors on a node; undefined if all are too few. */
+function victimsIn(room: Room, service: Service, lower: readonly Victim[]): Victim[] | undefined {
+  const { cpu, memory } = service.spec.resources;
+  const lacking = {
+    milliCpu: cpu === 0 ? 0 : milli(cpu) - room.milliCpu,
+    memory: memory === 0 ? 0 : memory - room.memory,
+    ports: takenPorts(service.spec, room),
+    gpus: (service.spec.placement.gpus ?? 0) - room.gpus.length,
+  };
+  const left = new Set(lower);
+  const victims: Victim[] = [];
+  while (lacking.milliCpu > 0 || lacking.memory > 0 || lacking.ports.length > 0 || lacking.gpus > 0) {
+    const next = mostUseful(left, lacking);
+    if (next === undefined) return undefined;
+    left.delete(next);
+    victims.push(next);
+    const { resources } = next.assignment.spec.workload;
+    const freed = portsOf(next.assignment);
+    lacking.milliCpu -= milli(resources.cpu);
+    lacking.memory -= resources.memory;
+    lacking.gpus -= next.assignment.spec.gpus?.length ?? 0;
+    lacking.ports = lacking.ports.filter((port) => !freed.includes(port));
+  }
+  return victims.length === 0 ? undefined : victims;
+}
+
+interface Lacking {
+  readonly milliCpu: number;
+  readonly memory: number;
+  readonly ports: readonly number[];
+  readonly gpus: number;
+}
+
+/** The one that gives most of what is lacking; of equals, the one with the lowest priority. */
+function mostUseful(victims: Iterable<Victim>, lacking: Lacking): Victim | undefined {
+  let best: { readonly victim: Victim; readonly use: number } | undefined;
+  for (const victim of victims) {
+    const use = useOf(victim.assignment, lacking);
+    const difference = use - (best?.use ?? 0);
+    const isBetter =
+      difference > 0 || (difference === 0 && best !== undefined && victim.priority < best.victim.priority);
+    if (isBetter) best = { victim, use };
+  }
+  return best?.victim;
+}
+
+const share = (given: number, needed: number): number => (needed <= 0 ? 0 : Math.min(1, given / needed));
+
+function useOf(assignment: Assignment, lacking: Lacking): number {
+  const { resources } = assignment.spec.workload;
+  const ports = lacking.ports.length === 0 ? [] : portsOf(assignment);
+  return (
+    share(milli(resources.cpu), lacking.milliCpu) +
+    share(resources.memory, lacking.memory) +
+    share(assignment.spec.gpus?.length ?? 0, lacking.gpus) +
+    lacking.ports.filter((port) => ports.includes(port)).length
+  );
+}
+
+function preempting({ metadata }: Assignment, service: Service): PreemptCommand {
+  return {
+    kind: 'assignment.preempt',
+    assignmentId: metadata.name,
+    resourceVersion: metadata.resourceVersion,
+    service: service.metadata.name,
+    generation: service.metadata.generation,
+  };
+}

@@ -1,0 +1,128 @@
+// Which of the nodes that fit a replica is the best one, by the strategy of its service. The rules are D2, D7 and D10 of scheduler.ts.
+
+import { present, unreachable } from '../../../lib/assert.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { Score } from './plugin-scores.ts';
+import { byUse, putInOrder, type Rank, type Standing, type Use } from './standings.ts';
+
+/** A node, as far as its rank for one service depends on it. */
+export interface Ranked {
+  readonly candidate: { readonly standing: Standing; readonly use: Use };
+  /** Replicas of the service on this node. */
+  readonly own: number;
+  /** Nodes with the same value of `spreadBy` share it. */
+  readonly value: { readonly own: number };
+}
+
+/** `fitting` stands in the order of names: of equals the first name wins. */
+export function choose<T extends Ranked>(
+  fitting: readonly T[],
+  service: Service,
+  index: number,
+): T | undefined {
+  const { strategy } = service.spec.placement;
+  switch (strategy) {
+    case 'spread':
+      return first(fitting, (a, b) => bySpread(a, b) || byUse(a.candidate.use, b.candidate.use));
+    case 'binpack':
+      return first(fitting, (a, b) => a.value.own - b.value.own || byUse(b.candidate.use, a.candidate.use));
+    case 'roundRobin': {
+      const fewest = fitting.reduce((least, { value }) => Math.min(least, value.own), Infinity);
+      const usable = fitting.filter(({ value }) => value.own === fewest);
+      return usable[index % Math.max(1, usable.length)];
+    }
+    default:
+      return unreachable(strategy);
+  }
+}
+
+export function highestScored<T extends Ranked>(
+  places: readonly T[],
+  score: Score | undefined,
+): readonly T[] {
+  if (score === undefined) return places;
+  const order = byScore(score);
+  const best = first(places, order);
+  return best === undefined ? [] : places.filter((place) => order(place, best) === 0);
+}
+
+export const byScore =
+  (score: Score) =>
+  (a: Ranked, b: Ranked): number =>
+    a.value.own - b.value.own ||
+    score(b.candidate.standing.name, b.own) - score(a.candidate.standing.name, a.own);
+
+/** By replicas of the service: for the same value of `spreadBy`, then on the node. */
+export const bySpread = (a: Ranked, b: Ranked): number => a.value.own - b.value.own || a.own - b.own;
+
+/** The first by `order`. Sorting all of them for one costs several times as much. */
+function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | undefined {
+  let best = places[0];
+  for (const place of places) if (best !== undefined && order(place, best) < 0) best = place;
+  return best;
+}
+
+interface Ranking<T> {
+  /** All nodes, as they were when the pass began. */
+  readonly byUse: readonly Rank[];
+  /** Of all nodes. */
+  readonly values: readonly Ranked['value'][];
+  readonly placeAt: (position: number) => T;
+  /** Once false for a node, it stays so. */
+  readonly fits: (place: T) => boolean;
+}
+
+/**
+ * Gives the answers of `choose` for the strategy `spread`, mostly after a look at a few nodes, since it keeps them in the order of their
+ * use. Within a pass use only grows: a rank that is out of date stands too early, and moves back when it is met.
+ */
+export class LeastUsed<T extends Ranked> {
+  readonly #ranking: Ranking<T>;
+  /** Without the nodes that were found not to fit. */
+  readonly #ranks: Rank[];
+  /** At least those of `#ranks`. */
+  #values: readonly Ranked['value'][];
+
+  constructor(ranking: Ranking<T>) {
+    this.#ranking = ranking;
+    this.#ranks = ranking.byUse.slice();
+    this.#values = ranking.values;
+  }
+
+  choose(isOpen: (place: T) => boolean): T | undefined {
+    const { fits, placeAt } = this.#ranking;
+    const ranks = this.#ranks;
+    const before = ranks.length;
+    let fewest = Infinity;
+    for (const { own } of this.#values) fewest = Math.min(fewest, own);
+    let best: T | undefined;
+    for (let at = 0; at < ranks.length; at += 1) {
+      const place = this.#upToDate(at);
+      if ((best !== undefined && bySpread(place, best) >= 0) || !isOpen(place)) continue;
+      if (!fits(place)) {
+        ranks.splice(at, 1);
+        at -= 1;
+        continue;
+      }
+      best = place;
+      if (best.own === 0 && best.value.own === fewest) return best;
+    }
+    // A value without a node that fits would make every choice look at all nodes.
+    if (ranks.length < before)
+      this.#values = [...new Set(ranks.map(({ position }) => placeAt(position).value))];
+    return best;
+  }
+
+  /** The node that belongs at `at`, if all before it are up to date. */
+  #upToDate(at: number): T {
+    const ranks = this.#ranks;
+    for (;;) {
+      const { position, use } = present(ranks[at], 'ranks only move');
+      const place = this.#ranking.placeAt(position);
+      if (use === place.candidate.use) return place;
+      const rank = { position, use: place.candidate.use };
+      ranks.splice(at, 1);
+      putInOrder(ranks, rank);
+    }
+  }
+}

@@ -1,0 +1,143 @@
+// Moves that make nodes even, without making them. Pure: each is planned on what the one before would leave.
+//
+// B1. Replicas move where their service has fewer of them: by the values of `spreadBy`, then by nodes. When all services are even,
+//     they move from nodes with more replicas to nodes with fewer.
+// B2. Each move makes one of these figures more even and none before it less, so that the moves end.
+// B3. Only settled services move, and only replicas that the scheduler may place freely and beside a replacement.
+
+import { limits } from '../../../lib/limits.ts';
+import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
+import { sharesData } from '../../../model/services/binding.ts';
+import { misfit, type Room, roomOf, roomWith, roomWithout } from '../../../model/scheduling/fit.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
+import { resultOf } from '../../../model/services/progress.ts';
+import { isRecreated } from '../../../model/services/recreate.ts';
+import { isLive, isReserving } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+
+interface Place {
+  readonly node: Node;
+  room: Room;
+  /** Replicas of all services. */
+  total: number;
+}
+
+/** How full a node is for a service, the most important figure first (B1). */
+type Fullness = readonly [value: number, own: number, total: number];
+
+/** `liveNodes`: undefined on a peer that does not lead, and there all ready nodes count. */
+export function* planRebalance(
+  view: View,
+  { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
+): Generator<void, readonly PlannedMove[]> {
+  const places = [...view.nodes.values()].map((node): Place => {
+    const assignments = view.assignmentsOfNode(node.metadata.name);
+    return { node, room: roomOf(node, assignments), total: assignments.filter(isReserving).length };
+  });
+  const usable = places.filter(({ node }) => liveNodes?.has(node.metadata.name) ?? true);
+  const services = [...view.services.values()].filter((service) => mayMove(service, view));
+  const standing = new Map(
+    services.map((service) => [service, view.assignmentsOfService(service.metadata.name)]),
+  );
+  const moves: PlannedMove[] = [];
+  for (let isByTotal = false; ;) {
+    const movedBefore = moves.length;
+    for (const [service, rows] of standing) {
+      yield;
+      const avoided = avoidedNodes(service, wallMs);
+      const targets = usable.filter(({ node }) => !avoided.has(node.metadata.name));
+      const next = nextMove(service, rows, { places, targets, isByTotal });
+      if (next === undefined) continue;
+      const { row, from, to } = next;
+      standing.set(
+        service,
+        rows.map((one) => (one === row ? moved(row, to.node) : one)),
+      );
+      from.room = roomWithout(from.room, row);
+      from.total -= 1;
+      to.room = roomWith(to.room, service);
+      to.total += 1;
+      const { service: name, index } = row.spec;
+      const names = { from: from.node.metadata.name, to: to.node.metadata.name };
+      moves.push({ service: name, index, assignment: row.metadata.name, ...names });
+      if (moves.length === limits.dryRunReplicasMax) return moves;
+    }
+    if (moves.length > movedBefore) continue;
+    if (isByTotal) return moves;
+    isByTotal = true; // B1
+  }
+}
+
+/** B3. */
+function mayMove(service: Service, view: View): boolean {
+  const { spec, status, metadata } = service;
+  if (spec.everyNode === true || spec.restart === 'never' || spec.placement.strategy !== 'spread')
+    return false;
+  if (spec.placement.plugin !== undefined) return false;
+  if (isRecreated(service) || spec.rollout?.surge === 0) return false;
+  if (view.assignmentsOfService(metadata.name).some((row) => view.level >= 3 && sharesData(service, row)))
+    return false;
+  if (resultOf(status.conditions) !== 'complete') return false;
+  const rows = view.assignmentsOfService(metadata.name);
+  return rows.every((row) => isLive(row) && row.spec.successor === undefined);
+}
+
+const moved = (row: Assignment, node: Node): Assignment => ({
+  ...row,
+  spec: { ...row.spec, node: node.metadata.name },
+});
+
+function nextMove(
+  service: Service,
+  rows: readonly Assignment[],
+  {
+    places,
+    targets,
+    isByTotal,
+  }: { readonly places: readonly Place[]; readonly targets: readonly Place[]; readonly isByTotal: boolean },
+): { readonly row: Assignment; readonly from: Place; readonly to: Place } | undefined {
+  const { spreadBy } = service.spec.placement;
+  const valueOf = ({ metadata }: Node): string | undefined =>
+    spreadBy === undefined ? undefined : metadata.labels[spreadBy];
+  const placeOf = new Map(places.map((place) => [place.node.metadata.name, place]));
+  const own = new Map<string, number>();
+  const values = new Map<string | undefined, number>();
+  const count = (node: Node, more: number): void => {
+    own.set(node.metadata.name, (own.get(node.metadata.name) ?? 0) + more);
+    values.set(valueOf(node), (values.get(valueOf(node)) ?? 0) + more);
+  };
+  for (const { spec } of rows) {
+    const place = placeOf.get(spec.node);
+    if (place !== undefined) count(place.node, 1);
+  }
+  const fullness = ({ node, total }: Place, more = 0): Fullness => [
+    values.get(valueOf(node)) ?? 0,
+    own.get(node.metadata.name) ?? 0,
+    total + more,
+  ];
+  const fitting = targets.filter(({ node, room }) => misfit(service, node, room) === undefined);
+  // Of each value the fullest node: if none of its replicas gains by a move, no other one there does.
+  const fullest = new Map<string | undefined, Place>();
+  for (const place of places) {
+    if (!own.has(place.node.metadata.name)) continue;
+    const before = fullest.get(valueOf(place.node));
+    if (before === undefined || compare(fullness(place), fullness(before)) > 0)
+      fullest.set(valueOf(place.node), place);
+  }
+  for (const from of [...fullest.values()].sort((a, b) => compare(fullness(b), fullness(a)))) {
+    count(from.node, -1);
+    let to: Place | undefined;
+    for (const place of fitting) {
+      if (place !== from && (to === undefined || compare(fullness(place), fullness(to)) < 0)) to = place;
+    }
+    const gain = to === undefined ? 0 : compare(fullness(to), fullness(from, -1), isByTotal); // B2
+    count(from.node, 1);
+    const row = rows.find(({ spec }) => spec.node === from.node.metadata.name);
+    if (gain < 0 && to !== undefined && row !== undefined) return { row, from, to };
+  }
+  return undefined;
+}
+
+const compare = (a: Fullness, b: Fullness, isByTotal = true): number =>
+  a[0] - b[0] || a[1] - b[1] || (isByTotal ? a[2] - b[2] : 0);

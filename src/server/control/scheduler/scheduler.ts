@@ -1,0 +1,403 @@
+// The scheduler chooses a node for a replica, or explains why no node fits.
+// Owns: one pass over the nodes of the view. Does not own: the filters (src/model/scheduling/fit.ts), which apply checks again, what the pass knows of
+// each node (candidates.ts, search.ts), and the order of the nodes that fit (ranking.ts).
+//
+// D1. What was placed in a pass, or is on its way to be applied, is subtracted before the next replica is placed.
+// D2. The same view and the same questions give the same answers: ties are broken by name.
+// D3. A node without a live session takes nothing, whatever its row says. That is asked first: a new leader has no sessions yet, and
+//     all replicas of the cluster may be missing.
+// D4. Replicas of a service that are to be replaced hold their room, but do not count when the service is spread: a rollout
+//     ends as evenly as it began.
+// D5. A node on which the service could not start for a reason of the node is avoided (src/model/scheduling/avoidance.ts).
+// D6. Within a pass rooms only shrink. So a node is judged once for all services that ask the same of it, and again only when it has
+//     taken a replica. For each service, only the nodes are judged on which it stands or failed.
+// D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and there to a node by the
+//     strategy. Nodes without the label count as one value.
+// D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
+// D9. A replica waits for a node whose agent may return any moment, if it fits only there or would be spread better: the first agents
+//     that find a new leader do not take everything. The wait ends when the node is connected, or is not ready any more.
+// D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
+// D11. A bound replica goes only to the node that has its data; a released one goes there if it fits (src/model/services/binding.ts).
+
+import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
+import { bindingOf, boundNode, returnHint, unbindHint } from '../../../model/services/binding.ts';
+import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
+import {
+  commonFilters,
+  fitKey,
+  isWantOfRoom,
+  misfit,
+  ownFilters,
+  type Room,
+  roomWith,
+  roomWithout,
+} from '../../../model/scheduling/fit.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isLive, priorityOf } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+import { type Candidate, Candidates } from './candidates.ts';
+import type { PluginScores } from './plugin-scores.ts';
+import { byScore, bySpread, choose, highestScored } from './ranking.ts';
+import { isOpen, type Place, type Reason, Search } from './search.ts';
+import { isLeaving } from '../services/slots.ts';
+import { Standings } from './standings.ts';
+
+export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
+
+interface Unplaced {
+  readonly kind: 'unplaced';
+  /** As `2 node(s) lack cpu, 1 node(s) are not ready`. */
+  readonly explanation: string;
+  /** Some node would have room if others gave theirs back. */
+  readonly lacksRoom: boolean;
+  /** The agent of some ready node may connect any moment: a new leader has no sessions yet. */
+  readonly isProvisional: boolean;
+  /** Such a node will take the replica (D9): nothing has to make room for it. */
+  readonly isDeferred?: true;
+}
+
+/** A replica that was planned, and whose command has not settled. */
+export interface Reservation {
+  readonly service: string;
+  readonly serviceUid: string;
+  readonly revision: number;
+  readonly index: number;
+  readonly node: string;
+}
+
+const hasSession: Reason = {
+  explain: (count) => `${count} node(s) have no live session`,
+};
+const hasStarted: Reason = {
+  explain: (count) => `${count} node(s) could not start it`,
+};
+
+/** As much of the state as a pass reads. */
+export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode' | 'assignmentsOfService'> {
+  readonly services: Pick<View['services'], 'get'>;
+}
+
+/** Room that is being freed for a replica of `service` on `node`. */
+export interface Claim {
+  readonly service: Service;
+  readonly node: string;
+}
+
+/** A node that lacks nothing but room. */
+export interface FullNode {
+  readonly node: string;
+  readonly room: Room;
+  readonly assignments: readonly Assignment[];
+}
+
+export interface SchedulingOptions {
+  readonly view: SchedulingView;
+  /** Names of the nodes with a live session. The set never changes. */
+  readonly liveNodes: ReadonlySet<string>;
+  readonly reservations: readonly Reservation[];
+  /** By the name of the service that claims; may change during the pass. */
+  readonly claims?: ReadonlyMap<string, Claim>;
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
+  /** Of earlier passes over the same view, and told of its changes. */
+  readonly standings?: Standings;
+  /** D10. Default: the strategy decides alone. */
+  readonly scores?: Pick<PluginScores, 'of'> | undefined;
+}
+
+export class SchedulingPass {
+  readonly #options: SchedulingOptions;
+  #candidates: Candidates | undefined;
+  /** By what the service asks of nodes (D6). */
+  readonly #searches = new Map<string, Search>();
+  /** The last one that was used, and whose replicas it counts. */
+  #last: { readonly service: Service; readonly search: Search } | undefined;
+  readonly #troubled = new Map<Service, ReadonlySet<string>>();
+  #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
+
+  constructor(options: SchedulingOptions) {
+    this.#options = options;
+  }
+
+  /** Milliseconds since 1970. */
+  get wallMs(): number {
+    return this.#options.wallMs;
+  }
+
+  /** A node for replica `index` of `service` in the place of `replaced`; it counts as placed from here on. */
+  place(service: Service, index: number, replaced: readonly Assignment[] = []): Placement {
+    const search = this.#searchFor(service);
+    const wanted = { index, replaced };
+    const chosen = this.#choose(search, service, wanted);
+    if (this.#isBetterSoon(search, chosen, service, wanted)) {
+      return { ...this.#unplaced(search, service, index), isDeferred: true };
+    }
+    if (chosen === undefined) return this.#unplaced(search, service, index);
+    this.#all().add(chosen.candidate, service);
+    search.count(chosen);
+    this.#maybeBar(search, service, chosen);
+    return { kind: 'placed', node: nameOf(chosen) };
+  }
+
+  /** The same, were the assignments `freed` gone; nothing is placed. */
+  wouldPlace(service: Service, index: number, freed: readonly Assignment[]): Placement {
+    const search = this.#searchFor(service);
+    const wanted = { index, replaced: freed };
+    const chosen = this.#choose(search, service, wanted);
+    if (chosen !== undefined) return { kind: 'placed', node: nameOf(chosen) };
+    // No node has room as it is: only those can have room on which something is freed.
+    const fitting: Place[] = [];
+    for (const [node, gone] of byNode(freed)) {
+      const place = search.placeOn(node);
+      if (place === undefined) continue;
+      const room = gone.reduce(roomWithout, place.candidate.room);
+      if (this.#misfit(service, place.candidate, room) === undefined) fitting.push(place);
+    }
+    fitting.sort((a, b) => a.candidate.standing.position - b.candidate.standing.position);
+    const best = this.#best(search, fitting, service, wanted);
+    return best === undefined
+      ? this.#unplaced(search, service, index)
+      : { kind: 'placed', node: nameOf(best) };
+  }
+
+  /** Nodes on which replica `index` of `service` would fit if others gave enough room back. */
+  fullNodes(service: Service, index: number): readonly FullNode[] {
+    return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
+      const reason = this.#misfit(service, candidate, candidate.room);
+      if (reason === undefined || !isWantOfRoom(reason)) return [];
+      const { name } = candidate.standing;
+      return { node: name, room: candidate.room, assignments: this.#options.view.assignmentsOfNode(name) };
+    });
+  }
+
+  /** Nodes that `service` avoids, and why (D5). */
+  avoided(service: Service): ReadonlyMap<string, AvoidedNode> {
+    return avoidedNodes(service, this.#options.wallMs);
+  }
+
+  /** By node: replicas whose room will be free. They are being stopped, or a rollout that goes on replaces them. */
+  get leaving(): ReadonlyMap<string, readonly Assignment[]> {
+    const { view } = this.#options;
+    const standing = (): readonly Assignment[] =>
+      this.#all().now.byName.flatMap(({ name }) => view.assignmentsOfNode(name));
+    this.#leaving ??= byNode(
+      standing().filter((row) => {
+        const { service } = row.spec;
+        return isLeaving(row, view.services.get(service), () => view.assignmentsOfService(service));
+      }),
+    );
+    return this.#leaving;
+  }
+
+  /** D9. */
+  #isBetterSoon(search: Search, chosen: Place | undefined, service: Service, wanted: Wanted): boolean {
+    if (search.awaited.length === 0) return false;
+    const awaited = permitted(search.awaited, service, wanted.index).filter(isOpen);
+    if (chosen === undefined) return awaited.length > 0;
+    const score = this.#options.scores?.of(service);
+    const spreads = service.spec.placement.strategy === 'spread';
+    const order = (place: Place): number =>
+      (score === undefined ? 0 : byScore(score)(place, chosen)) || (spreads ? bySpread(place, chosen) : 0);
+    return this.#withoutReplaced(search, service, wanted, () => awaited.some((place) => order(place) < 0));
+  }
+
+  #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
+    const { placement, everyNode } = service.spec;
+    const isScored = this.#options.scores?.of(service) !== undefined;
+    const hasNode = everyNode === true || bindingOf(service, wanted.index) !== undefined;
+    return placement.strategy !== 'spread' || hasNode || isScored
+      ? this.#best(search, search.usable(), service, wanted)
+      : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
+  }
+
+  /** Of the places `fitting`. */
+  #best(search: Search, fitting: readonly Place[], service: Service, wanted: Wanted): Place | undefined {
+    const { index } = wanted;
+    const score = this.#options.scores?.of(service);
+    return this.#withoutReplaced(search, service, wanted, () =>
+      choose(highestScored(permitted(fitting, service, index), score), service, index),
+    );
+  }
+
+  /** D4: while `judge` runs, replicas that are to be replaced do not count. */
+  #withoutReplaced<T>(search: Search, service: Service, { replaced }: Wanted, judge: () => T): T {
+    if (replaced.length === 0) return judge();
+    const left = replaced.flatMap((row) => {
+      const isOwn = row.spec.service === service.metadata.name && isLive(row);
+      return (isOwn && search.placeOn(row.spec.node)) || [];
+    });
+    return search.without(left, judge);
+  }
+
+  #unplaced(search: Search, service: Service, index: number): Unplaced {
+    const bound = boundNode(service, index);
+    const node = bound ?? nodeOfIndex(service, index);
+    const place = node === undefined ? undefined : search.placeOn(node);
+    if (place === undefined && bound === undefined) return unplaced(search.reasons(), service);
+    const reason = place && this.#misfit(service, place.candidate, place.candidate.room);
+    const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
+    if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
+    const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
+    const hint = returnHint(place?.candidate.standing.node) + unbindHint(service);
+    return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${hint}` };
+  }
+
+  /** D6. */
+  #searchFor(service: Service): Search {
+    if (this.#last?.service === service) return this.#last.search;
+    const { name } = service.metadata;
+    const key = `${priorityOf(service)} ${fitKey(service)}`;
+    const search = this.#searches.get(key) ?? this.#newSearch(service);
+    this.#searches.set(key, search);
+    this.#last = { service, search };
+    search.clear();
+    for (const row of this.#options.view.assignmentsOfService(name)) {
+      const place = search.placeOn(row.spec.node);
+      if (place !== undefined && isLive(row)) search.count(place);
+      this.#maybeBar(search, service, place);
+    }
+    for (const candidate of this.#all().placedFor(name)) {
+      const place = search.placeOf(candidate);
+      search.count(place);
+      this.#maybeBar(search, service, place);
+    }
+    for (const node of this.#troubledNodes(service)) this.#maybeBar(search, service, search.placeOn(node));
+    return search;
+  }
+
+  #maybeBar(search: Search, service: Service, place: Place | undefined): void {
+    if (place === undefined || !isOpen(place)) return;
+    const barrier = this.#barrier(service, place.candidate, place.candidate.room);
+    if (barrier !== undefined) search.bar(place, barrier);
+  }
+
+  #newSearch(service: Service): Search {
+    const candidates = this.#all();
+    const silent = candidates.now.outside(this.#options.liveNodes).map((position) => candidates.at(position));
+    return new Search({
+      candidates,
+      spreadBy: service.spec.placement.spreadBy,
+      misfit: (candidate) => this.#commonMisfit(service, candidate, candidate.room),
+      awaited: silent.filter((one) => this.#misfitOfNode(service, one, one.room) === undefined), // D9
+    });
+  }
+
+  #misfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
+    return this.#commonMisfit(service, candidate, room) ?? this.#barrier(service, candidate, room);
+  }
+
+  /** The same for all services that share a search. */
+  #commonMisfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
+    const { metadata, status } = candidate.standing.node;
+    if (status.state === 'ready' && !this.#options.liveNodes.has(metadata.name)) return hasSession; // D3
+    return this.#misfitOfNode(service, candidate, room);
+  }
+
+  /** As far as the rows of the node say. */
+  #misfitOfNode(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
+    return misfit(service, node, this.#unclaimed(service, node.metadata.name, room), commonFilters);
+  }
+
+  #barrier(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
+    const reason = misfit(service, node, room, ownFilters);
+    return reason ?? (this.#troubledNodes(service).has(node.metadata.name) ? hasStarted : undefined);
+  }
+
+  /** D8. */
+  #unclaimed(service: Service, node: string, room: Room): Room {
+    const { claims } = this.#options;
+    if (claims === undefined || claims.size === 0) return room;
+    const priority = priorityOf(service);
+    return [...claims.values()]
+      .filter((claim) => claim.node === node && priorityOf(claim.service) > priority)
+      .reduce((left, claim) => roomWith(left, claim.service), room);
+  }
+
+  /** D5. */
+  #troubledNodes(service: Service): ReadonlySet<string> {
+    let nodes = this.#troubled.get(service);
+    if (nodes === undefined) {
+      const own = this.#options.view.assignmentsOfService(service.metadata.name);
+      nodes = new Set([...this.avoided(service).keys(), ...failuresOfNodes(service, own).keys()]);
+      this.#troubled.set(service, nodes);
+    }
+    return nodes;
+  }
+
+  /** Made on the first question: most passes have nothing to place. */
+  #all(): Candidates {
+    if (this.#candidates !== undefined) return this.#candidates;
+    const { view, reservations, standings = new Standings() } = this.#options;
+    const candidates = new Candidates(standings.of(view));
+    for (const reservation of reservations) {
+      const candidate = candidates.on(reservation.node);
+      const service = view.services.get(reservation.service);
+      if (candidate === undefined || service === undefined) continue;
+      const ofNode = view.assignmentsOfNode(reservation.node);
+      const ofService = view.assignmentsOfService(reservation.service);
+      const rows = ofService.length < ofNode.length ? ofService : ofNode; // both have it once it is applied
+      if (!rows.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1
+    }
+    this.#candidates = candidates;
+    return candidates;
+  }
+}
+
+const nameOf = ({ candidate }: Place): string => candidate.standing.name;
+
+function byNode(assignments: readonly Assignment[]): ReadonlyMap<string, readonly Assignment[]> {
+  const groups = new Map<string, Assignment[]>();
+  for (const one of assignments) {
+    const group = groups.get(one.spec.node);
+    if (group === undefined) groups.set(one.spec.node, [one]);
+    else group.push(one);
+  }
+  return groups;
+}
+
+function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unplaced {
+  const lines = [...reasons].map(([filter, nodes]) => filter.explain(nodes, service));
+  return {
+    kind: 'unplaced',
+    explanation: lines.join(', ') || 'there is no node',
+    lacksRoom: [...reasons.keys()].some(isWantOfRoom),
+    isProvisional: reasons.has(hasSession),
+  };
+}
+
+function fulfils({ spec }: Assignment, reservation: Reservation): boolean {
+  return (
+    spec.index === reservation.index &&
+    spec.serviceUid === reservation.serviceUid &&
+    spec.revision === reservation.revision &&
+    spec.node === reservation.node
+  );
+}
+
+interface Wanted {
+  readonly index: number;
+  readonly replaced: readonly Assignment[];
+}
+
+/** Why a bound replica cannot start on its node, as the end of a sentence about that node. */
+function stateOfBoundNode(
+  service: Service,
+  { standing, room }: Candidate,
+  reason: Reason | undefined,
+): string {
+  const filter = misfit(service, standing.node, room);
+  if (filter === undefined) return reason === hasStarted ? 'could not start it' : 'cannot take it now';
+  const detail = filter.detail(service, standing.node, room);
+  return filter.name === 'ready' || filter.name === 'usable'
+    ? detail
+    : `cannot take it (${filter.name}: ${detail})`;
+}
+
+/** Of `places` those where replica `index` may stand (D11). A service on every node has one for each (src/model/scheduling/every-node.ts). */
+function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
+  const required = nodeOfIndex(service, index) ?? boundNode(service, index);
+  const node = required ?? bindingOf(service, index)?.node;
+  if (node === undefined) return places;
+  const own = places.filter((place) => nameOf(place) === node);
+  return required === undefined && own.length === 0 ? places : own;
+}

@@ -1,0 +1,139 @@
+// The standing of each node: its replicas and the room they leave, kept from one scheduling pass to the next.
+//
+// Only the standings of nodes whose rows have changed are added up again; of a node that has only gained replicas, only these. They stay
+// in the order of their use, so that a pass that spreads replicas looks at few of them.
+
+import { present } from '../../../lib/assert.ts';
+import { firstWhere } from '../../../lib/first-where.ts';
+import { rememberLast } from '../../../lib/remember-last.ts';
+import { milli, type Room, roomBeside, roomOf } from '../../../model/scheduling/fit.ts';
+import type { Assignment, Node } from '../../../model/objects.ts';
+import { isLive } from '../../../model/services/replica.ts';
+import type { RowChange, View } from '../../state/view.ts';
+
+/** The cpu and memory that the replicas of a node reserve, and their number. */
+export interface Use {
+  readonly milliCpu: number;
+  readonly memory: number;
+  readonly replicas: number;
+}
+
+export const byUse = (a: Use, b: Use): number =>
+  a.milliCpu - b.milliCpu || a.memory - b.memory || a.replicas - b.replicas;
+
+/** What orders a node among the others: its use, then its name. */
+export interface Rank {
+  /** In the order of names. */
+  readonly position: number;
+  readonly use: Use;
+}
+
+const byRank = (a: Rank, b: Rank): number => byUse(a.use, b.use) || a.position - b.position;
+
+/** Puts `rank` among `ranks`, which are in order. Where nodes fill evenly, one that has just taken a replica is the last. */
+export function putInOrder<T extends Rank>(ranks: T[], rank: T): void {
+  const last = ranks.at(-1);
+  if (last === undefined || byRank(last, rank) < 0) ranks.push(rank);
+  else
+    ranks.splice(
+      firstWhere(ranks, (other) => byRank(rank, other) <= 0),
+      0,
+      rank,
+    );
+}
+
+/** A node and what its replicas leave of it, as the rows of the state have them. */
+export interface Standing extends Rank {
+  readonly name: string;
+  readonly node: Node;
+  readonly room: Room;
+}
+
+/** All nodes at one moment. */
+export interface StandingsNow {
+  readonly byName: readonly Standing[];
+  /** The least used first. */
+  readonly byUse: readonly Standing[];
+  /** The position of each name. */
+  readonly positions: ReadonlyMap<string, number>;
+  /** The values that nodes have for a label; undefined stands for those without it. */
+  readonly valuesOf: (label: string) => ReadonlySet<string | undefined>;
+  /** Positions of the nodes that are not among `names`, a set that never changes. */
+  readonly outside: (names: ReadonlySet<string>) => readonly number[];
+}
+
+type NodesView = Pick<View, 'nodes' | 'assignmentsOfNode'>;
+
+export class Standings {
+  #known: StandingsNow | undefined;
+  /** By position, the nodes whose rows have changed: their new replicas, or undefined if all have to be added up again. */
+  #stale = new Map<number, Assignment[] | undefined>();
+
+  /** To be told of every change of the view. */
+  onChanges(changes: readonly RowChange[]): void {
+    for (const { before, after } of changes) {
+      const row = after ?? before;
+      if (row?.kind !== 'Node' && row?.kind !== 'Assignment') continue;
+      if (row.kind === 'Node' && (before === undefined || after === undefined)) this.#known = undefined;
+      const position = this.#known?.positions.get(row.kind === 'Node' ? row.metadata.name : row.spec.node);
+      if (position === undefined) continue;
+      if (!this.#stale.has(position)) this.#stale.set(position, []);
+      if (row.kind === 'Node') continue;
+      if (before === undefined) this.#stale.get(position)?.push(row);
+      else this.#stale.set(position, undefined);
+    }
+  }
+
+  of(view: NodesView): StandingsNow {
+    this.#known = this.#known === undefined ? allOf(view) : this.#renewed(this.#known, view);
+    this.#stale = new Map();
+    return this.#known;
+  }
+
+  #renewed(known: StandingsNow, view: NodesView): StandingsNow {
+    if (this.#stale.size === 0) return known;
+    const byName = known.byName.slice();
+    const byUse = known.byUse.slice();
+    let isRelabelled = false;
+    for (const [position, added] of this.#stale) {
+      const before = present(byName[position], 'a position has a standing');
+      const node = present(view.nodes.get(before.name), 'the deletion of a node is told');
+      const { room, use } = before;
+      const standing =
+        added === undefined || node.status.capacity !== before.node.status.capacity
+          ? standingOf(node, position, view)
+          : standingWith(node, position, roomBeside(room, added), use.replicas + added.filter(isLive).length);
+      byName[position] = standing;
+      byUse.splice(byUse.indexOf(before), 1);
+      putInOrder(byUse, standing);
+      isRelabelled ||= node.metadata.labels !== before.node.metadata.labels;
+    }
+    const valuesOf = isRelabelled ? labelValues(byName) : known.valuesOf;
+    return { ...known, byName, byUse, valuesOf };
+  }
+}
+
+function allOf(view: NodesView): StandingsNow {
+  const byName = Array.from(view.nodes.values(), (node, position) => standingOf(node, position, view));
+  const positions = new Map(byName.map(({ name, position }) => [name, position]));
+  const outside = rememberLast((names: ReadonlySet<string>) =>
+    [...positions].filter(([name]) => !names.has(name)).map(([, position]) => position),
+  );
+  return { byName, byUse: byName.toSorted(byRank), positions, valuesOf: labelValues(byName), outside };
+}
+
+function labelValues(standings: readonly Standing[]): StandingsNow['valuesOf'] {
+  const all = standings.map(({ node }) => node.metadata.labels);
+  return rememberLast((label) => new Set(all.map((labels) => labels[label])));
+}
+
+function standingOf(node: Node, position: number, view: NodesView): Standing {
+  const assignments = view.assignmentsOfNode(node.metadata.name);
+  return standingWith(node, position, roomOf(node, assignments), assignments.filter(isLive).length);
+}
+
+function standingWith(node: Node, position: number, room: Room, replicas: number): Standing {
+  const { cpu, memory } = node.status.capacity;
+  const use = { milliCpu: milli(cpu) - room.milliCpu, memory: memory - room.memory, replicas };
+  return { name: node.metadata.name, position, node, room, use };
+}

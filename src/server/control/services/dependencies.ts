@@ -1,0 +1,27 @@
+// `dependsOn`: the first replicas of a service wait until the services that it names are available. Later nothing waits for them: a
+// database that restarts must not keep its clients down.
+
+import type { Service } from '../../../model/objects.ts';
+import { progressingType, stoppedReason } from '../../../model/services/progress.ts';
+import type { View } from '../../state/view.ts';
+
+/** Reason of the condition Progressing of a service that waits. */
+export const dependencyMissing = 'DependencyMissing';
+
+/** The first service for which `service` waits; undefined if it may start, or has started before. */
+export function awaited(service: Service, view: View): string | undefined {
+  const { dependsOn = [] } = service.spec;
+  if (dependsOn.length === 0 || hasStarted(service, view)) return undefined;
+  return dependsOn.find((name) => !isAvailable(view.services.get(name)));
+}
+
+function hasStarted({ metadata: { name, uid }, status }: Service, view: View): boolean {
+  if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
+  // One that was stopped starts like a new one, and waits again.
+  const said = status.conditions.find(({ type }) => type === progressingType);
+  if (said?.reason === stoppedReason || said?.reason === dependencyMissing) return false;
+  return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');
+}
+
+export const isAvailable = (service: Service | undefined): boolean =>
+  service?.status.conditions.some(({ type, status }) => type === 'Available' && status === 'True') === true;

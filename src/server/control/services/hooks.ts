@@ -1,0 +1,62 @@
+// Which replica runs a hook of its service: a ready one of the current revision first, then any whose agent is there and knows hooks.
+// Its end is reported by that agent. If its node is down, the run is given up, but never started a second time.
+
+import type { HookRun } from '../../../model/services/hooks.ts';
+import type { Assignment, Condition, Service } from '../../../model/objects.ts';
+import { isLive, isReady } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+import type { HookCommand } from '../plan.ts';
+
+export interface HookSteps {
+  readonly commands: readonly HookCommand[];
+  /** Whether a run waits, and for what; undefined if none does, and none did. */
+  readonly started: Omit<Condition, 'lastTransitionTime'> | undefined;
+}
+
+const type = 'HooksStarted';
+
+export function hookSteps(service: Service, view: View): HookSteps {
+  const runs = service.status.hooks ?? [];
+  const commands: HookCommand[] = [];
+  let waiting: string | undefined;
+  for (const run of runs) {
+    const { node, isUnknown } = run;
+    const about = { service: service.metadata.name, run: run.id };
+    if (node === undefined) {
+      const runner = runnerOf(service, view);
+      if (typeof runner === 'string') waiting ??= `${run.hook} of revision ${run.revision} waits: ${runner}`;
+      else commands.push({ kind: 'hook.give', ...about, assignmentId: runner.metadata.name });
+    } else if (isUnknown !== true && isGone(run, view)) {
+      commands.push({ kind: 'hook.lose', ...about, node });
+    }
+  }
+  return { commands, started: startedOf(service, waiting) };
+}
+
+const isGone = ({ node = '' }: HookRun, view: View): boolean =>
+  (view.nodes.get(node)?.status.state ?? 'down') === 'down';
+
+/** The replica that runs a hook, or what has to happen before there is one. */
+function runnerOf({ metadata, status }: Service, view: View): Assignment | string {
+  const there = view
+    .assignmentsOfService(metadata.name)
+    .filter((one) => one.spec.serviceUid === metadata.uid && isLive(one) && one.status.state !== 'pending')
+    .filter(({ spec }) => view.nodes.get(spec.node)?.status.state === 'ready');
+  const rank = (one: Assignment): number =>
+    (isReady(one) ? 0 : 2) + (one.spec.revision === status.revision ? 0 : 1);
+  const able = there.filter(
+    ({ spec }) => view.nodes.get(spec.node)?.status.capabilities?.includes('hooks') === true,
+  );
+  const [first] = able.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
+  if (first !== undefined) return first;
+  const nodes = [...new Set(there.map(({ spec }) => spec.node))];
+  return nodes.length === 0
+    ? 'no replica is there to run it'
+    : `upgrade the agent of ${nodes.join(' or ')}: it does not support hooks`;
+}
+
+function startedOf({ status }: Service, waiting: string | undefined): HookSteps['started'] {
+  if (waiting !== undefined) return { type, status: 'False', reason: 'Waiting', message: waiting };
+  const wasSaid = status.conditions.some((condition) => condition.type === type);
+  return wasSaid ? { type, status: 'True', reason: 'NoneWaits', message: 'no hook waits' } : undefined;
+}

@@ -1,0 +1,98 @@
+// Relocation: replicas leave nodes that their placement does not permit any more, or that are drained.
+//
+// M1. The replacement starts first, on another node. The replica that it replaces then counts as an old one, and stops by the rules
+//     of rollouts (V3 in service-reconciler.ts).
+// M2. As many replicas of a service move at a time as its rollout may replace. If that may start none beside the old ones, or must
+//     never run two copies, the replica stops first, once there is a node for its replacement. Replicas that are missing for other reasons
+//     count as well.
+// M3. While no node takes its replacement, a replica stays.
+// M4. One that does not serve has nothing to wait for: it stops at once, and starts elsewhere.
+// M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
+// M6. A replica that stops first, such as one with data, has its replacement prepared before (handover.ts).
+
+import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
+import { meetsPlacement } from '../../../model/scheduling/fit.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import { isEnded, isReady } from '../../../model/services/replica.ts';
+import { rolloutRules } from '../../../model/services/rollout-policy.ts';
+import type { View } from '../../state/view.ts';
+import { heldCreation } from './handover.ts';
+import { type ControlCommand, creation, stopping } from '../plan.ts';
+import type { SchedulingPass } from '../scheduler/scheduler.ts';
+import type { Obstacle } from './service-conditions.ts';
+import { isSettled, type Slot } from './slots.ts';
+
+/**
+ * Whether a replica is to leave its node. What happens on a node that is not ready is not known: it comes back, or is given up. A
+ * program that runs at most once stays where it began.
+ */
+export function isMisplaced(service: Service, current: Assignment, view: Pick<View, 'nodes'>): boolean {
+  if (current.spec.workload.restart === 'never' || isEnded(current)) return false;
+  const node = view.nodes.get(current.spec.node);
+  if (node?.status.state !== 'ready') return false;
+  const isDrained = node.spec.drain !== undefined && service.spec.everyNode !== true;
+  return isDrained || !meetsPlacement(service.spec, node) || isBoundElsewhere(service, current.spec);
+}
+
+/** As the end of a sentence about the node. */
+export function reasonToLeave(service: Service, { spec }: Assignment, node: Node | undefined): string {
+  if (node?.spec.drain !== undefined) return 'which is drained';
+  return isBoundElsewhere(service, spec) ? 'to which it is not bound' : 'which its placement does not permit';
+}
+
+/** M4. */
+export function idleOf({ service, misplaced, pass }: Omit<Relocating, 'view'>): readonly Assignment[] {
+  return misplaced.filter(
+    (one) => !isSettled(one) && pass.wouldPlace(service, one.spec.index, [one]).kind === 'placed',
+  );
+}
+
+/** M5: replicas of earlier revisions whose replacements are ready. */
+export const replacedOf = (slots: readonly Slot[]): readonly Assignment[] =>
+  slots.flatMap(({ old }) =>
+    old.filter(({ spec }) => old.some((one) => one.metadata.name === spec.successor && isReady(one))),
+  );
+
+interface Relocating {
+  readonly service: Service;
+  /** In the order of indexes. */
+  readonly misplaced: readonly Assignment[];
+  readonly view: View;
+  readonly pass: SchedulingPass;
+}
+
+/** The next replicas that move. Nothing else of the service is on its way. */
+export function relocate({ service, misplaced, view, pass }: Relocating): {
+  readonly commands: readonly ControlCommand[];
+  readonly obstacle: Obstacle | undefined;
+} {
+  const { strategy, surge, unavailable } = rolloutRules(service.spec, view.level);
+  const hasData = view.level >= 3 && misplaced.some((one) => sharesData(service, one));
+  const startsFirst = view.level >= 2 && strategy === 'rolling' && surge > 0 && !hasData; // M2
+  const stopsSome = view.level >= 2 && strategy === 'rolling' && !startsFirst;
+  const most = startsFirst ? surge : Math.max(1, unavailable) - (stopsSome ? missingOf(service, view) : 0);
+  const commands: ControlCommand[] = [];
+  const staysBound = ({ spec }: Assignment): number => Number(boundNode(service, spec.index) === spec.node);
+  for (const one of misplaced.toSorted((a, b) => staysBound(a) - staysBound(b)).slice(0, Math.max(0, most))) {
+    const { index } = one.spec;
+    const placement = startsFirst
+      ? pass.place(service, index, [one])
+      : pass.wouldPlace(service, index, [one]);
+    if (placement.kind === 'unplaced') return { commands, obstacle: { index, ...placement } }; // M3
+    const { node } = placement;
+    const successor = startsFirst
+      ? creation(service, index, node)
+      : isSettled(one) && heldCreation(service, { index, node, old: [one] }, view); // M4, M6
+    commands.push(successor ? { ...successor, replaces: one.metadata.name } : stopping(one, service));
+  }
+  return { commands, obstacle: undefined };
+}
+
+/** Indexes that no ready replica on a ready node serves. */
+function missingOf({ metadata, spec }: Service, view: View): number {
+  const serving = view
+    .assignmentsOfService(metadata.name)
+    .filter((one) => isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready')
+    .filter((one) => one.spec.index < spec.replicas);
+  return spec.replicas - new Set(serving.map((one) => one.spec.index)).size;
+}

@@ -1,0 +1,183 @@
+// How far a rollout is: which of its replicas are healthy, what holds it back, and whether it has taken too long.
+// All of it follows from the state and the clock, so that the next leader continues where this one ended.
+//
+// P1. A new replica is healthy once it has been ready for `healthySeconds`, on a node that is ready. Where it replaces
+//     nothing that served, it is so at once: in a first deployment, and after the rollout. So is one whose port stayed closed and that
+//     counts as ready since it ran for long enough: more time would tell no more.
+// P2. A canary holds the rollout back until it was ready for long enough, or until a user promotes it. A revert has none.
+// P3. A rollout is late if a replica that was started is not ready, or one fits no node, `deadlineSeconds` after the last progress: a replica
+//     was started or became ready, or a user asked for something. A pause and a healthy canary do not count as delay. Nor does a
+//     download, pull or build while it advances, or the wait of a prepared replica for the old one to stop.
+// P4. A new leader judges no delay before it has led for `limits.rolloutGraceMs`: until then agents may have news.
+// P5. The clocks of leaders differ. A time that lies in the future by the clock of this one counts as the moment at which it began to lead.
+
+import { limits } from '../../../lib/limits.ts';
+import { rememberLast } from '../../../lib/remember-last.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { isLive, isReady, messageOfReplica } from '../../../model/services/replica.ts';
+import { type RolloutRules, rolloutRules } from '../../../model/services/rollout-policy.ts';
+import type { View } from '../../state/view.ts';
+import { currentOf, isSettled, type Slot } from './slots.ts';
+
+export interface RolloutProgress {
+  readonly rules: RolloutRules;
+  /** Of the current revision; undefined in a state from before revisions were kept. */
+  readonly revision: RevisionRow | undefined;
+  /** The current revision was complete once: what happens to its replicas now is no matter of the rollout. */
+  readonly isOver: boolean;
+  readonly isHealthy: (replica: Assignment) => boolean;
+  /** The canary has yet to prove itself: only as many replicas as it has are replaced. */
+  readonly isCanary: boolean;
+  /** Why no further replica is replaced. `proven`: the canary was ready for long enough. */
+  readonly hold: 'paused' | 'canary' | 'proven' | undefined;
+  /** Why it is late, in one sentence, with what a replica says of itself. */
+  readonly delay: string | undefined;
+  /** When time alone may change any of this, in milliseconds since 1970. */
+  readonly lookAgainMs: number | undefined;
+}
+
+interface Judging {
+  readonly service: Service;
+  readonly slots: readonly Slot[];
+  readonly view: Pick<View, 'level' | 'nodes' | 'revisionsOf'>;
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
+  /** Since when this leader leads, in milliseconds since 1970. */
+  readonly ledSinceMs: number;
+}
+
+/** In milliseconds since 1970 (P5); 0 for a replica that was ready before readiness was recorded. */
+type TimeOf = (text: string | undefined) => number;
+
+/** Replicas that one entry has placed share their time. */
+const parseTime = rememberLast(Date.parse);
+
+export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging): RolloutProgress {
+  const { metadata, spec, status } = service;
+  const current = currentOf(slots);
+  const rules = rolloutRules(spec, view.level, current.some(hasImageCheck));
+  const timeOf: TimeOf = (text) => {
+    const timeMs = text === undefined ? 0 : parseTime(text);
+    if (timeMs <= wallMs) return timeMs;
+    return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; its own clock was set back, if that lies in the future, too
+  };
+  const revisions = view.revisionsOf(metadata.name).filter((row) => row.serviceUid === metadata.uid);
+  const revision = revisions.find((row) => row.revision === status.revision);
+  const isOver = revision === undefined || revision.result === 'complete';
+  const hasServed = revisions.some((row) => row.revision < status.revision && row.result === 'complete');
+  const isReplacing = !isOver && hasServed;
+  /** P1. */
+  const healthySinceMs = (one: Assignment): number => {
+    const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
+    return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);
+  };
+
+  const isHealthy = (one: Assignment): boolean => {
+    if (view.level < 2 || !isReady(one) || (isOver && one.spec.replaces === undefined)) return isSettled(one);
+    const isNodeReady = view.nodes.get(one.spec.node)?.status.state === 'ready';
+    return isNodeReady && healthySinceMs(one) <= wallMs;
+  };
+  const times = current.filter(isReady).map(healthySinceMs);
+
+  const asked = status.rollout;
+  const isCanary =
+    rules.canary !== undefined && !isOver && asked?.promoted !== true && revision.reverts === undefined; // P2
+  const canary = isCanary ? canaryOf(slots, { rules, isHealthy, wallMs, timeOf }) : undefined;
+  if (canary?.provenMs !== undefined) times.push(canary.provenMs);
+  const hold = !isOver && asked?.paused === true ? 'paused' : canary?.hold;
+
+  const isDone = slots.every((slot) => slot.current && isHealthy(slot.current) && !slot.old.some(isLive));
+  const mayBeLate =
+    !isOver && !isDone && hold !== 'paused' && (hold === undefined || !current.every(isReady));
+  let delay: string | undefined;
+  if (mayBeLate && Number.isFinite(rules.deadlineSeconds)) {
+    const progressMs = lastProgressMs(service, current, {
+      revision,
+      healthySinceMs,
+      wallMs,
+      timeOf,
+    });
+    const dueMs = Math.max(
+      progressMs + rules.deadlineSeconds * 1_000, // P3
+      ledSinceMs + limits.rolloutGraceMs, // P4
+    );
+    if (dueMs <= wallMs) delay = delayOf(service, current, rules);
+    else times.push(dueMs);
+  }
+  const next = Math.min(...times.filter((timeMs) => timeMs > wallMs));
+  const lookAgainMs = Number.isFinite(next) ? next : undefined;
+  return { rules, revision, isOver, isHealthy, isCanary, hold, delay, lookAgainMs };
+}
+
+const hasImageCheck = ({ spec, status }: Assignment): boolean =>
+  status.image?.hasCheck === true && (spec.health?.ready ?? spec.health?.live) === undefined;
+
+/** P1. It became ready so late only because its port stays closed. */
+function hasClosedPort(one: Assignment): boolean {
+  const { metadata, spec, status } = one;
+  if (spec.health?.ready !== undefined || hasImageCheck(one) || spec.workload.ports.length === 0)
+    return false;
+  return Date.parse(status.readySince ?? '') - Date.parse(metadata.createdAt) >= limits.closedPortMs;
+}
+
+/** P2; undefined while replicas are still missing to it, or none is left to be held back. */
+function canaryOf(
+  slots: readonly Slot[],
+  {
+    rules,
+    isHealthy,
+    wallMs,
+    timeOf,
+  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<Judging, 'wallMs'> & { readonly timeOf: TimeOf },
+): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
+  const { replicas = 0, seconds } = rules.canary ?? {};
+  const tried = currentOf(slots);
+  const isLastStep = !slots.some((slot) => slot.current === undefined && slot.old.some(isLive));
+  if (isLastStep || tried.length < replicas) return undefined;
+  if (seconds === undefined || !tried.every(isHealthy)) return { hold: 'canary' };
+  const provenMs = Math.max(...tried.map((one) => timeOf(one.status.readySince))) + seconds * 1_000;
+  return { hold: provenMs <= wallMs ? 'proven' : 'canary', provenMs };
+}
+
+function lastProgressMs(
+  { status }: Service,
+  current: readonly Assignment[],
+  {
+    revision,
+    healthySinceMs,
+    wallMs,
+    timeOf,
+  }: {
+    readonly revision: RevisionRow | undefined;
+    readonly healthySinceMs: (replica: Assignment) => number;
+    readonly wallMs: number;
+    readonly timeOf: TimeOf;
+  },
+): number {
+  const started = current.map(({ metadata }) => timeOf(metadata.createdAt));
+  const ready = current.filter(isReady).map((one) => Math.min(wallMs, healthySinceMs(one)));
+  const asked = [revision?.time, status.rollout?.since].map(timeOf);
+  const prepared = current.map((one) =>
+    one.status.preparation === 'progressing' ? wallMs : timeOf(one.status.progressAt),
+  );
+  return Math.max(...started, ...prepared, ...ready, ...asked);
+}
+
+function delayOf(
+  { status }: Service,
+  current: readonly Assignment[],
+  { deadlineSeconds }: RolloutRules,
+): string | undefined {
+  const waiting = current.find((one) => !isSettled(one) && one.status.preparation !== 'done');
+  if (waiting !== undefined) {
+    const { index, node } = waiting.spec;
+    const said = [waiting.status.reason, messageOfReplica(waiting)].filter(Boolean).join(': ');
+    const what = `replica ${index} on ${node} was not ready within ${deadlineSeconds} s`;
+    return said === '' ? what : `${what}: ${said}`;
+  }
+  const placed = status.conditions.find(({ type }) => type === 'Placed');
+  return placed?.status === 'False'
+    ? `no replica was replaced within ${deadlineSeconds} s: ${placed.message}`
+    : undefined;
+}

@@ -1,0 +1,222 @@
+// The next steps of a service towards its spec: missing replicas start, and a new revision replaces the one before.
+//
+// S1. An empty slot gets exactly one replica, whatever holds the rollout back.
+// S2. An old replica stops once the new one of its index is healthy. At most `surge` new replicas run beside the old ones that they
+//     replace, and at most `unavailable` indexes are without a healthy replica because their old one stopped first.
+// S3. An old replica that has the port or the room of its successor goes first, one index at a time, whatever `unavailable` says. So it is
+//     if two services wait for each other's room (exchange.ts). Indexes that nothing serves come first.
+// S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
+// S5. With `recreate`, all old replicas end before a new one starts. An old replica with data ends before its successor starts.
+// S6. Wherever an old replica goes first, its successor is prepared before (handover.ts).
+// S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for the rollout.
+
+import { unreachable } from '../../../lib/assert.ts';
+import { limits } from '../../../lib/limits.ts';
+import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
+import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+import { outlook, roomToCome } from './swap-deadlock.ts';
+import { handOver, hasHeld, heldCreation } from './handover.ts';
+import { type ControlCommand, creation, stopping } from '../plan.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
+import type { SchedulingPass } from '../scheduler/scheduler.ts';
+import type { Obstacle } from './service-conditions.ts';
+import type { Slot } from './slots.ts';
+
+export interface Planning {
+  readonly service: Service;
+  readonly slots: readonly Slot[];
+  readonly rollout: RolloutProgress;
+  /** A new replica has failed for good: what is old stays (S4). */
+  readonly hasFailed: boolean;
+  /** Old replicas whose successors are there already. */
+  readonly succeeded: readonly Assignment[];
+  readonly view: View;
+  readonly pass: SchedulingPass;
+}
+
+export interface Steps {
+  readonly commands: readonly ControlCommand[];
+  /** Replicas that find no room, and for which nobody gives any back. */
+  readonly obstacles: readonly Obstacle[];
+  /** A replica waits for room that others give back. */
+  readonly isWaiting: boolean;
+  /** Nothing is missing, on its way, or left to be replaced. */
+  readonly isSteady: boolean;
+}
+
+/** What becomes of one index, or of several. */
+interface Step {
+  readonly commands: readonly ControlCommand[];
+  readonly obstacle?: Obstacle;
+  readonly isWaiting?: true;
+}
+
+const none: Step = { commands: [] };
+
+export function stepsFor(planning: Planning): Steps {
+  const { service, slots, rollout } = planning;
+  const commands: ControlCommand[] = [];
+  /** Indexes between their old replica and a healthy new one. */
+  const moving = new Set<number>();
+  const isEveryNode = service.spec.everyNode === true; // a node without room holds up no other
+  const obstacles: Obstacle[] = [];
+  let isWaiting = false;
+  /** A replica found no node, so the next ones would not either. */
+  let isFull = false;
+  const take = (step: Step): void => {
+    commands.push(...step.commands);
+    if (step.obstacle !== undefined) obstacles.push(step.obstacle);
+    isWaiting ||= step.isWaiting === true;
+  };
+  for (const slot of slots) {
+    if (commands.length >= limits.controlCommandsMax) break; // the rest when these have settled
+    if (slot.current !== undefined) {
+      if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
+      else if (rollout.hold !== 'paused' && !isAstray(slot, service)) take(stops(slot.old, service)); // S2
+      if (isAstray(slot, service) && !isHeld(slot.current)) take(stops([slot.current], service));
+    } else if (!slot.old.some(isLive)) {
+      const isBound = boundNode(service, slot.index) !== undefined; // S7
+      const step: Step = isBound || !isFull ? fill(slot, planning) : none;
+      isFull ||= !isBound && !isEveryNode && (step.obstacle !== undefined || step.isWaiting === true);
+      if (isBound || slot.isVacating || step.commands.length > 0) moving.add(slot.index);
+      take(step);
+    }
+  }
+  const left = slots.filter((slot) => slot.current === undefined && slot.old.some(isLive));
+  const held = slots.filter(hasHeld).length;
+  const others = moving.size - held;
+  const isHalted = planning.hasFailed || rollout.hold !== undefined; // S4
+  let next = none;
+  if (left.length > 0 && !isHalted && commands.length < limits.controlCommandsMax) {
+    next = isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning);
+    take(next);
+  }
+  if (held > 0) {
+    const isIncomplete = isRecreated(service) && (next.commands.length > 0 || next.obstacle !== undefined);
+    const mayStop = !planning.hasFailed && rollout.hold !== 'paused' && !isIncomplete;
+    const mayStopServing = others < Math.max(1, rollout.rules.unavailable);
+    commands.push(...handOver({ ...planning, mayStop, mayStopServing }));
+  }
+  const isSteady = moving.size === 0 && !isWaiting && (left.length === 0 || rollout.hold !== undefined);
+  return { commands, obstacles, isWaiting, isSteady };
+}
+
+/** The new replica started on another node before the old one was bound, as when level 3 begins during a rollout. */
+const isAstray = ({ current, old }: Slot, service: Service): boolean =>
+  current !== undefined &&
+  isBoundElsewhere(service, current.spec) &&
+  old.some((one) => isLive(one) && !isBoundElsewhere(service, one.spec));
+
+const isHeldCreation = (command: ControlCommand): boolean =>
+  command.kind === 'assignment.create' && command.held === true;
+
+const mustWait = (index: number, { service, view }: Planning): boolean =>
+  mustEndFirst(service, index, view.assignmentsOfService(service.metadata.name), view.level).length > 0;
+
+const stops = (replicas: readonly Assignment[], service: Service): Step => ({
+  commands: replicas.map((one) => stopping(one, service)),
+});
+
+/** S1. */
+function fill(slot: Slot, planning: Planning): Step {
+  const { service, pass, succeeded } = planning;
+  const { index } = slot;
+  if (mustWait(index, planning)) return none; // S5
+  const placement = pass.place(service, index, succeeded);
+  if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
+  if (slot.isVacating) return { commands: [], isWaiting: true };
+  if (placement.lacksRoom && outlook(service, slot, planning) !== 'never') {
+    return { commands: [], isWaiting: true };
+  }
+  return { commands: [], obstacle: { index, ...placement } };
+}
+
+/** S2: as many of the indexes `left` as may be replaced now; they are added to `moving`. */
+function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Planning): Step {
+  const { slots, rollout, view } = planning;
+  const { surge, unavailable, canary } = rollout.rules;
+  const isServing = (one: Assignment): boolean =>
+    isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready';
+  const isServed = ({ current, old }: Slot): boolean =>
+    (current !== undefined && rollout.isHealthy(current)) || old.some(isServing);
+  let beside = slots.filter(
+    ({ current, old }) => current !== undefined && !isHeld(current) && old.some(isLive),
+  ).length;
+  let missing = slots.filter((slot) => hasHeld(slot) || !isServed(slot)).length;
+  let untried = rollout.isCanary ? (canary?.replicas ?? 0) - (slots.length - left.length) : left.length;
+  const commands: ControlCommand[] = [];
+  const unserved = left.filter((slot) => !isServed(slot));
+  for (const slot of new Set([...unserved, ...left])) {
+    if (untried <= 0 || moving.size >= surge + unavailable) break;
+    if (commands.length >= limits.controlCommandsMax) break;
+    const mayStop = !isServed(slot) || missing < unavailable;
+    const step = replace(slot, planning, { mayStart: beside < surge, mayStop, isFirst: moving.size === 0 });
+    if (step === none) continue; // one whose old replica serves nothing may still go
+    if (step.commands.length === 0) return { ...step, commands };
+    if (step.commands.some((one) => one.kind === 'assignment.create' && !isHeldCreation(one))) beside += 1;
+    else if (isServed(slot)) missing += 1;
+    commands.push(...step.commands);
+    moving.add(slot.index);
+    untried -= 1;
+  }
+  return { commands };
+}
+
+/** `mayStart`: a new replica may run beside the old one. `mayStop`: the old one may stop first. `isFirst`: nothing else moves. */
+function replace(
+  slot: Slot,
+  planning: Planning,
+  {
+    mayStart,
+    mayStop,
+    isFirst,
+  }: { readonly mayStart: boolean; readonly mayStop: boolean; readonly isFirst: boolean },
+): Step {
+  const { service, pass, succeeded } = planning;
+  const { index } = slot;
+  const live = slot.old.filter(isLive);
+  if (mayStart && !mustWait(index, planning)) {
+    const placement = pass.place(service, index, [...live, ...succeeded]);
+    if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
+    if (placement.isDeferred === true) return { commands: [], obstacle: { index, ...placement } };
+  }
+  return mayStop || (mayStart && isFirst) ? makeRoom(slot, live, planning) : none; // S3
+}
+
+/** S5. */
+function clear(left: readonly Slot[], planning: Planning): Step {
+  const [first] = left;
+  if (first === undefined) return none;
+  const live = planning.slots.flatMap(({ old }) => old.filter(isLive));
+  const step = makeRoom(first, live, planning);
+  // Once a successor is held, the handover decides when the old replicas stop.
+  return planning.slots.some(hasHeld) ? { ...step, commands: step.commands.filter(isHeldCreation) } : step;
+}
+
+/** Prepares the successor in `slot`, or stops `live`, if the successor has a place without them. */
+function makeRoom(slot: Slot, live: readonly Assignment[], planning: Planning): Step {
+  const { service, view, pass } = planning;
+  const { index } = slot;
+  const giveWay = (node: string | undefined): Step => {
+    const held = node === undefined ? undefined : heldCreation(service, { index, node, old: live }, view); // S6
+    return held === undefined ? stops(live, service) : { commands: [held] };
+  };
+  const freed = pass.wouldPlace(service, index, live);
+  if (freed.kind === 'placed') return giveWay(freed.node);
+  const placement = pass.wouldPlace(service, index, []);
+  if (placement.kind === 'placed') return none;
+  const chances = placement.lacksRoom ? outlook(service, slot, planning) : 'never';
+  switch (chances) {
+    case 'giveWay':
+      return giveWay(roomToCome(service, slot, planning));
+    case 'later':
+      return { commands: [], isWaiting: true };
+    case 'never':
+      return { commands: [], obstacle: { index, ...placement } };
+    default:
+      return unreachable(chances);
+  }
+}

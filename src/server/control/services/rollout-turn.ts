@@ -1,0 +1,48 @@
+// The turns of a rollout: it goes back when it fails, and goes on when its canary has proven itself. Each is one command.
+//
+// T1. A rollout that fails goes back to the last complete revision if its rules say so, and if the cluster can still run that one.
+// T2. It goes back once: a revert that fails stops where it is. So does a rollout that is paused.
+
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { revertTarget } from '../../../model/services/revert.ts';
+import type { View } from '../../state/view.ts';
+import { type RolloutCommand, rolloutKey } from '../plan.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
+import { failureText } from './service-conditions.ts';
+
+interface Turning {
+  readonly service: Service;
+  readonly rollout: RolloutProgress;
+  /** New replicas that failed for good. */
+  readonly failed: readonly Assignment[];
+  readonly view: Pick<View, 'revisionsOf' | 'table'>;
+}
+
+/** Undefined for a rollout that keeps its direction. */
+export function turnOf({ service, rollout, failed, view }: Turning): RolloutCommand | undefined {
+  const { rules, revision, isOver, hold, delay } = rollout;
+  const [first] = failed;
+  const message = first === undefined ? delay : failureText(first);
+  if (message === undefined) {
+    return hold === 'proven' ? { kind: 'rollout.promote', ...rolloutKey(service) } : undefined;
+  }
+  if (isOver || rules.onFailure === 'stop') return undefined;
+  if (hold === 'paused' || revision?.reverts !== undefined) return undefined; // T2
+  const target = revertTarget(service, view.revisionsOf(service.metadata.name), (table, name) => {
+    const version = view.table(table).get(name)?.metadata.resourceVersion;
+    return version === undefined ? undefined : Number(version);
+  });
+  if (typeof target === 'string') return undefined;
+  return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
+}
+
+/** Why the rollout failed that the current revision of `service` reverts; empty if it reverts none. */
+export function failureBefore(
+  { metadata }: Service,
+  { revision }: RolloutProgress,
+  view: Pick<View, 'revisionsOf'>,
+): string {
+  if (revision?.reverts === undefined) return '';
+  const failed = view.revisionsOf(metadata.name).find((row) => row.revision === revision.reverts);
+  return failed?.message ?? 'it failed';
+}

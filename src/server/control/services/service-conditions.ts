@@ -1,0 +1,186 @@
+// The conditions that the reconciler sets on a service: Placed, Progressing, and NodesUsable while the service avoids nodes.
+// It writes them only if they change: an idle cluster writes nothing.
+
+import type { Assignment, Condition, Service } from '../../../model/objects.ts';
+import {
+  isRevert,
+  progressingType,
+  revertOf,
+  rolledOut,
+  rollingOut,
+  stoppedAs,
+} from '../../../model/services/progress.ts';
+import { isLive, isUnknown, messageOfReplica } from '../../../model/services/replica.ts';
+import { hasFailed } from '../../../model/services/rollout.ts';
+import type { View } from '../../state/view.ts';
+import { dependencyMissing } from './dependencies.ts';
+import type { ConditionsCommand } from '../plan.ts';
+import { reasonToLeave } from './relocation.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
+import { currentOf, type Slot } from './slots.ts';
+
+/** The first replica that fits no node, and why. */
+export interface Obstacle {
+  readonly index: number;
+  readonly explanation: string;
+  /** A node may have room for it once its agent has connected: what was said before stands until that is known. */
+  readonly isProvisional: boolean;
+}
+
+type Statement = Omit<Condition, 'lastTransitionTime'>;
+
+/** What the reconciler found, beside the slots. */
+export interface Findings {
+  readonly obstacle: Obstacle | undefined;
+  /** Replicas that are to leave their nodes. */
+  readonly misplaced: readonly Assignment[];
+  readonly nodes: View['nodes'];
+  /** Replicas that failed for a reason of their nodes, and are tried on others. */
+  readonly retried: readonly Assignment[];
+  /** What is to be said of the nodes that the service avoids. */
+  readonly usable: Statement | undefined;
+  /** What is to be said of hooks that wait. */
+  readonly started: Statement | undefined;
+  readonly rollout: RolloutProgress;
+  /** Why the rollout failed that the current revision reverts; empty if it reverts none. */
+  readonly revertedFor: string;
+}
+
+/** The command that brings the conditions up to date; none when they are. */
+export function reportOn(service: Service, slots: readonly Slot[], findings: Findings): ConditionsCommand[] {
+  const how = progressing(service, slots, findings);
+  const conditions = [placed(service, findings.obstacle), asRevert(how, findings)];
+  if (findings.usable !== undefined) conditions.push(findings.usable);
+  if (findings.started !== undefined) conditions.push(findings.started);
+  return sayingOf(service, conditions);
+}
+
+/** The same while the first replicas wait for the service `dependency`. */
+export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
+  const message = `the first replicas wait for the service ${dependency}`;
+  return sayingOf(service, [{ ...rollingOut(service.status.revision), reason: dependencyMissing, message }]);
+}
+
+/** The same of a service that is stopped. */
+export const reportStop = (service: Service): ConditionsCommand[] =>
+  sayingOf(service, [stoppedAs(service.metadata.name)]);
+
+function sayingOf(service: Service, conditions: readonly Statement[]): ConditionsCommand[] {
+  const { name, uid, generation } = service.metadata;
+  const { revision } = service.status;
+  const isKnown = conditions.every((condition) => stands(service, condition));
+  if (isKnown && service.status.observedGeneration === generation) return [];
+  return [{ kind: 'service.conditions', service: name, serviceUid: uid, generation, revision, conditions }];
+}
+
+function stands({ status }: Service, { type, status: value, reason, message }: Statement): boolean {
+  return status.conditions.some(
+    (condition) =>
+      condition.type === type &&
+      condition.status === value &&
+      condition.reason === reason &&
+      condition.message === message,
+  );
+}
+
+function placed({ status }: Service, obstacle: Obstacle | undefined): Statement {
+  if (obstacle === undefined) {
+    return { type: 'Placed', status: 'True', reason: 'NodesFound', message: 'every replica has a node' };
+  }
+  const said = status.conditions.find(({ type }) => type === 'Placed');
+  if (obstacle.isProvisional && said !== undefined) {
+    return { type: said.type, status: said.status, reason: said.reason, message: said.message };
+  }
+  const message = `replica ${obstacle.index} fits no node: ${obstacle.explanation}`;
+  return { type: 'Placed', status: 'False', reason: 'NoNodeFits', message };
+}
+
+function progressing(
+  service: Service,
+  slots: readonly Slot[],
+  { misplaced, nodes, retried, usable, rollout }: Findings,
+): Statement {
+  const type = progressingType;
+  const current = currentOf(slots);
+  const failed = current.find((one) => hasFailed(one) && !retried.includes(one));
+  if (failed !== undefined) {
+    return {
+      type,
+      status: 'False',
+      reason: 'ReplicaFailed',
+      message: failureOf(failed, isUnknown(failed) ? 'is unknown' : 'failed'),
+    };
+  }
+  if (rollout.delay !== undefined) {
+    return { type, status: 'False', reason: 'DeadlineExceeded', message: rollout.delay };
+  }
+  const said = service.status.conditions.find((condition) => condition.type === type);
+  // Between two tries a crash loop is no progress: what was said stands until the replica runs. So it is between two nodes.
+  const isBetweenNodes = usable?.status === 'False' && current.length < slots.length;
+  if (
+    said?.status === 'False' &&
+    !isRevert(said) &&
+    (current.some(isRetrying) || retried.length > 0 || isBetweenNodes)
+  ) {
+    return { type, status: said.status, reason: said.reason, message: said.message };
+  }
+  const { revision } = service.status;
+  const [astray] = misplaced;
+  if (astray !== undefined) {
+    const { index, node } = astray.spec;
+    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, astray, nodes.get(node))}`;
+    return { ...rollingOut(revision), message };
+  }
+  if (slots.every(({ current, old }) => current && rollout.isHealthy(current) && !old.some(isLive))) {
+    return rolledOut(revision);
+  }
+  if (rollout.hold !== undefined) return held(service, rollout);
+  const crashed = current.find(({ status }) => status.state === 'failed');
+  if (crashed === undefined) return rollingOut(revision);
+  const next = retried.includes(crashed) ? 'is tried on another node, because it failed' : 'is started again';
+  return { ...rollingOut(revision), message: failureOf(crashed, next) };
+}
+
+/** A revert tells of the failure before it, unless it fails itself. */
+function asRevert(statement: Statement, { rollout, revertedFor }: Findings): Statement {
+  if (rollout.revision?.reverts === undefined || statement.status === 'False') return statement;
+  const isComplete = statement.reason === rolledOut(rollout.revision.revision).reason;
+  return revertOf(rollout.revision, { isComplete, why: revertedFor });
+}
+
+function isRetrying({ status }: Assignment): boolean {
+  return status.state === 'starting' && status.restarts > 0;
+}
+
+function held({ metadata, status }: Service, { hold, rules }: RolloutProgress): Statement {
+  const { revision } = status;
+  const { name } = metadata;
+  if (hold === 'paused') {
+    const message = `revision ${revision} is paused: \`orion rollout resume ${name}\` continues it`;
+    return { ...rollingOut(revision), reason: 'Paused', message };
+  }
+  const { replicas = 0, seconds } = rules.canary ?? {};
+  const next =
+    seconds === undefined
+      ? `\`orion rollout promote ${name}\` replaces the others`
+      : `the others follow once it was ready for ${seconds} s`;
+  const message = `revision ${revision} is tried on ${replicas} replica(s): ${next}`;
+  return { ...rollingOut(revision), reason: 'Canary', message };
+}
+
+/** How a replica failed, with the lines that it wrote last. */
+export function failureText(assignment: Assignment): string {
+  const { spec, status } = assignment;
+  const how = messageOfReplica(assignment) || (status.exitCode && `exit code ${status.exitCode}`);
+  const what = `replica ${spec.index} ${isUnknown(assignment) ? 'is unknown' : 'failed'} on ${spec.node}`;
+  return [what, status.reason, how].filter(Boolean).join(': ');
+}
+
+/** One sentence: the lines that it wrote last stand with the replica. */
+function failureOf(assignment: Assignment, what: string): string {
+  const { spec, status } = assignment;
+  const said = messageOfReplica(assignment);
+  const how = said.split('\n')[0]?.replace(/; it wrote last:$/, '');
+  const parts = [status.reason, how || (status.exitCode && `exit code ${status.exitCode}`)];
+  return [`replica ${spec.index} ${what} on ${spec.node}`, ...parts.filter(Boolean)].join(': ');
+}

@@ -1,0 +1,216 @@
+// The service reconciler: it compares a service with its spec, and returns the commands that bring the two together.
+// Pure: it reads the whole view. The same view gives the same commands, and a service that matches its spec gives none.
+//
+// V1. Each index that is asked for gets one replica, and all others are stopped (rollout-steps.ts).
+// V2. A replica whose program ended for good keeps its slot, so that it does not run a second time. So does a replica that runs at most
+//     once and whose node went silent: it may have run.
+// V3. A new revision replaces the one before step by step (rollout-steps.ts), as far as its rules allow (rollout-progress.ts).
+// V4. A rollout that fails goes back to the last complete revision, or stops where it is (rollout-turn.ts).
+// V5. A replica that cannot start for a reason of its node is tried on another one, and its node is avoided for a while.
+// V6. A replica moves that is on a node that its placement does not permit any more, or that is drained, or beside another one though
+//     they are to stand `apart` (relocation.ts).
+// V7. A replica that finds no room takes that of services with a lower priority (preemption.ts).
+// V8. The first replicas wait for the services that `dependsOn` names (dependencies.ts).
+// V9. The conditions of a changed spec are applied before its first new replica. A creation marks the spec as observed, and readers would
+//     take the conditions of the spec before for those of this one.
+
+import { limits } from '../../../lib/limits.ts';
+import { failureOf, nodesUsable, nodesUsableType } from '../../../model/scheduling/avoidance.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isEnded, isFaultOfNode, isLive } from '../../../model/services/replica.ts';
+import { hasFailed } from '../../../model/services/rollout.ts';
+import { isAsleep } from '../../../model/services/sleep.ts';
+import type { View } from '../../state/view.ts';
+import { awaited } from './dependencies.ts';
+import { roomToCome } from './swap-deadlock.ts';
+import { hookSteps } from './hooks.ts';
+import { type ControlCommand, stopping } from '../plan.ts';
+import { preempt } from '../scheduler/preemption.ts';
+import { idleOf, isMisplaced, relocate, replacedOf } from './relocation.ts';
+import { progressOf } from './rollout-progress.ts';
+import { type Steps, stepsFor } from './rollout-steps.ts';
+import { failureBefore, turnOf } from './rollout-turn.ts';
+import type { Claim, SchedulingPass } from '../scheduler/scheduler.ts';
+import { type Findings, reportOn, reportStop, reportWait } from './service-conditions.ts';
+import { currentOf, type Slot, slotsOf } from './slots.ts';
+
+export interface ServicePlan {
+  readonly commands: readonly ControlCommand[];
+  /** True when a replica fits no node: worth another look when a node changes. */
+  readonly unplaced: boolean;
+  /** Room that a replica waits for. */
+  readonly claim?: Claim | undefined;
+  /** When time alone may change the plan, in milliseconds since 1970. */
+  readonly lookAgainMs?: number | undefined;
+}
+
+/**
+ * Plans for the service `name`. `pass` is told of what is placed. `ledSinceMs`: when this leader began, in milliseconds since 1970. A
+ * service that is gone needs nothing: its replicas were asked to stop in the entry that deleted it.
+ */
+export function reconcileService(
+  name: string,
+  {
+    view,
+    pass,
+    ledSinceMs,
+  }: { readonly view: View; readonly pass: SchedulingPass; readonly ledSinceMs: number },
+): ServicePlan {
+  const service = view.services.get(name);
+  if (service === undefined) return { commands: [], unplaced: false };
+  const assignments = view.assignmentsOfService(name);
+  if (service.spec.stopped === true) {
+    const stops = excessOf(service, assignments).map((one) => stopping(one, service));
+    return { commands: [...stops, ...reportStop(service)], unplaced: false };
+  }
+  const dependency = awaited(service, view); // V8
+  if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
+  const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of sleeper.ts
+  const slots = slotsOf(service, assignments);
+  const current = currentOf(slots);
+  const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);
+  const changing = slots.filter(({ old }) => old.length > 0);
+  const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
+  const { lookAgainMs } = rollout;
+  const failed = current.filter((one) => hasFailed(one) && !retried.includes(one));
+  const turn = turnOf({ service, rollout, failed, view });
+  if (turn !== undefined) return { commands: [turn], unplaced: false, lookAgainMs };
+  const crowded = crowdedOf(service, current);
+  const misplaced = current.filter(
+    (one) => !retried.includes(one) && (crowded.includes(one) || isMisplaced(service, one, view)),
+  );
+  const succeeded = changing.flatMap(({ current, old }) => (current === undefined ? [] : old.filter(isLive)));
+  const rolling = stepsFor({ service, slots, rollout, hasFailed: failed.length > 0, succeeded, view, pass });
+  const move = rolling.isSteady ? relocate({ service, misplaced, view, pass }) : undefined; // V6
+  const planned = {
+    commands: [...rolling.commands, ...(move?.commands ?? [])],
+    obstacles: [...rolling.obstacles, ...(move?.obstacle === undefined ? [] : [move.obstacle])],
+    isWaiting: rolling.isWaiting,
+  };
+  const steps = withPreemption(service, slots, { steps: planned, view, pass });
+  const hooks = hookSteps(service, view);
+  const conditions = reportOn(service, slots, {
+    obstacle: steps.obstacles[0],
+    misplaced,
+    nodes: view.nodes,
+    retried,
+    usable: usableNodes(service, retried, pass),
+    started: hooks.started,
+    rollout,
+    revertedFor: failureBefore(service, rollout, view),
+  });
+  const moved = [...idleOf({ service, misplaced, pass }), ...replacedOf(changing)]; // V6
+  const stops = [...excess, ...retried, ...moved].map((one) => stopping(one, service));
+  const commands = inOrder(service, { stops, steps: steps.commands, conditions }, retried.length > 0);
+  return {
+    commands: [...commands, ...hooks.commands],
+    unplaced: steps.obstacles.length > 0 || steps.isWaiting,
+    lookAgainMs,
+    claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
+  };
+}
+
+function inOrder(
+  { metadata, status }: Service,
+  { stops, steps, conditions }: Readonly<Record<'stops' | 'steps' | 'conditions', readonly ControlCommand[]>>,
+  isRetrying: boolean,
+): readonly ControlCommand[] {
+  // The row of a failed replica goes when it is stopped: what it showed of its node is written down before.
+  if (isRetrying) return [...conditions, ...stops, ...steps];
+  const isChanged = status.observedGeneration > 0 && status.observedGeneration < metadata.generation;
+  return isChanged ? [...stops, ...conditions, ...steps] : [...stops, ...steps, ...conditions]; // V9
+}
+
+type Planned = Omit<Steps, 'isSteady'>;
+
+/** V7. */
+function withPreemption(
+  service: Service,
+  slots: readonly Slot[],
+  { steps, view, pass }: { readonly steps: Planned; readonly view: View; readonly pass: SchedulingPass },
+): Planned & { readonly claim?: Claim } {
+  if (steps.commands.some(({ kind }) => kind === 'assignment.stop')) return steps; // its own room may do
+  for (const { index, isProvisional } of steps.obstacles) {
+    const own = replacedIn(slots, index);
+    const preemption = isProvisional ? undefined : preempt(service, { index, own }, { view, pass });
+    if (preemption === undefined) continue;
+    const { node, commands } = preemption;
+    return {
+      commands: [...steps.commands, ...commands],
+      obstacles: [],
+      isWaiting: true,
+      claim: { service, node },
+    };
+  }
+  return steps;
+}
+
+/** Where the first replica without a place will find room. */
+function claimOf(
+  service: Service,
+  slots: readonly Slot[],
+  planning: { readonly view: View; readonly pass: SchedulingPass },
+): Claim | undefined {
+  const slot = slots.find(({ current }) => current === undefined);
+  const node = slot === undefined ? undefined : roomToCome(service, slot, planning);
+  return node === undefined ? undefined : { service, node };
+}
+
+/** What leaves when replica `index` is placed anew. */
+function replacedIn(slots: readonly Slot[], index: number): readonly Assignment[] {
+  const slot = slots.find((one) => one.index === index);
+  return [...(slot?.current === undefined ? [] : [slot.current]), ...(slot?.old ?? [])].filter(isLive);
+}
+
+/** Replicas that are not asked for any more, and held ones that a later revision has overtaken; the highest index first. */
+function excessOf(service: Service, assignments: readonly Assignment[]): Assignment[] {
+  const { revision } = service.status;
+  return assignments
+    .filter(({ spec }) => spec.desired === 'running')
+    .filter(({ spec }) => !isAskedFor(service, spec) || (spec.held === true && spec.revision !== revision))
+    .sort((a, b) => b.spec.index - a.spec.index);
+}
+
+/** V5: failed replicas for which there is another node. */
+function retriesElsewhere(
+  service: Service,
+  failed: readonly Assignment[],
+  pass: SchedulingPass,
+): readonly Assignment[] {
+  const avoided = new Set(pass.avoided(service).keys());
+  return failed.filter((one) => {
+    const { index, node } = one.spec;
+    if (!avoided.has(node) && avoided.size >= limits.nodesAvoidedMax) return false;
+    if (pass.wouldPlace(service, index, [one]).kind === 'unplaced') return false;
+    avoided.add(node);
+    return true;
+  });
+}
+
+/** What is to be said of the nodes that `service` avoids; undefined when nothing is, and nothing was. */
+function usableNodes(
+  service: Service,
+  retried: readonly Assignment[],
+  pass: SchedulingPass,
+): Findings['usable'] {
+  const avoided = new Map(pass.avoided(service));
+  const untilMs = pass.wallMs + limits.nodeAvoidMs;
+  for (const one of retried)
+    avoided.set(one.spec.node, { node: one.spec.node, untilMs, failure: failureOf(one) });
+  const wasSaid = service.status.conditions.some(({ type }) => type === nodesUsableType);
+  return avoided.size > 0 || wasSaid ? nodesUsable(service, avoided.values()) : undefined;
+}
+
+/** V6: of an `apart` service, all but the first replica of each node; `current` stands in the order of indexes. */
+function crowdedOf({ spec }: Service, current: readonly Assignment[]): readonly Assignment[] {
+  if (spec.placement.apart !== true) return [];
+  const nodes = new Set<string>();
+  return current.filter((one) => {
+    const { node, workload } = one.spec;
+    if (isEnded(one)) return false;
+    const isCrowded = nodes.has(node) && workload.restart !== 'never';
+    nodes.add(node);
+    return isCrowded;
+  });
+}

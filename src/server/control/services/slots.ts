@@ -1,0 +1,70 @@
+// The slots of a service: one for each index below `spec.replicas`, with its assignments.
+
+import { indexesOf, isAskedFor } from '../../../model/scheduling/every-node.ts';
+import { isAttempt } from '../../../model/jobs/jobs.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { holdsSlot, isEnded, isHeld, isLive, isReady, isReserving } from '../../../model/services/replica.ts';
+import { hasFailed } from '../../../model/services/rollout.ts';
+
+export interface Slot {
+  readonly index: number;
+  /** The live assignment of the current revision that holds the slot, or one that runs at most once and may have run. */
+  readonly current: Assignment | undefined;
+  /** Of earlier revisions, live or lost, or replaced by `current` on another node; not yet asked to stop, and not held. */
+  readonly old: readonly Assignment[];
+  /** Whether an assignment is being stopped. */
+  readonly isVacating: boolean;
+}
+
+/** One slot for each replica that `service` asks for, in order; `assignments` are all that bear its name. */
+export function slotsOf(service: Service, assignments: readonly Assignment[]): Slot[] {
+  const { revision } = service.status;
+  const byIndex = new Map<number, Assignment[]>();
+  for (const assignment of assignments) {
+    if (assignment.spec.serviceUid !== service.metadata.uid) continue;
+    const { index } = assignment.spec;
+    const rows = byIndex.get(index);
+    if (rows === undefined) byIndex.set(index, [assignment]);
+    else rows.push(assignment);
+  }
+  return indexesOf(service).map((index) => {
+    const rows = byIndex.get(index);
+    if (rows === undefined) return { index, current: undefined, old: [], isVacating: false };
+    const last = rows.filter(({ spec }) => spec.revision === revision && spec.successor === undefined);
+    const current = last.filter(holdsSlot);
+    return {
+      index,
+      current: current.find(isLive) ?? current[0],
+      old: rows.filter((row) => !last.includes(row) && row.spec.desired === 'running' && !isHeld(row)),
+      isVacating: rows.some(({ spec }) => spec.desired === 'stopped'),
+    };
+  });
+}
+
+/** The replicas that hold `slots`. Plans avoid `flatMap` over all slots, which takes several times as long as this. */
+export const currentOf = (slots: readonly Slot[]): readonly Assignment[] =>
+  slots.map(({ current }) => current).filter((one) => one !== undefined);
+
+/** Whether a rollout may go on after this live replica: it is ready, or has ended for good without a failure. */
+export function isSettled(assignment: Assignment): boolean {
+  return isReady(assignment) || (assignment.status.state === 'exited' && isEnded(assignment));
+}
+
+/**
+ * Whether an assignment gives its room back without anybody's help. `service` is the one of its service's name now, and `siblings`
+ * all assignments that bear it. A rollout that failed replaces nothing more.
+ */
+export function isLeaving(
+  assignment: Assignment,
+  service: Service | undefined,
+  siblings: () => readonly Assignment[],
+): boolean {
+  if (!isReserving(assignment)) return false;
+  const { spec } = assignment;
+  if (isAttempt(assignment)) return spec.desired === 'stopped';
+  if (spec.desired === 'stopped' || service?.metadata.uid !== spec.serviceUid) return true;
+  if (!isAskedFor(service, spec)) return true;
+  const { revision } = service.status;
+  if (spec.revision === revision && spec.successor === undefined) return false;
+  return !siblings().some((row) => row.spec.revision === revision && isLive(row) && hasFailed(row));
+}

@@ -1,0 +1,153 @@
+// Services that want each other's room: two that exchange their fixed ports in one apply, three that pass them on in a circle.
+// A rollout stops an old replica once the new one runs. In such a circle no new one can start before some old one has
+// gone, so one service has to go first.
+//
+// X1. A service that only waits for others to roll out keeps its old replica until then.
+// X2. In a circle in which nobody can go on, one service alone gives way: the first by name whose old replica is in the way of
+//     another one of the circle, or if each waits for several, the first by name. All services of the circle find the same one, each
+//     by itself.
+// X3. No replica waits for old ones of its own service in other slots; nor for a rollout that nothing brings forward; nor for a lower
+//     priority, whose room it takes (preemption.ts).
+
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { isLive, priorityOf } from '../../../model/services/replica.ts';
+import type { View } from '../../state/view.ts';
+import type { SchedulingPass } from '../scheduler/scheduler.ts';
+import { isSettled, type Slot, slotsOf } from './slots.ts';
+
+/** The next replica that a service has to replace, and cannot for want of room. */
+interface Blocked {
+  readonly service: Service;
+  readonly index: number;
+  readonly old: readonly Assignment[];
+  /** Names of the services whose replicas are in its way. */
+  readonly blockers: readonly string[];
+}
+
+interface Planning {
+  readonly view: View;
+  readonly pass: SchedulingPass;
+}
+
+/**
+ * What a replica that fits no node as it is can hope for. `never`: no node has room for it, whatever others do. `later`: others
+ * give back the room that it needs. `giveWay`: nobody of those can go on before its old replica is gone.
+ */
+export function outlook(service: Service, slot: Slot, planning: Planning): 'never' | 'later' | 'giveWay' {
+  const { name } = service.metadata;
+  if (roomToCome(service, slot, planning) === undefined) return 'never';
+  if (!slot.old.some(isLive)) return 'later';
+  const { names, blocked } = queueOf(name, judging(planning));
+  if (blocked.size < names.size) return 'later'; // X1
+  const { pass } = planning;
+  const circle = [...blocked.keys()].filter((other) => reaches(blocked, other, name)).sort();
+  const first = circle.find((candidate) => isInTheWay(candidate, circle, { blocked, pass })) ?? circle[0]; // X2
+  return first === name ? 'giveWay' : 'later';
+}
+
+/** The node on which others give back the room for the replica in `slot`: what is being stopped comes before what may be replaced. */
+export function roomToCome(service: Service, { index, old }: Slot, planning: Planning): string | undefined {
+  const { pass } = planning;
+  const nodeWithout = (freed: readonly Assignment[]): string | undefined => {
+    const placement = pass.wouldPlace(service, index, freed);
+    return placement.kind === 'placed' ? placement.node : undefined;
+  };
+  const leaving = [...pass.leaving.values()].flat();
+  if (nodeWithout(leaving) === undefined) return undefined;
+  const isGoing = (row: Assignment): boolean => row.spec.desired === 'stopped' || old.includes(row);
+  const soonest = nodeWithout(leaving.filter(isGoing));
+  if (soonest !== undefined) return soonest;
+  const others = new Set(leaving.map(({ spec }) => spec.service));
+  const judge = judging(planning);
+  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { ...planning, judge })));
+  return nodeWithout(leaving.filter((row) => isGoing(row) || moving.has(row.spec.service)));
+}
+
+type Judge = (name: string) => Blocked | undefined;
+
+/** Judges each service once for the answer to one question: nothing is placed meanwhile. */
+function judging({ view, pass }: Planning): Judge {
+  const judged = new Map<string, Blocked | undefined>();
+  return (name) => {
+    if (!judged.has(name)) judged.set(name, blockedService(name, view, pass));
+    return judged.get(name);
+  };
+}
+
+/** The service `name`, those that it waits for, and those that these wait for. `blocked`: those of them that cannot go on. */
+function queueOf(
+  name: string,
+  judge: Judge,
+): { readonly names: ReadonlySet<string>; readonly blocked: ReadonlyMap<string, Blocked> } {
+  const names = new Set([name]);
+  const blocked = new Map<string, Blocked>();
+  for (const next of names) {
+    const found = judge(next);
+    if (found === undefined) continue;
+    blocked.set(next, found);
+    for (const blocker of found.blockers) names.add(blocker);
+  }
+  return { names, blocked };
+}
+
+/** X3. */
+function mayWaitFor(
+  other: string,
+  service: Service,
+  { view, judge }: Pick<Planning, 'view'> & { readonly judge: Judge },
+): boolean {
+  if (other === service.metadata.name) return false;
+  if (priorityOf(view.services.get(other)) < priorityOf(service)) return false;
+  const { names, blocked } = queueOf(other, judge);
+  return blocked.size < names.size || [...names].some((name) => reaches(blocked, name, name));
+}
+
+/** Undefined for a service that can go on, or that something happens to already. */
+function blockedService(name: string, view: View, pass: SchedulingPass): Blocked | undefined {
+  const service = view.services.get(name);
+  if (service === undefined) return undefined;
+  const slots = slotsOf(service, view.assignmentsOfService(name));
+  if (slots.some(({ current, isVacating }) => isVacating || (current && !isSettled(current))))
+    return undefined;
+  const next = slots.find(({ current, old }) => current === undefined && old.some(isLive));
+  if (next === undefined) return undefined;
+  const { index } = next;
+  const old = next.old.filter(isLive);
+  if (pass.wouldPlace(service, index, old).kind === 'placed') return undefined;
+  const blockers = new Set<string>();
+  for (const leaving of pass.leaving.values()) {
+    const others = leaving.filter(({ spec }) => spec.service !== name);
+    if (pass.wouldPlace(service, index, [...old, ...others]).kind === 'unplaced') continue;
+    if (others.some(({ spec }) => spec.desired === 'stopped')) return undefined;
+    for (const { spec } of others) blockers.add(spec.service);
+  }
+  return { service, index, old, blockers: [...blockers] };
+}
+
+function reaches(blocked: ReadonlyMap<string, Blocked>, from: string, to: string): boolean {
+  const seen = new Set<string>();
+  const queue = [from];
+  for (const next of queue) {
+    for (const blocker of blocked.get(next)?.blockers ?? []) {
+      if (blocker === to) return true;
+      if (!seen.has(blocker)) queue.push(blocker);
+      seen.add(blocker);
+    }
+  }
+  return false;
+}
+
+/** Whether another service of the circle can go on once the old replica of `name` has gone. */
+function isInTheWay(
+  name: string,
+  circle: readonly string[],
+  { blocked, pass }: { readonly blocked: ReadonlyMap<string, Blocked>; readonly pass: SchedulingPass },
+): boolean {
+  const freed = blocked.get(name)?.old ?? [];
+  return circle.some((other) => {
+    const waiting = other === name ? undefined : blocked.get(other);
+    if (waiting === undefined) return false;
+    const { service, index, old } = waiting;
+    return pass.wouldPlace(service, index, [...old, ...freed]).kind === 'placed';
+  });
+}

@@ -1,0 +1,392 @@
+// The agents' gateway: who may connect, which session speaks for which node, and what of the state goes to whom.
+// Owns: the sessions. It works only while this peer may control; at any other time agents are sent elsewhere.
+//
+// G1. A node has at most one session, and another agent is refused. So is one with the same identity while the older session
+//     still answers: somebody copied an agent's directory, and taking turns would start each replica twice. An agent that was
+//     restarted, or changed its connection, does not answer on the old one any more, and is taken.
+// G2. When the control term changes, every session of the old one ends before anything else is done.
+// G3. At most `agentSessionsMax` connections; one more is refused.
+// G4. A node that is given up has no session: its agent registers anew, and says then what it still runs.
+// G5. After the level has risen, each agent registers and reports again: only then do the rows have what it supports, and its data.
+// G6. When many agents connect, speak or leave at once, they are served a few at a time (lib/pacer.ts): heartbeats of Raft never wait for all
+//     of them. The connections themselves and what was read of each bound what waits.
+
+import { WebSocketServer, type WebSocket } from 'ws';
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { LookupFunction } from '../../platform/net/sockets.ts';
+import { Pacer } from '../../lib/pacer.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import {
+  announcedCapabilities,
+  capabilitiesHeader,
+  parseBuild,
+  parseCapabilities,
+  relayedForHeader,
+  relayHeader,
+  tunnelHeader,
+} from '../../model/capabilities.ts';
+import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
+import type { Event, Resources } from '../../model/objects.ts';
+import type { NodeStats } from '../../protocol/api/watch.ts';
+import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
+import type { RowChange } from '../state/view.ts';
+import { changesByNode } from './assigned.ts';
+import { FleetDemand } from './demand.ts';
+import { type AgentLocking, Equipping } from './enrolment.ts';
+import { newHooks } from './hooks.ts';
+import { ServiceLogs } from './service-logs.ts';
+import { NetworkFeed } from './network-feed.ts';
+import { NetworkSecrets } from './network-secrets.ts';
+import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
+import { Relay, type Upgrade } from './relay.ts';
+import { removedAttempts } from './run-logs.ts';
+import { Session, type AgentIdentity, type SessionHost } from './session.ts';
+import { nodeOf } from './speaking-for.ts';
+import { FleetTraffic } from './traffic.ts';
+import { Tunnels } from './tunnels.ts';
+import { FleetUsage } from './usage.ts';
+
+export interface GatewayOptions {
+  readonly controlPlane: ControlPlane;
+  /** The keeper of the nodes' state: it hears of every session and heartbeat. */
+  readonly liveness: {
+    sessionOpened(node: string): void;
+    /** `isGoodbye`: the agent ended it. */
+    sessionClosed(node: string, isGoodbye: boolean): void;
+    heartbeat(node: string): void;
+  };
+  /** Called with events that no change of an object causes. */
+  readonly onEvent: (event: Event['spec']) => void;
+  /** Finds the addresses of peers. */
+  readonly lookup: LookupFunction;
+  /** Default: this peer speaks plain text. */
+  readonly security?: PortSecurity;
+  /** Gives credentials to agents of a cluster that is being locked. Default: nobody does. */
+  readonly locking?: AgentLocking;
+  /** Default: agents are told no secrets. */
+  readonly deliver?: Deliver;
+  readonly clock: Clock;
+  readonly log: (fields: object, message: string) => void;
+}
+
+export function createGateway(options: GatewayOptions): Gateway {
+  return new Gateway(options);
+}
+
+export class Gateway implements LogSource, SessionHost {
+  readonly controlPlane: ControlPlane;
+  readonly clock: Clock;
+  readonly log: (fields: object, message: string) => void;
+  readonly withSecrets: WithSecrets;
+  /** G6. */
+  readonly pacer: Pacer;
+  /** Of replicas and nodes. */
+  readonly usage: FleetUsage;
+  /** Through the proxies of nodes. */
+  readonly traffic: FleetTraffic;
+  /** Of those proxies, for services that scale to zero. */
+  readonly demand: FleetDemand;
+  /** To the replicas of nodes. */
+  readonly tunnels: Tunnels;
+  readonly #options: GatewayOptions;
+  readonly #server = new WebSocketServer({
+    noServer: true,
+    maxPayload: limits.agentMessageBytesMax,
+    perMessageDeflate: false,
+  });
+  readonly #relay: Relay;
+  readonly #security: PortSecurity;
+  readonly #sessions = new Set<Session>();
+  /** By node with a session. */
+  readonly #used = new Map<string, NodeStats>();
+  readonly #byNode = new Map<string, { readonly session: Session; readonly agentId: string }>();
+  readonly #logs: ServiceLogs;
+  readonly #equipping: Equipping | undefined;
+  /** What proxies need to know. */
+  readonly #network: readonly (NetworkFeed | NetworkSecrets)[];
+  readonly #unsubscribe: (() => void)[];
+  #term: number | undefined;
+  #sweptMs: number;
+  #cancelSweep: () => void = () => {};
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+    this.controlPlane = options.controlPlane;
+    this.clock = options.clock;
+    this.log = options.log;
+    this.pacer = new Pacer(options.clock, limits.agentTurnMs);
+    const { deliver } = options;
+    this.withSecrets = deliver === undefined ? (_node, assigned) => assigned : secretDelivery(deliver);
+    this.#network = [
+      new NetworkFeed({ ...options, pacer: this.pacer }),
+      ...(deliver === undefined ? [] : [new NetworkSecrets({ ...options, pacer: this.pacer, deliver })]),
+    ];
+    this.#security = options.security ?? noSecurity;
+    this.#relay = new Relay({ lookup: options.lookup, security: () => securityToPeers(this.#security) });
+    this.#logs = new ServiceLogs({
+      view: options.controlPlane.view,
+      streamsOf: (node) => this.#liveSession(node)?.logs,
+      previousStreamsOf: (node) => {
+        const session = this.#liveSession(node);
+        return session?.capabilities.has('previousLogs') === true ? session.logs : undefined;
+      },
+      accessStreamsOf: (node) => {
+        const session = this.#liveSession(node);
+        return session?.capabilities.has('network') === true ? session.logs : undefined;
+      },
+      clock: options.clock,
+      openStreams: () => [...this.#sessions].reduce((sum, session) => sum + session.logs.size, 0),
+    });
+    this.#equipping =
+      options.locking &&
+      new Equipping({
+        locking: options.locking,
+        sessions: () => [...this.#byNode].map(([node, { session }]) => ({ node, session })),
+        nowMs: () => options.clock.monotonicMs(),
+        log: options.log,
+      });
+    this.usage = new FleetUsage({
+      view: options.controlPlane.view,
+      nodes: () => this.#used,
+      historyOf: (node) => {
+        const session = this.#liveSession(node);
+        return session?.capabilities.has('usage') === true ? session.history : undefined;
+      },
+      wallMs: () => options.clock.wallMs(),
+    });
+    this.traffic = new FleetTraffic({
+      view: this.controlPlane.view,
+      nowMs: () => options.clock.monotonicMs(),
+    });
+    this.demand = new FleetDemand(this.controlPlane.view);
+    this.tunnels = new Tunnels({
+      view: options.controlPlane.view,
+      sessionOf: (node) => this.#liveSession(node),
+      onEvent: options.onEvent,
+      log: options.log,
+      clock: options.clock,
+    });
+    this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));
+    this.#sweptMs = options.clock.monotonicMs();
+    this.#unsubscribe = [
+      options.controlPlane.onControlTerm((term) => this.#onTerm(term)),
+      options.controlPlane.onChanges((index, changes) => this.#onChanges(index, changes)),
+    ];
+    options.controlPlane.offerNodeStats(() => Object.fromEntries(this.#used));
+    this.#sweepLater();
+  }
+
+  /** Agents that are connected. */
+  get sessions(): number {
+    return this.#sessions.size;
+  }
+
+  /** Of a request whose Host and Origin were judged. Throws UNAUTHENTICATED. */
+  readonly upgrade: Upgrade = (request, socket, head) => {
+    const node = nodeOf(request, this.#security.isConverting());
+    const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
+    const isRelayed = request.headers[relayHeader] !== undefined && !this.#relay.isFull;
+    const take = (): void => this.#upgrade([request, socket, head], node);
+    if (leader === undefined || !isRelayed) take();
+    else this.#relay.open(leader, { agent: [request, socket, head], node, refuse: take });
+  };
+
+  /** Of an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
+  readonly upgradeTunnel: Upgrade = (request, socket, head) => {
+    const node = nodeOf(request, this.#security.isConverting());
+    const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
+    if (leader === undefined || request.headers[relayHeader] === undefined || this.#relay.isFull) {
+      return this.tunnels.accept(String(request.headers[tunnelHeader]), node, [request, socket, head]);
+    }
+    this.#relay.open(leader, { agent: [request, socket, head], node, refuse: () => socket.destroy() });
+  };
+
+  #upgrade([request, socket, head]: Parameters<Upgrade>, node: string | undefined): void {
+    const { headers } = request;
+    const agent = {
+      capabilities: parseCapabilities(headers[capabilitiesHeader]),
+      build: parseBuild(headers),
+      address: addressOf(request),
+      node,
+    };
+    const onError = (): void => void socket.destroy();
+    socket.on('error', onError); // Nobody else listens while it waits.
+    this.pacer.take(() => {
+      socket.off('error', onError);
+      if (socket.destroyed) return;
+      this.#server.handleUpgrade(request, socket, head, (webSocket) => this.accept(webSocket, agent));
+    });
+  }
+
+  /** Begins a session over an open connection. `agent`: what the connection tells of it. */
+  accept(socket: WebSocket, agent: Pick<Session, 'capabilities' | 'build' | 'address' | 'node'>): void {
+    const term = this.controlPlane.controlTerm();
+    const session = new Session(this, socket, { ...agent, term: term ?? 0 });
+    if (term === undefined || term !== this.#term) return session.redirect();
+    if (this.#sessions.size >= limits.agentSessionsMax) return session.refuse('too many agents'); // G3
+    this.#sessions.add(session);
+  }
+
+  open(request: LogRequest, sink: LogSink): () => void {
+    if (this.#term === undefined)
+      throw new OrionError('NO_LEADER', 'The agents are not here: ask the leader.');
+    return this.#logs.open(request, sink);
+  }
+
+  async close(): Promise<void> {
+    for (const end of this.#unsubscribe) end();
+    this.#cancelSweep();
+    this.#onTerm(undefined);
+    await this.pacer.done();
+    this.#relay.close();
+    this.tunnels.close();
+    this.#server.close();
+  }
+
+  // ── What sessions ask ──────────────────────────────────────────────────────────────────────────────────
+
+  async claim(session: Session, { nodeId, agentId }: AgentIdentity): Promise<string | undefined> {
+    for (;;) {
+      const holder = this.#byNode.get(nodeId);
+      if (holder === undefined) break;
+      if (holder.agentId !== agentId) {
+        return `node "${nodeId}" is held by another agent, at ${holder.session.address}: give this one a --node-id of its own`;
+      }
+      if (await holder.session.answers()) return this.#refuseCopy(nodeId, holder.session, session); // G1
+      holder.session.end('a newer session of the same agent');
+    }
+    if (!session.isClosed) this.#byNode.set(nodeId, { session, agentId });
+    return undefined;
+  }
+
+  #refuseCopy(node: string, holder: Session, { address }: Session): string {
+    const row = this.controlPlane.view.nodes.get(node);
+    if (row !== undefined) {
+      const { name, uid } = row.metadata;
+      this.#options.onEvent({
+        regarding: { kind: 'Node', name, uid },
+        type: 'Warning',
+        reason: 'AgentCopied',
+        message: `two agents have its identity: the one at ${holder.address} is connected, the one at ${address} was refused`,
+        source: 'agent',
+      });
+    }
+    return (
+      `the agent at ${holder.address} has the same identity as this one at ${address}, and is connected as node "${node}". ` +
+      "One of them runs on a copy of the other's data directory: stop it, and start it with an empty --data-dir and a --node-id of its own"
+    );
+  }
+
+  onLive(session: Session, node: string): void {
+    this.#options.liveness.sessionOpened(node);
+    if (session.capabilities.has('network') && this.controlPlane.view.level >= 2) {
+      for (const part of this.#network) part.begin(session, node);
+    }
+    this.log({ node }, 'an agent has a session');
+    this.#logs.refresh();
+  }
+
+  onHeartbeat(node: string, used: Resources): void {
+    this.#options.liveness.heartbeat(node);
+    const { build, proxyBuild } = this.#byNode.get(node)?.session ?? {};
+    this.#used.set(node, {
+      ...used,
+      ...build,
+      ...(proxyBuild !== undefined && { proxy: proxyBuild }),
+      atMs: Math.floor(this.clock.wallMs()),
+    });
+  }
+
+  onUsage(...told: Parameters<SessionHost['onUsage']>): void {
+    this.usage.onTold(...told);
+  }
+
+  onOffer(...offer: Parameters<SessionHost['onOffer']>): void {
+    void this.#equipping?.onOffer(...offer);
+  }
+
+  onEvent(event: Event['spec']): void {
+    this.#options.onEvent(event);
+  }
+
+  onClosed(session: Session, agent: AgentIdentity | undefined): void {
+    this.#sessions.delete(session);
+    for (const part of this.#network) part.end(session);
+    if (agent === undefined || this.#byNode.get(agent.nodeId)?.session !== session) return;
+    this.#byNode.delete(agent.nodeId);
+    this.#used.delete(agent.nodeId);
+    this.usage.forget(agent.nodeId);
+    this.traffic.forget(agent.nodeId);
+    this.demand.forget(agent.nodeId);
+    this.tunnels.endNode(agent.nodeId);
+    this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
+    this.log({ node: agent.nodeId }, 'an agent has no session any more');
+  }
+
+  // ── What the control plane tells ───────────────────────────────────────────────────────────────────────
+
+  #onTerm(term: number | undefined): void {
+    if (term === this.#term) return;
+    this.#term = term;
+    // First, so that no reader takes the end of the sessions for that of the logs.
+    this.#logs.endAll(new OrionError('NO_LEADER', 'This peer does not lead any more.'));
+    this.tunnels.endAll('The leader of the cluster has changed.');
+    for (const session of this.#sessions) session.redirect(); // G2
+    for (const part of this.#network) part.reset();
+  }
+
+  #onChanges(index: number, changes: readonly RowChange[]): void {
+    for (const part of this.#network) part.onChanges(changes);
+    if (this.#sessions.size === 0) return;
+    for (const { after } of changes) {
+      if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
+      this.#liveSession(after.metadata.name)?.end('its node was given up'); // G4, before it hears what it lost
+    }
+    for (const [node, assigned] of changesByNode(changes)) {
+      this.#byNode.get(node)?.session.sendChanges(index, assigned);
+    }
+    for (const [node, assignmentIds] of removedAttempts(changes)) {
+      const session = this.#liveSession(node);
+      if (session?.capabilities.has('jobs') === true) session.send({ type: 'logs.remove', assignmentIds });
+    }
+    for (const { node, message } of newHooks(changes)) this.#byNode.get(node)?.session.sendHook(message);
+    this.#logs.refresh();
+  }
+
+  #liveSession(node: string): Session | undefined {
+    const session = this.#byNode.get(node)?.session;
+    return session?.isLive === true ? session : undefined;
+  }
+
+  // ── Silence ────────────────────────────────────────────────────────────────────────────────────────────
+
+  #sweepLater(): void {
+    const sweep = (): void => {
+      this.#sweep(this.clock.monotonicMs());
+      this.#sweepLater();
+    };
+    this.#cancelSweep = this.clock.after(limits.agentHeartbeatMs, sweep, 'periodic');
+  }
+
+  #sweep(nowMs: number): void {
+    const slept = nowMs - this.#sweptMs > limits.nodeUnknownMs;
+    this.#sweptMs = nowMs;
+    const peers = this.controlPlane.peerApis();
+    for (const session of this.#sessions) {
+      if (slept) session.excuse(nowMs);
+      else if (session.isOverdue(nowMs)) session.end('silent for too long');
+      else if (session.isIncomplete) session.redirect(); // G5
+      else session.tellPeers(peers);
+    }
+    this.#equipping?.look();
+  }
+}
+
+/** Where the agent is, as far as people are told. */
+function addressOf({ headers, socket }: Parameters<Upgrade>[0]): string {
+  const relayedFor = headers[relayedForHeader];
+  const address = (typeof relayedFor === 'string' && relayedFor) || socket.remoteAddress;
+  return address?.replace(/^::ffff:/, '') ?? 'an unknown address';
+}

@@ -1,0 +1,86 @@
+// While an open cluster is being locked, its agents get credentials over the sessions that they have, and come again over TLS.
+//
+// Q1. One agent after the other: a certificate costs processor time, and only few nodes change their connection at the same moment.
+// Q2. The agent that has the session of a node in plain text gets the node's credentials, once. An agent that has used its own gets no others.
+
+import { messageOf } from '../../lib/errors.ts';
+import { randomHex } from '../../lib/hash.ts';
+import type { NewMachine } from '../../protocol/api/machines.ts';
+import type { AgentCredentials } from '../security/locking.ts';
+import type { Session } from './session.ts';
+
+/** Gives credentials (security/locking.ts). */
+export interface AgentLocking {
+  /** The cluster is being locked, and agents may speak TLS alone. */
+  readonly mayEquipAgents: boolean;
+  isWaiting(role: 'agent', node: string): boolean;
+  equipAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials>;
+}
+
+export interface EquippingOptions {
+  readonly locking: AgentLocking;
+  /** Those that speak for a node. */
+  readonly sessions: () => Iterable<{ readonly node: string; readonly session: Session }>;
+  readonly nowMs: () => number;
+  readonly log: (fields: object, message: string) => void;
+}
+
+/** For an agent to answer and come again, in milliseconds. After that the next one has its turn. */
+const patienceMs = 10_000;
+
+interface Asked {
+  readonly session: Session;
+  readonly nonce: string;
+  readonly sinceMs: number;
+  /** Q2. */
+  hasOffered: boolean;
+}
+
+export class Equipping {
+  readonly #options: EquippingOptions;
+  #asked: Asked | undefined;
+  /** Those that had their turn. */
+  readonly #seen = new WeakSet<Session>();
+
+  constructor(options: EquippingOptions) {
+    this.#options = options;
+  }
+
+  /** Q1. Asks the next agent, if it is time. */
+  look(): void {
+    const { locking, sessions, nowMs } = this.#options;
+    const isBusy =
+      this.#asked !== undefined &&
+      !this.#asked.session.isClosed &&
+      nowMs() - this.#asked.sinceMs < patienceMs;
+    if (isBusy || !locking.mayEquipAgents) return;
+    this.#asked = undefined;
+    for (const { node, session } of sessions()) {
+      const isAble = session.isLive && session.node === undefined && session.capabilities.has('credentials');
+      if (!isAble || this.#seen.has(session) || !locking.isWaiting('agent', node)) continue;
+      const nonce = randomHex(16);
+      this.#seen.add(session);
+      this.#asked = { session, nonce, sinceMs: nowMs(), hasOffered: false };
+      return session.send({ type: 'credentials.ask', nonce });
+    }
+  }
+
+  /** Q2. */
+  async onOffer(session: Session, node: string, machine: NewMachine): Promise<void> {
+    const { locking, log } = this.#options;
+    const asked = this.#asked;
+    if (asked?.session !== session || asked.hasOffered || !locking.isWaiting('agent', node)) return;
+    asked.hasOffered = true;
+    try {
+      const { certificate, authorities, crosses } = await locking.equipAgent(node, asked.nonce, machine);
+      session.send({
+        type: 'credentials',
+        certificate,
+        authorities: [...authorities],
+        crosses: [...crosses],
+      });
+    } catch (error) {
+      log({ node, error: messageOf(error) }, 'an agent got no credentials');
+    }
+  }
+}

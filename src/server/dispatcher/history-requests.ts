@@ -1,0 +1,49 @@
+// Requests for what one agent keeps of the last minutes.
+// Owns: those that wait for their answer, at most `usageRequestsMax`. Each ends by its answer, by its time, or with the session.
+
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+
+type History = Extract<AgentUp, { type: 'usage.history' }>;
+
+export class HistoryRequests {
+  readonly #send: (message: AgentDown) => void;
+  readonly #clock: Clock;
+  readonly #waiting = new Map<number, (answer: History | undefined) => void>();
+  #lastId = 0;
+
+  constructor(clock: Clock, send: (message: AgentDown) => void) {
+    this.#clock = clock;
+    this.#send = send;
+  }
+
+  /** Of the replicas of `service`; undefined: of the node. The answer is undefined when none comes. */
+  ask(service: string | undefined): Promise<History | undefined> {
+    if (this.#waiting.size >= limits.usageRequestsMax) return Promise.resolve(undefined);
+    this.#lastId += 1;
+    const requestId = this.#lastId;
+    return new Promise((resolve) => {
+      const cancel = this.#clock.after(limits.usageAnswerMs, () => this.#settle(requestId, undefined));
+      this.#waiting.set(requestId, (answer) => {
+        cancel();
+        resolve(answer);
+      });
+      this.#send({ type: 'usage.read', requestId, ...(service !== undefined && { service }) });
+    });
+  }
+
+  onAnswer(answer: History): void {
+    this.#settle(answer.requestId, answer);
+  }
+
+  endAll(): void {
+    for (const requestId of this.#waiting.keys()) this.#settle(requestId, undefined);
+  }
+
+  #settle(requestId: number, answer: History | undefined): void {
+    const settle = this.#waiting.get(requestId);
+    this.#waiting.delete(requestId);
+    settle?.(answer);
+  }
+}

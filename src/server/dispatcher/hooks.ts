@@ -1,0 +1,84 @@
+// The leader's part of hooks: it tells agents which runs they have, and puts the ends into the state or into events.
+//
+// G1. An agent hears of each run that it has when it is given to it, and again on each connection until its end is in the state. So
+//     neither side has to remember what the other one has heard.
+
+import { backoffMs } from '../../lib/backoff.ts';
+import { messageOf } from '../../lib/errors.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+import { hookEvent } from '../../model/services/hook-events.ts';
+import type { HookRun } from '../../model/services/hooks.ts';
+import type { Event, Service } from '../../model/objects.ts';
+import type { RowChange, View } from '../state/view.ts';
+import type { SessionHost } from './session.ts';
+
+export type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
+type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
+type CommandOfEnd = Extract<CommandBody, { kind: 'hook.end' }>;
+
+/** Every run that `node` has. */
+export function hooksOfNode(node: string, view: Pick<View, 'services'>): readonly RunMessage[] {
+  const messages: RunMessage[] = [];
+  for (const service of view.services.values()) {
+    for (const run of service.status.hooks ?? none)
+      if (run.node === node) messages.push(asking(service, run));
+  }
+  return messages;
+}
+
+const none: readonly HookRun[] = [];
+
+/** Runs that an entry gave to nodes. */
+export function newHooks(
+  changes: readonly RowChange[],
+): readonly { readonly node: string; readonly message: RunMessage }[] {
+  return changes.flatMap(({ before, after }) => {
+    if (after?.kind !== 'Service' || after.status.hooks === undefined) return [];
+    const known = before?.kind === 'Service' ? (before.status.hooks ?? []) : [];
+    return after.status.hooks.flatMap((run) => {
+      const { id, node } = run;
+      if (node === undefined || known.some((one) => one.id === id && one.node === node)) return [];
+      return [{ node, message: asking(after, run) }];
+    });
+  });
+}
+
+function asking({ metadata }: Service, { node: _node, assignment = '', ...run }: HookRun): RunMessage {
+  return { type: 'hook.run', service: metadata.name, assignmentId: assignment, run };
+}
+
+/** The event of `beforeStart`; undefined when its replica is not of this node any more. */
+export function startEvent(
+  node: string,
+  { assignmentId, end }: EndMessage,
+  view: Pick<View, 'assignments'>,
+): Event['spec'] | undefined {
+  const spec = view.assignments.get(assignmentId)?.spec;
+  if (spec?.node !== node) return undefined;
+  const service = { name: spec.service, uid: spec.serviceUid };
+  return hookEvent(service, { hook: 'beforeStart', subject: `replica ${spec.index}`, node }, end);
+}
+
+const retryMs = { baseMs: 100, maxMs: 5_000 };
+
+/** Has the end of a run applied, however many tries that takes while its session lives. */
+export async function reportHook(
+  session: { readonly term: number; readonly isClosed: boolean },
+  { node, service, run, end }: Omit<CommandOfEnd, 'kind' | 'fence'>,
+  { controlPlane, clock, log }: Pick<SessionHost, 'controlPlane' | 'clock' | 'log'>,
+): Promise<void> {
+  const { term } = session;
+  const open = controlPlane.view.services.get(service)?.status.hooks ?? none;
+  if (!open.some(({ id, node: holder }) => id === run && holder === node)) return; // It is known, or no run of this node.
+  const command = { kind: 'hook.end', fence: { term }, service, run, node, end } as const;
+  for (let attempt = 0; !session.isClosed; attempt += 1) {
+    try {
+      await controlPlane.proposeAsLeader(term, command);
+      return;
+    } catch (error) {
+      log({ node, run, error: messageOf(error) }, 'the end of a hook waits for a retry');
+      await new Promise<void>((resolve) => clock.after(backoffMs(attempt, 0, retryMs), resolve));
+    }
+  }
+}

@@ -1,0 +1,158 @@
+// Streams of log lines out of one agent, each as fast as its reader takes it.
+// Owns: the streams of one session and their credit. Ends with the session: its readers are told.
+//
+// F1. An agent sends no more lines than it has credit for; one that does breaks the protocol.
+// F2. Credit is given back when the reader has taken the lines, never before.
+
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+import type { LogSelection } from '../../protocol/agent/log-selection.ts';
+import type { LogSink } from '../../protocol/agent/logs.ts';
+
+export interface StreamSink extends LogSink {
+  /** All lines from before the stream was opened have come. Only from agents that can select. */
+  readonly onCurrent: () => void;
+}
+
+export interface PreviousRequest {
+  readonly service: string;
+  /** Undefined: all. */
+  readonly replica: number | undefined;
+  readonly tail: number;
+  readonly select: LogSelection | undefined;
+}
+
+export interface AccessRequest {
+  readonly service: string;
+  /** Put on every line. */
+  readonly index: number;
+  readonly tail: number;
+  readonly follow: boolean;
+  readonly select: LogSelection | undefined;
+}
+
+export interface StreamRequest {
+  readonly assignmentId: string;
+  /** Only for attempts of jobs. */
+  readonly task?: number;
+  /** Of the replica, put on every line. */
+  readonly index: number;
+  readonly tail: number;
+  readonly follow: boolean;
+  readonly select: LogSelection | undefined;
+}
+
+interface Stream {
+  readonly sink: StreamSink;
+  /** Undefined: each line brings its own. */
+  readonly index: number | undefined;
+  /** Lines that the agent may still send. */
+  credit: number;
+}
+
+export class LogStreams {
+  readonly #streams = new Map<number, Stream>();
+  readonly #send: (message: AgentDown) => void;
+  #lastId = 0;
+
+  /** The agent selects lines itself, and takes `select`. */
+  readonly canSelect: boolean;
+
+  constructor(send: (message: AgentDown) => void, canSelect: boolean) {
+    this.#send = send;
+    this.canSelect = canSelect;
+  }
+
+  get size(): number {
+    return this.#streams.size;
+  }
+
+  /** The answer closes the stream; its sink hears nothing more. */
+  open({ assignmentId, task, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
+    return this.#begin(sink, index, (stream) => ({
+      type: 'logs.open',
+      ...stream,
+      assignmentId,
+      ...(task !== undefined && { task }),
+      tail,
+      follow,
+      ...this.#selected(select),
+    }));
+  }
+
+  /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. Only for agents with `previousLogs`. */
+  openPrevious({ service, replica, tail, select }: PreviousRequest, sink: StreamSink): () => void {
+    const one = replica === undefined ? {} : { replica };
+    return this.#begin(sink, undefined, (stream) => ({
+      type: 'logs.previous',
+      ...stream,
+      service,
+      ...one,
+      tail,
+      ...this.#selected(select),
+    }));
+  }
+
+  /** The access log of a service on this node; as {@link open}. Only for agents with `network`. */
+  openAccess({ index, select, ...request }: AccessRequest, sink: StreamSink): () => void {
+    return this.#begin(sink, index, (stream) => ({
+      type: 'logs.access',
+      ...stream,
+      ...request,
+      ...this.#selected(select),
+    }));
+  }
+
+  #selected(select: LogSelection = {}): { readonly select?: LogSelection } {
+    return this.canSelect ? { select } : {};
+  }
+
+  #begin(
+    sink: StreamSink,
+    index: number | undefined,
+    request: (stream: { readonly streamId: number; readonly credit: number }) => AgentDown,
+  ): () => void {
+    this.#lastId += 1;
+    const streamId = this.#lastId;
+    const credit = limits.logCreditLines;
+    this.#streams.set(streamId, { sink, index, credit });
+    this.#send(request({ streamId, credit }));
+    return () => {
+      if (this.#streams.delete(streamId)) this.#send({ type: 'logs.close', streamId });
+    };
+  }
+
+  /** False: the agent sent what it had no credit for (F1). A chunk of a stream closed meanwhile is nobody's. */
+  onChunk({ streamId, lines, current, end, error }: Extract<AgentUp, { type: 'logs.chunk' }>): boolean {
+    const stream = this.#streams.get(streamId);
+    if (stream === undefined) return true;
+    if (lines.length > stream.credit) return false;
+    stream.credit -= lines.length;
+    if (lines.length > 0) void this.#deliver(streamId, stream, lines);
+    if (current === true) stream.sink.onCurrent();
+    if (end) {
+      this.#streams.delete(streamId);
+      stream.sink.onEnd(error === undefined ? undefined : new OrionError('NOT_FOUND', error));
+    }
+    return true;
+  }
+
+  async #deliver(
+    streamId: number,
+    stream: Stream,
+    lines: Extract<AgentUp, { type: 'logs.chunk' }>['lines'],
+  ): Promise<void> {
+    const credit = lines.length;
+    await stream.sink.onLines(lines.map((one) => ({ ...one, index: stream.index ?? one.index })));
+    if (!this.#streams.has(streamId)) return;
+    stream.credit += credit; // F2
+    this.#send({ type: 'logs.credit', streamId, credit });
+  }
+
+  endAll(error: OrionError): void {
+    const streams = [...this.#streams.values()];
+    this.#streams.clear();
+    for (const { sink } of streams) sink.onEnd(error);
+  }
+}

@@ -1,0 +1,165 @@
+// Tells agents what their proxies need to know (network.ts): first all rows, then changes.
+// Owns: the rows as they were told last, and which sessions have them.
+//
+// F1. Changes are collected for a moment, and put into words once for all sessions. A change that requests wait for ends that moment.
+// F2. A session that does not take what it is sent is told no further changes. Once it has room again, it gets all rows.
+// F3. An agent that has these rows already, from the leader before, gets none of them.
+// F4. The longer it takes to tell all agents, the longer the next changes are collected: the leader has other work. Proxies still hear of a
+//     replica that leaves before it gets its stop signal.
+
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Pacer } from '../../lib/pacer.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
+import type { NetworkKey } from '../../model/network/network-rows.ts';
+import { digestOfRows } from '../../protocol/agent/network-digest.ts';
+import type { RowChange } from '../state/view.ts';
+import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
+import type { Session } from './session.ts';
+
+type Told = Pick<Session, 'network' | 'hasRoom' | 'sendText'>;
+type NetworkMessage = Extract<AgentDown, { type: 'network' }>;
+
+interface FeedOptions {
+  readonly pacer: Pacer;
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'epoch' | 'controlTerm'>;
+  readonly clock: Clock;
+}
+
+/** F4. The pause is so many times as long, up to this many milliseconds. */
+const pauseFactor = 10;
+const pauseMaxMs = 250;
+
+export class NetworkFeed {
+  readonly #options: FeedOptions;
+  /** JSON texts by key; undefined before the first session. */
+  #rows: Map<string, string> | undefined;
+  /** Of `#rows`, made when they are needed. */
+  #whole: { readonly message: Buffer; readonly digest: string } | undefined;
+  #version: SetVersion = { epoch: 0, term: 0, version: 0 };
+  readonly #touched = new Set<NetworkKey>();
+  /** They have `#rows`. */
+  readonly #current = new Set<Told>();
+  /** They get all rows next. */
+  readonly #behind = new Set<Told>();
+  #cancel: (() => void) | undefined;
+  /** Sessions are being told, a few at a time (G6 of gateway.ts). */
+  #isTelling = false;
+  #notBeforeMs = 0;
+
+  constructor(options: FeedOptions) {
+    this.#options = options;
+  }
+
+  begin(session: Told): void {
+    this.#behind.add(session);
+    this.#pumpLater();
+  }
+
+  end(session: Told): void {
+    this.#behind.delete(session);
+    this.#current.delete(session);
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    if (this.#rows === undefined) return;
+    for (const change of changes) for (const key of keysOfChange(change)) this.#touched.add(key);
+    if (changes.some(isAwaited)) {
+      this.#cancel?.();
+      this.#cancel = undefined;
+      this.#pumpLater(0); // F1
+    } else if (this.#touched.size > 0) this.#pumpLater();
+  }
+
+  /** Another peer leads, or this one does so anew. */
+  reset(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#rows = undefined;
+    this.#whole = undefined;
+    this.#touched.clear();
+    this.#current.clear();
+    this.#behind.clear();
+  }
+
+  // F1
+  #pumpLater(delayMs: number = limits.networkCollectMs): void {
+    if (this.#isTelling) return; // It follows.
+    const { clock } = this.#options;
+    const earliestMs = this.#notBeforeMs - clock.monotonicMs();
+    this.#cancel ??= clock.after(Math.max(delayMs, earliestMs), () => {
+      this.#cancel = undefined;
+      this.#pump();
+    });
+  }
+
+  #pump(): void {
+    const { controlPlane, clock, pacer } = this.#options;
+    const term = controlPlane.controlTerm();
+    if (term === undefined) return this.#pumpLater(limits.leaderRetryMs); // S1 of session.ts
+    const startMs = clock.monotonicMs();
+    const changed = this.#takeChanges();
+    if (changed.size > 0 || this.#version.term !== term) {
+      this.#whole = undefined;
+      this.#version = { epoch: controlPlane.epoch, term, version: controlPlane.view.appliedIndex };
+    }
+    this.#isTelling = true;
+    if (changed.size > 0) {
+      const message = textOf(this.#version, false, changed);
+      for (const session of this.#current) pacer.take(() => this.#tellChange(session, message));
+    }
+    for (const session of this.#behind) pacer.take(() => this.#tellAll(session));
+    pacer.take(() => {
+      this.#isTelling = false;
+      const endMs = clock.monotonicMs();
+      this.#notBeforeMs = endMs + Math.min((endMs - startMs) * pauseFactor, pauseMaxMs);
+      if (this.#behind.size + this.#touched.size > 0) this.#pumpLater();
+    });
+  }
+
+  /** Rows that differ from what was told last. */
+  #takeChanges(): ReadonlyMap<string, string> {
+    const { view } = this.#options.controlPlane;
+    const keys = this.#rows === undefined ? networkKeys(view) : [...this.#touched];
+    const rows = (this.#rows ??= new Map());
+    const changed = new Map<string, string>();
+    for (const key of keys) {
+      const row = networkRow(key, view);
+      const text = row === undefined ? undefined : JSON.stringify(row);
+      if (text === rows.get(key)) continue;
+      if (text === undefined) rows.delete(key);
+      else rows.set(key, text);
+      changed.set(key, text ?? 'null');
+    }
+    this.#touched.clear();
+    return changed;
+  }
+
+  #tellChange(session: Told, message: Buffer): void {
+    if (!this.#current.has(session)) return;
+    if (session.hasRoom) return session.sendText(message);
+    this.#current.delete(session); // F2
+    session.network = undefined;
+    this.#behind.add(session);
+  }
+
+  #tellAll(session: Told): void {
+    if (!this.#behind.has(session) || !session.hasRoom) return;
+    const rows = this.#rows ?? new Map<string, string>();
+    this.#whole ??= { message: textOf(this.#version, true, rows), digest: digestOfRows(rows) };
+    const { message, digest } = this.#whole;
+    const isKnown = session.network === digest; // F3
+    this.#behind.delete(session);
+    this.#current.add(session);
+    session.sendText(isKnown ? textOf(this.#version, false, new Map()) : message);
+  }
+}
+
+/** The text of a message. */
+function textOf(version: SetVersion, complete: boolean, rows: ReadonlyMap<string, string>): Buffer {
+  const type: NetworkMessage['type'] = 'network';
+  const head = JSON.stringify({ type, version, complete });
+  const members = [...rows].map(([key, text]) => `${JSON.stringify(key)}:${text}`);
+  return Buffer.from(`${head.slice(0, -1)},"rows":{${members.join(',')}}}`);
+}

@@ -1,0 +1,119 @@
+// Tells agents the secrets that their proxies need: private keys of certificates, and passwords of routes. Each is sealed for each agent.
+// Owns: which sessions have the current ones.
+//
+// N1. Sealing costs processor time: agents are told a few at a time (G6 of gateway.ts). Proxies go on with the secrets that they have.
+// N2. A session that has no room waits for its turn.
+
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Pacer } from '../../lib/pacer.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
+import type { RowChange, View } from '../state/view.ts';
+import type { Deliver } from './secrets.ts';
+import type { Session } from './session.ts';
+
+type Told = Pick<Session, 'hasRoom' | 'send'>;
+
+interface NetworkSecretsOptions {
+  readonly pacer: Pacer;
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'controlTerm'>;
+  readonly deliver: Deliver;
+  readonly clock: Clock;
+}
+
+export class NetworkSecrets {
+  readonly #options: NetworkSecretsOptions;
+  /** Every session, with its node. */
+  readonly #nodes = new Map<Told, string>();
+  /** They are to be told. */
+  readonly #waiting = new Set<Told>();
+  /** Names and versions, as they were looked up last. */
+  #wanted: ReadonlyMap<string, string> | undefined;
+  /** `#wanted` as a text, of those that sessions have or wait for. */
+  #told = '';
+  #cancel: (() => void) | undefined;
+  #isTelling = false;
+
+  constructor(options: NetworkSecretsOptions) {
+    this.#options = options;
+  }
+
+  begin(session: Told, node: string): void {
+    if (this.#options.controlPlane.view.security.cluster === undefined) return; // An open cluster has no secrets.
+    this.#nodes.set(session, node);
+    this.#waiting.add(session);
+    this.#pumpLater();
+  }
+
+  end(session: Told): void {
+    this.#nodes.delete(session);
+    this.#waiting.delete(session);
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    if (this.#wanted === undefined || !changes.some(isRelevant)) return;
+    this.#wanted = undefined;
+    this.#pumpLater();
+  }
+
+  reset(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#told = '';
+    this.#wanted = undefined;
+    this.#nodes.clear();
+    this.#waiting.clear();
+  }
+
+  #pumpLater(delayMs: number = limits.networkCollectMs): void {
+    if (this.#isTelling) return; // It follows.
+    this.#cancel ??= this.#options.clock.after(delayMs, () => {
+      this.#cancel = undefined;
+      this.#pump();
+    });
+  }
+
+  #pump(): void {
+    const { controlPlane, pacer } = this.#options;
+    if (controlPlane.controlTerm() === undefined) return this.#pumpLater(limits.leaderRetryMs); // S1 of session.ts
+    this.#wanted ??= proxySecrets(controlPlane.view);
+    const text = JSON.stringify([...this.#wanted]);
+    if (text !== this.#told) for (const session of this.#nodes.keys()) this.#waiting.add(session);
+    this.#told = text;
+    this.#isTelling = true;
+    const names = [...this.#wanted.keys()];
+    for (const session of this.#waiting) pacer.take(() => this.#tell(session, names)); // N1
+    pacer.take(() => {
+      this.#isTelling = false;
+      if (this.#waiting.size > 0 || (this.#wanted === undefined && this.#nodes.size > 0)) this.#pumpLater();
+    });
+  }
+
+  #tell(session: Told, names: readonly string[]): void {
+    const node = this.#nodes.get(session);
+    if (node === undefined || !session.hasRoom) return; // N2
+    const secrets = names.flatMap((name) => {
+      const secret = this.#options.deliver(node, name);
+      return secret === undefined ? [] : [[name, secret] as const];
+    });
+    this.#waiting.delete(session);
+    session.send({ type: 'network.secrets', secrets: Object.fromEntries(secrets) });
+  }
+}
+
+const isRelevant = ({ before, after }: RowChange): boolean =>
+  ['Route', 'Certificate', 'Secret'].includes((after ?? before)?.kind ?? '');
+
+/** Versions by name. */
+function proxySecrets(view: Pick<View, 'table' | 'security'>): ReadonlyMap<string, string> {
+  const names = new Set<string>();
+  for (const { spec } of view.table('route').values()) if (spec.auth !== undefined) names.add(spec.auth);
+  for (const { metadata } of view.table('certificate').values()) names.add(certificateSecret(metadata.name));
+  return new Map(
+    [...names].flatMap((name) => {
+      const secret = view.security.secret(name);
+      return secret === undefined ? [] : [[name, secret.version] as const];
+    }),
+  );
+}

@@ -1,0 +1,163 @@
+// What proxies need to know of the cluster: pure functions from the state to the rows of src/model/network/network-rows.ts.
+
+import type { Assigned } from '../../protocol/agent/agent.ts';
+import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
+import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
+import { parseNetworkKey } from '../../model/network/network-rows.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
+import { resultOf } from '../../model/services/progress.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
+import { isReady } from '../../model/services/replica.ts';
+import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
+import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
+import type { RowChange, View } from '../state/view.ts';
+
+type Row = NetworkRowOf[NetworkKind];
+type NetworkView = Pick<
+  View,
+  'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
+>;
+
+/** Of everything that may have a row. */
+export function networkKeys(view: NetworkView): readonly NetworkKey[] {
+  return [
+    ...keysIn('service', view.services.values()),
+    ...keysIn('route', view.table('route').values()),
+    ...keysIn('certificate', view.table('certificate').values()),
+    ...keysIn('node', view.nodes.values()),
+    ...zoneKeys(view.settings.get(dnsSetting)),
+  ];
+}
+
+const keysIn = (
+  kind: NetworkKind,
+  objects: Iterable<{ readonly metadata: { readonly name: string } }>,
+): readonly NetworkKey[] => [...objects].map(({ metadata }): NetworkKey => `${kind}/${metadata.name}`);
+
+const zoneKeys = (setting: RowChange['after']): readonly NetworkKey[] =>
+  setting?.kind === 'Setting' && setting.metadata.name === dnsSetting
+    ? localZones(setting.spec.data).map(({ zone }): NetworkKey => `zone/${zone}`)
+    : [];
+
+/** Of rows that a change of an object may concern. */
+export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[] {
+  const object = after ?? before;
+  switch (object?.kind) {
+    case 'Service':
+      return [`service/${object.metadata.name}`];
+    case 'Assignment':
+      return isOffered(before) || isOffered(after) ? [`service/${object.spec.service}`] : [];
+    case 'Route':
+      return [`route/${object.metadata.name}`];
+    case 'Certificate':
+      return [`certificate/${object.metadata.name}`];
+    case 'Node':
+      return [`node/${object.metadata.name}`];
+    case 'Setting':
+      return [...zoneKeys(before), ...zoneKeys(after)];
+    default:
+      return [];
+  }
+}
+
+/** Undefined: there is none. */
+export function networkRow(key: NetworkKey, view: NetworkView): Row | undefined {
+  const { kind, name } = parseNetworkKey(key) ?? {};
+  switch (kind) {
+    case 'service':
+      return serviceRow(name ?? '', view);
+    case 'route':
+      return view.table('route').get(name ?? '')?.spec;
+    case 'certificate':
+      return certificateRow(name ?? '', view);
+    case 'node':
+      return nodeRow(name ?? '', view);
+    case 'zone':
+      return zoneRow(name ?? '', view);
+    default:
+      return undefined;
+  }
+}
+
+/** Adds where the services are reached on which a replica depends. */
+export function withUrls(assigned: Assigned, { services }: Pick<View, 'services'>): Assigned {
+  const { dependsOn } = services.get(assigned.service)?.spec ?? {};
+  if (dependsOn === undefined || assigned.desired === 'stopped') return assigned;
+  const urls = dependsOn.flatMap((name) => {
+    const [port] = portsOf(services.get(name));
+    return port === undefined ? [] : [[name, urlOfService(name, port)] as const];
+  });
+  return { ...assigned, urls: Object.fromEntries(urls) };
+}
+
+const portsOf = (service: Service | undefined): NetworkRowOf['service']['ports'] =>
+  (service === undefined ? [] : servicePorts(service.spec)).map((asked, position) => {
+    const { name, protocol, publish } = asked;
+    const port = portOnAddress(asked, position);
+    return publish === undefined ? { name, protocol, port } : { name, protocol, port, publish };
+  });
+
+function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | undefined {
+  const service = view.services.get(name);
+  if (service === undefined || service.spec.ports.length === 0) return undefined;
+  const { uid } = service.metadata;
+  const onDemand = onDemandOf(service, view);
+  return {
+    ports: portsOf(service),
+    ...(onDemand !== undefined && { onDemand }),
+    replicas: view
+      .assignmentsOfService(name)
+      .filter((one) => one.spec.serviceUid === uid && isOffered(one))
+      .toSorted((a, b) => a.spec.index - b.spec.index)
+      .map(({ metadata, spec: { index, revision, node }, status: { ports } }) => ({
+        id: metadata.name,
+        index,
+        revision,
+        node,
+        ports,
+      })),
+  };
+}
+
+function onDemandOf(
+  { metadata, spec, status }: Service,
+  view: NetworkView,
+): NetworkRowOf['service']['onDemand'] {
+  if (isAsleep(spec)) return 'asleep';
+  if (!isOnDemand(spec) || resultOf(status.conditions) === 'failed') return undefined;
+  const current = view.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
+  return status.ready === 0 && current?.result === 'complete' ? 'waking' : 'awake';
+}
+
+/** An on-demand service wakes, or gets its first ready replica: proxies hold requests until they hear of it. */
+export function isAwaited({ before, after }: RowChange): boolean {
+  if (before?.kind !== 'Service' || after?.kind !== 'Service' || !isOnDemand(after.spec)) return false;
+  return isAsleep(before.spec) ? !isAsleep(after.spec) : before.status.ready === 0 && after.status.ready > 0;
+}
+
+/** N2 of src/model/network/network-rows.ts. On a node that is down, every replica is lost. */
+const isOffered = (object: RowChange['after']): object is Assignment =>
+  object?.kind === 'Assignment' && isReady(object) && object.spec.evicted !== true;
+
+function certificateRow(name: string, view: NetworkView): NetworkRowOf['certificate'] | undefined {
+  const certificate = view.table('certificate').get(name);
+  if (certificate === undefined) return undefined;
+  const { chain, challenges } = certificate.status;
+  return {
+    hosts: certificate.spec.hosts,
+    ...(chain !== undefined && { chain }),
+    ...(challenges !== undefined && { challenges }),
+  };
+}
+
+function nodeRow(name: string, view: NetworkView): NetworkRowOf['node'] | undefined {
+  const { address, proxy, state } = view.nodes.get(name)?.status ?? {};
+  if (address === undefined || proxy?.port === undefined || state === 'down') return undefined;
+  return { address, port: proxy.port };
+}
+
+function zoneRow(name: string, view: NetworkView): NetworkRowOf['zone'] | undefined {
+  const text = view.settings.get(dnsSetting)?.spec.data ?? '';
+  const found = localZones(text).find(({ zone }) => zone === name);
+  return found === undefined ? undefined : { ttl: found.ttl };
+}

@@ -1,0 +1,56 @@
+// What an agent tells of the proxy of its machine, on its way into the state.
+//
+// P1. The newest report counts. One that the state has already is not written again.
+// P2. At most one command for each node within `proxyReportMs`, however often a proxy changes.
+
+import type { ControlPlane } from '../peer/control-plane.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { NodeProxy } from '../../model/network/network-rows.ts';
+
+interface ReportingHost {
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
+  readonly clock: Clock;
+  readonly log: (fields: object, message: string) => void;
+}
+
+export class ProxyReports {
+  readonly #session: { readonly term: number; readonly isClosed: boolean };
+  readonly #host: ReportingHost;
+  #waiting: NodeProxy | undefined;
+  #isPaused = false;
+
+  constructor(session: { readonly term: number; readonly isClosed: boolean }, host: ReportingHost) {
+    this.#session = session;
+    this.#host = host;
+  }
+
+  tell(node: string, proxy: NodeProxy): void {
+    this.#waiting = proxy;
+    if (!this.#isPaused) void this.#report(node);
+  }
+
+  async #report(node: string): Promise<void> {
+    const { controlPlane, clock, log } = this.#host;
+    const proxy = this.#waiting;
+    this.#waiting = undefined;
+    if (proxy === undefined || this.#session.isClosed || controlPlane.view.level < 2) return;
+    if (isSame(controlPlane.view.nodes.get(node)?.status.proxy ?? {}, proxy)) return; // P1
+    this.#isPaused = true; // P2
+    const { term } = this.#session;
+    try {
+      await controlPlane.proposeAsLeader(term, { kind: 'node.proxy', fence: { term }, node, proxy });
+    } catch (error) {
+      log({ node, error: messageOf(error) }, 'the proxy of a node waits for a retry');
+      this.#waiting ??= proxy;
+    }
+    clock.after(limits.proxyReportMs, () => {
+      this.#isPaused = false;
+      void this.#report(node);
+    });
+  }
+}
+
+const isSame = (a: NodeProxy, b: NodeProxy): boolean =>
+  a.port === b.port && a.dns === b.dns && String(a.problems ?? []) === String(b.problems ?? []);

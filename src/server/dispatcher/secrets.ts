@@ -1,0 +1,47 @@
+// Secrets for the agents: each with its key sealed anew, to the agent's own box. Their data passes through as it is.
+
+import { isOrionError } from '../../lib/errors.ts';
+import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
+import type { ClusterSecurity } from '../security/cluster-security.ts';
+import { passOnKey } from '../../platform/pki/secrets.ts';
+import type { View } from '../state/view.ts';
+
+/** A secret for the agent of `node`; undefined if the cluster has none of that name, or the agent no box. */
+export type Deliver = (node: string, name: string) => DeliveredSecret | undefined;
+
+/** Adds the secrets that a replica uses, for the agent of `node`. One that cannot be added is left out, and the agent says so. */
+export type WithSecrets = (node: string, assigned: Assigned) => Assigned;
+
+export function deliverer(options: {
+  readonly view: Pick<View, 'security'>;
+  readonly security: Pick<ClusterSecurity, 'secrets'>;
+  readonly log: (fields: object, message: string) => void;
+}): Deliver {
+  const { view, security, log } = options;
+  return (node, name) => {
+    const sealed = view.security.secret(name);
+    const box = view.security.credential('agent', node)?.box;
+    const opened = security.secrets.find(({ generation }) => generation === sealed?.generation);
+    if (sealed === undefined || box === undefined || opened === undefined) return undefined;
+    const { version, data } = sealed;
+    try {
+      return { version, data, key: passOnKey(sealed, opened.keys.box, box) };
+    } catch (error) {
+      if (!isOrionError(error, 'FORBIDDEN')) throw error;
+      log({ secret: name }, 'the keys of the cluster do not open a secret: set it again');
+      return undefined;
+    }
+  };
+}
+
+export const secretDelivery =
+  (deliver: Deliver): WithSecrets =>
+  (node, assigned) => {
+    const { usedSecrets } = assigned.workload;
+    if (usedSecrets === undefined || assigned.desired === 'stopped') return assigned;
+    const secrets = Object.keys(usedSecrets.versions).flatMap((name) => {
+      const secret = deliver(node, name);
+      return secret === undefined ? [] : [[name, secret] as const];
+    });
+    return { ...assigned, secrets: Object.fromEntries(secrets) };
+  };

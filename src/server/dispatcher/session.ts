@@ -1,0 +1,527 @@
+// One agent's connection to the leader, from its hello to its end.
+// Owns: the socket and what is said over it. Which sessions there may be is the gateway's to judge.
+//
+// S1. A session belongs to one term: it ends when the peer's control term does, and nothing is sent under another. While the
+//     proof of that term is missing for a moment, the session waits; then the agent is told the complete set.
+// S2. An agent is told of assignments only after its registration was applied; first the complete set, then changes.
+// S3. What an agent says counts for its own node alone, whatever it says.
+// S4. An agent that breaks the protocol, or does not take what it is sent, loses its session; it comes again and
+//     starts from the complete set.
+// S5. When the machine of an agent shuts down, its replicas are replaced at once. The session goes on until they have ended. At
+//     feature level 1 the node is given up later, as one that went silent.
+// S6. An agent is told of new addresses of peers. Those of its welcome may all be gone when it looks for the next leader.
+
+import type { WebSocket } from 'ws';
+import { unreachable } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { Pacer } from '../../lib/pacer.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import {
+  agentProtocolVersion,
+  agentUpSchema,
+  type AgentDown,
+  type AgentUp,
+  type Assigned,
+} from '../../protocol/agent/agent.ts';
+import { type Capability, parseTolerant } from '../../model/capabilities.ts';
+import type { NewMachine } from '../../protocol/api/machines.ts';
+import { isTold, takenBy } from '../../model/scheduling/field-capabilities.ts';
+import type { Event, Resources } from '../../model/objects.ts';
+import { isFirstRuntime } from '../../model/services/runtime-names.ts';
+import { assignedSet, type AssignedChange } from './assigned.ts';
+import type { FleetDemand } from './demand.ts';
+import { HistoryRequests } from './history-requests.ts';
+import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
+import { LogStreams } from './log-streams.ts';
+import { withUrls } from './network.ts';
+import { ProxyReports } from './proxy-reports.ts';
+import { ReportQueue } from './reports.ts';
+import { keptAttempts } from './run-logs.ts';
+import type { WithSecrets } from './secrets.ts';
+import type { FleetTraffic } from './traffic.ts';
+
+type Hello = Extract<AgentUp, { type: 'hello' }>;
+
+/** What the gateway decides for its sessions. */
+export interface SessionHost {
+  readonly controlPlane: ControlPlane;
+  readonly clock: Clock;
+  readonly log: (fields: object, message: string) => void;
+  /** Does what all agents may ask for at once. */
+  readonly pacer: Pacer;
+  /** The session speaks for this node from now on, unless it has ended meanwhile; or the reason why it may not. */
+  claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
+  readonly withSecrets: WithSecrets;
+  readonly traffic: Pick<FleetTraffic, 'onTold'>;
+  readonly demand: Pick<FleetDemand, 'onTold'>;
+  onLive(session: Session, node: string): void;
+  onHeartbeat(node: string, used: Resources): void;
+  onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
+  /** No change of an object causes it. */
+  onEvent(event: Event['spec']): void;
+  /** Public keys of its agent, which was asked for them. */
+  onOffer(session: Session, node: string, machine: NewMachine): void;
+  onClosed(session: Session, agent: AgentIdentity | undefined): void;
+}
+
+export interface AgentIdentity {
+  readonly nodeId: string;
+  readonly agentId: string;
+}
+
+interface Live {
+  readonly kind: 'live';
+  readonly agent: AgentIdentity;
+  readonly reports: ReportQueue;
+  /** Of the last set or changes sent: what the next changes build on. */
+  sentVersion: number;
+  sentPeers: readonly string[];
+  /** Present while changes are held back (S1); the call ends the wait. */
+  cancelCatchUp: (() => void) | undefined;
+}
+
+type State =
+  | { readonly kind: 'greeting' }
+  | { readonly kind: 'registering'; readonly agent: AgentIdentity; readonly reports: ReportQueue }
+  | Live
+  | { readonly kind: 'closed' };
+
+export class Session {
+  readonly term: number;
+  /** Of its agent: what is new goes only to one that named it. */
+  readonly capabilities: ReadonlySet<Capability>;
+  /** Where its agent is, without a port. */
+  readonly address: string;
+  /** The only one for which its agent may speak; undefined: any. */
+  readonly node: string | undefined;
+  /** Which one its agent is, for people. */
+  readonly build: { readonly version?: string; readonly level?: number };
+  /** See `NodeStats.proxy`. */
+  proxyBuild: string | null | undefined;
+  /** Digest of what its agent knows for its proxy (src/protocol/agent/network-digest.ts). */
+  network: string | undefined;
+  readonly logs: LogStreams;
+  readonly history: HistoryRequests;
+  readonly #host: SessionHost;
+  readonly #socket: WebSocket;
+  readonly #openedMs: number;
+  readonly #proxy: ProxyReports;
+  /** The active level when its agent registered. */
+  #level = 0;
+  #heardMs: number;
+  #state: State = { kind: 'greeting' };
+  /** Runs of hooks whose end is being written. */
+  readonly #endingHooks = new Set<string>();
+  #isGoodbye = false;
+  /** Messages read and not taken yet; while there are any, no more is read. */
+  #waiting = 0;
+
+  constructor(
+    host: SessionHost,
+    socket: WebSocket,
+    of: Pick<Session, 'term' | 'capabilities' | 'build' | 'address' | 'node'>,
+  ) {
+    this.term = of.term;
+    this.capabilities = of.capabilities;
+    this.logs = new LogStreams((message) => this.send(message), of.capabilities.has('logQueries'));
+    this.build = of.build;
+    this.address = of.address;
+    this.node = of.node;
+    this.#host = host;
+    this.history = new HistoryRequests(host.clock, (message) => this.send(message));
+    this.#proxy = new ProxyReports(this, host);
+    this.#socket = socket;
+    this.#openedMs = host.clock.monotonicMs();
+    this.#heardMs = this.#openedMs;
+    socket.on('message', (data: Buffer, isBinary: boolean) => this.#onRead(data, isBinary));
+    socket.on('error', (error) => host.pacer.take(() => this.#drop(messageOf(error)))); // behind what was read
+    socket.on('close', () => host.pacer.take(() => this.#closed()));
+  }
+
+  get isLive(): boolean {
+    return this.#state.kind === 'live';
+  }
+
+  /** The agent ended it. */
+  get isGoodbye(): boolean {
+    return this.#isGoodbye;
+  }
+
+  get isClosed(): boolean {
+    return this.#state.kind === 'closed';
+  }
+
+  /** Whether the agent answers a ping on this connection, within `limits.agentPongMs`. */
+  answers(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const settle = (isThere: boolean): void => {
+        cancel();
+        this.#socket.off('pong', onPong);
+        this.#socket.off('close', onClose);
+        resolve(isThere);
+      };
+      const onPong = (): void => settle(true);
+      const onClose = (): void => settle(false);
+      const cancel = this.#host.clock.after(limits.agentPongMs, onClose);
+      this.#socket.on('pong', onPong);
+      this.#socket.on('close', onClose);
+      if (this.#socket.readyState === this.#socket.OPEN) this.#socket.ping();
+      else onClose();
+    });
+  }
+
+  /** Silent for too long by `nowMs`: nobody is there any more, or never said who they are. */
+  isOverdue(nowMs: number): boolean {
+    if (this.#state.kind === 'greeting') return nowMs - this.#openedMs > limits.agentHelloMs;
+    return nowMs - this.#heardMs > limits.nodeDownMs;
+  }
+
+  /** A leader that slept has heard nobody, by no fault of theirs. */
+  excuse(nowMs: number): void {
+    this.#heardMs = nowMs;
+  }
+
+  /** Its agent registered and reported at a lower level, at which apply dropped some of that. */
+  get isIncomplete(): boolean {
+    if (this.#state.kind !== 'live') return false;
+    const { view } = this.#host.controlPlane;
+    const node = view.nodes.get(this.#state.agent.nodeId);
+    if (view.level >= 3 && this.#level < 3) return true;
+    return view.level >= 2 && node !== undefined && node.status.capabilities === undefined;
+  }
+
+  sendChanges(version: number, changes: readonly AssignedChange[]): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || version <= state.sentVersion || state.cancelCatchUp !== undefined) return;
+    if (this.#host.controlPlane.controlTerm() !== this.term) return this.#catchUpLater(state); // S1
+    const previous = state.sentVersion;
+    state.sentVersion = version;
+    const known = changes.flatMap((change): AssignedChange[] => {
+      if (change.type === 'delete') return [change];
+      return this.#toldOf(state, change.assignment).map((assignment) => ({ type: 'put', assignment }));
+    });
+    this.#sendAssignments({ version, previous, complete: false, changes: known });
+  }
+
+  sendHook(message: RunMessage): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('hooks')) return;
+    if (this.#host.controlPlane.controlTerm() === this.term) this.send(message);
+    else this.#catchUpLater(state); // S1
+  }
+
+  #catchUpLater(state: Live): void {
+    state.cancelCatchUp = this.#host.clock.after(limits.leaderRetryMs, () => {
+      state.cancelCatchUp = undefined;
+      const { view } = this.#host.controlPlane;
+      if (this.#host.controlPlane.controlTerm() !== this.term) return this.#catchUpLater(state);
+      state.sentVersion = view.appliedIndex;
+      this.#sendSet(state);
+    });
+  }
+
+  /** S6. `peers`: the URLs of their APIs now. */
+  tellPeers(peers: readonly string[]): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || !this.capabilities.has('tolerant')) return;
+    if (peers.every((url) => state.sentPeers.includes(url))) return;
+    state.sentPeers = peers;
+    this.send({ type: 'peers', peers: [...peers] });
+  }
+
+  send(message: AgentDown): void {
+    this.sendText(JSON.stringify(message));
+  }
+
+  /** The text of a message; several sessions may share its bytes. */
+  sendText(text: string | Buffer): void {
+    if (this.#socket.readyState !== this.#socket.OPEN) return;
+    if (this.#socket.bufferedAmount + text.length > limits.agentQueueBytesMax) return this.#drop('too slow'); // S4
+    this.#socket.send(text, { binary: false });
+  }
+
+  /** False while what was sent last is still on its way out. */
+  get hasRoom(): boolean {
+    return this.#socket.bufferedAmount < limits.agentMessageBytesMax;
+  }
+
+  /** Tells the agent where to go, and ends the session. */
+  redirect(): void {
+    const { controlPlane, pacer } = this.#host;
+    this.#closed();
+    pacer.take(() => {
+      const leader = controlPlane.leaderApi() ?? null;
+      this.send({ type: 'redirect', leader, peers: [...controlPlane.peerApis()] });
+      this.end('another peer leads');
+    });
+  }
+
+  refuse(reason: string): void {
+    this.#host.log({ reason }, 'an agent was refused');
+    this.send({ type: 'refused', reason });
+    this.end('refused');
+  }
+
+  end(reason: string): void {
+    this.#closed();
+    this.#socket.close(1000, reason);
+    const cancel = this.#host.clock.after(limits.agentCloseMs, () => this.#socket.terminate());
+    this.#socket.once('close', cancel);
+  }
+
+  #drop(reason: string): void {
+    this.#host.log({ reason, node: this.#agent()?.nodeId }, 'an agent lost its session');
+    this.#closed();
+    this.#socket.terminate();
+  }
+
+  #agent(): AgentIdentity | undefined {
+    return 'agent' in this.#state ? this.#state.agent : undefined;
+  }
+
+  #closed(): void {
+    const state = this.#state;
+    if (state.kind === 'closed') return;
+    this.#state = { kind: 'closed' };
+    if (state.kind !== 'greeting') state.reports.stop();
+    if (state.kind === 'live') state.cancelCatchUp?.();
+    if (this.logs.size > 0) {
+      this.logs.endAll(new OrionError('NO_LEADER', 'The node of the replica is not connected any more.'));
+    }
+    this.history.endAll();
+    this.#host.onClosed(this, state.kind === 'greeting' ? undefined : state.agent);
+  }
+
+  #onRead(data: Buffer, isBinary: boolean): void {
+    this.#waiting += 1;
+    this.#host.pacer.take(() => {
+      this.#waiting -= 1;
+      if (this.#waiting === 0 && this.#socket.isPaused) this.#socket.resume();
+      this.#onMessage(data, isBinary);
+    });
+    if (this.#waiting > 0) this.#socket.pause();
+  }
+
+  #onMessage(data: Buffer, isBinary: boolean): void {
+    if (this.#state.kind === 'closed') return;
+    const message = isBinary ? undefined : parseUp(data);
+    if (message === undefined) return this.#drop('a message that is none of the protocol'); // S4
+    if (message === 'unknown') return; // of a later version
+    if (message.type === 'status' && data.length > limits.agentStatusBytesMax) {
+      return this.#drop('a report that no command holds');
+    }
+    this.#heardMs = this.#host.clock.monotonicMs();
+    this.#handle(message);
+  }
+
+  #handle(message: AgentUp): void {
+    const state = this.#state;
+    if (message.type === 'hello') {
+      if (state.kind === 'greeting') void this.#register(message);
+      else this.#drop('a second hello');
+      return;
+    }
+    if (state.kind === 'greeting' || state.kind === 'closed') return this.#drop('a message before hello');
+    switch (message.type) {
+      case 'heartbeat':
+        if (state.kind === 'live') this.#host.onHeartbeat(state.agent.nodeId, message.metrics);
+        return;
+      case 'status':
+        return state.reports.add(message);
+      case 'logs.chunk':
+        if (!this.logs.onChunk(message)) this.#drop('more log lines than it had credit for');
+        return;
+      case 'usage':
+        if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
+        return;
+      case 'usage.history':
+        return this.history.onAnswer(message);
+      case 'hook.end':
+        if (state.kind === 'live') this.#onHookEnd(state.agent, message);
+        return;
+      case 'proxy':
+        this.proxyBuild = message.build;
+        if (state.kind === 'live') this.#proxy.tell(state.agent.nodeId, message.proxy);
+        return;
+      case 'traffic':
+        if (state.kind === 'live') this.#host.traffic.onTold(state.agent.nodeId, message.traffic);
+        return;
+      case 'demand':
+        if (state.kind === 'live') this.#host.demand.onTold(state.agent.nodeId, message.demand);
+        return;
+      case 'credentials.offer':
+        if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
+        return;
+      case 'goodbye':
+        this.#isGoodbye = true;
+        return this.end('goodbye');
+      case 'shutdown':
+        if (state.kind === 'live') void this.#giveUp(state.agent);
+        return;
+      default:
+        return unreachable(message);
+    }
+  }
+
+  #onHookEnd({ nodeId: node }: AgentIdentity, message: Extract<AgentUp, { type: 'hook.end' }>): void {
+    const { service, run, end } = message;
+    if (run !== undefined) {
+      if (this.#endingHooks.has(run)) return; // The agent repeats it while the state does not have it.
+      this.#endingHooks.add(run);
+      const reported = reportHook(this, { node, service, run, end }, this.#host);
+      return void reported.finally(() => this.#endingHooks.delete(run));
+    }
+    const event = startEvent(node, message, this.#host.controlPlane.view);
+    if (event !== undefined) this.#host.onEvent(event);
+  }
+
+  async #register(hello: Hello): Promise<void> {
+    if (hello.protocol !== agentProtocolVersion) {
+      return this.refuse(`protocol ${hello.protocol} is not spoken here: use ${agentProtocolVersion}`);
+    }
+    if (this.node !== undefined && this.node !== hello.nodeId) {
+      const remedy = 'start it with that --node-id, or let this machine join again';
+      return this.refuse(
+        `its certificate is that of node "${this.node}", and it says that it is "${hello.nodeId}": ${remedy}`,
+      );
+    }
+    this.network = hello.network;
+    const agent = { nodeId: hello.nodeId, agentId: hello.agentId };
+    const reports = this.#reportQueue(agent.nodeId);
+    this.#state = { kind: 'registering', agent, reports };
+    const refusal = await this.#host.claim(this, agent);
+    if (this.isClosed) return;
+    if (refusal !== undefined) return this.refuse(refusal);
+    try {
+      const { nodeId: node, address, labels, capacity, runtimes, facts } = hello;
+      this.#level = this.#host.controlPlane.view.level;
+      const isPlain = this.#level < 2;
+      const { result } = await this.#host.controlPlane.proposeAsLeader(this.term, {
+        kind: 'node.register',
+        fence: { term: this.term },
+        node,
+        address,
+        labels,
+        capacity,
+        runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
+        ...(!isPlain && { capabilities: [...this.capabilities], ...(facts !== undefined && { facts }) }),
+        running: hello.running.map(({ assignmentId }) => assignmentId),
+      });
+      this.#host.pacer.take(() => {
+        if (this.#state.kind !== 'registering') return; // it ended meanwhile
+        if (result.kind === 'refused') this.refuse(result.message);
+        else this.#welcome(agent, reports);
+      });
+    } catch (error) {
+      this.#host.log({ node: agent.nodeId, error: messageOf(error) }, 'a node could not be registered');
+      this.redirect();
+    }
+  }
+
+  /** S5. */
+  async #giveUp({ nodeId: node }: AgentIdentity): Promise<void> {
+    const { controlPlane, log } = this.#host;
+    try {
+      if (controlPlane.view.level >= 2) {
+        const fence = { term: this.term };
+        await controlPlane.proposeAsLeader(this.term, {
+          kind: 'node.evict',
+          fence,
+          node,
+          cause: 'shutdown',
+        });
+      }
+      this.send({ type: 'shutdown' });
+    } catch (error) {
+      log({ node, error: messageOf(error) }, 'the replicas of a node that shuts down could not be replaced');
+      if (!this.isClosed) this.redirect();
+    }
+  }
+
+  #welcome(agent: AgentIdentity, reports: ReportQueue): void {
+    const { controlPlane } = this.#host;
+    if (controlPlane.controlTerm() !== this.term) return this.redirect(); // S1
+    const { view } = controlPlane;
+    const peers = [...controlPlane.peerApis()];
+    const state: Live = {
+      kind: 'live',
+      agent,
+      reports,
+      sentVersion: view.appliedIndex,
+      sentPeers: peers,
+      cancelCatchUp: undefined,
+    };
+    this.#state = state;
+    this.send({
+      type: 'welcome',
+      protocol: agentProtocolVersion,
+      clusterId: view.clusterId,
+      heartbeatMs: limits.agentHeartbeatMs,
+      peers,
+    });
+    this.#sendSet(state); // S2
+    this.#host.onLive(this, agent.nodeId);
+    reports.start();
+  }
+
+  #sendSet({ agent, sentVersion: version }: Live): void {
+    const rows = this.#host.controlPlane.view.assignmentsOfNode(agent.nodeId);
+    const set = assignedSet(rows).flatMap((one) => this.#toldOf({ agent }, one));
+    this.#sendAssignments({ version, previous: 0, complete: true, set });
+    if (this.capabilities.has('jobs')) {
+      this.send({
+        type: 'logs.keep',
+        assignmentIds: keptAttempts(this.#host.controlPlane.view, agent.nodeId),
+      });
+    }
+    if (!this.capabilities.has('hooks')) return;
+    for (const message of hooksOfNode(agent.nodeId, this.#host.controlPlane.view)) this.send(message);
+  }
+
+  /** Nothing of a replica that its agent must not run. */
+  #toldOf({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
+    if (!isTold(this.capabilities, assigned)) return [];
+    const told = takenBy(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
+    return [this.capabilities.has('network') ? withUrls(told, this.#host.controlPlane.view) : told];
+  }
+
+  #sendAssignments(
+    content:
+      | { version: number; previous: 0; complete: true; set: ReturnType<typeof assignedSet>[number][] }
+      | { version: number; previous: number; complete: false; changes: AssignedChange[] },
+  ): void {
+    const { controlPlane } = this.#host;
+    this.send({
+      type: 'assignments',
+      clusterId: controlPlane.view.clusterId,
+      epoch: controlPlane.epoch,
+      term: this.term,
+      ...content,
+    });
+  }
+
+  #reportQueue(node: string): ReportQueue {
+    const { controlPlane, clock, log } = this.#host;
+    return new ReportQueue({
+      node,
+      view: controlPlane.view,
+      clock,
+      log,
+      propose: async (reports) => {
+        const fence = { term: this.term };
+        const body = { kind: 'assignment.report' as const, fence, node, reports };
+        return (await controlPlane.proposeAsLeader(this.term, body)).result;
+      },
+    });
+  }
+}
+
+function parseUp(data: Buffer): AgentUp | 'unknown' | undefined {
+  try {
+    return parseTolerant(agentUpSchema, JSON.parse(data.toString()));
+  } catch {
+    return undefined; // no JSON
+  }
+}

@@ -1,0 +1,241 @@
+// Tunnels between clients and nodes (src/protocol/agent/tunnel.ts): joins the connection of a client with the one that the agent opens for it.
+// Owns: tunnels that are open or being opened. Does not own: who may open one (src/server/api/resources/tunnels.ts).
+//
+// J1. The id of a tunnel is random, and good for one connection, for a few seconds, from the node that was asked alone.
+// J2. A tunnel ends with the session of its node, and with the term: the client is told which.
+// J3. Each side waits for the other one: little is held here.
+// J4. An event says who ran what, or copied files, and where. It names the program alone: arguments may hold passwords. Connections to
+//     ports are only in the log of this peer.
+
+import { randomBytes } from 'node:crypto';
+import { type WebSocket, WebSocketServer } from 'ws';
+import { OrionError } from '../../lib/errors.ts';
+import { unreachable } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { AgentDown } from '../../protocol/agent/agent.ts';
+import type { Capability } from '../../model/capabilities.ts';
+import type { Assignment, Event } from '../../model/objects.ts';
+import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
+import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
+import type { View } from '../state/view.ts';
+import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
+import type { Upgrade } from './relay.ts';
+
+interface AgentSession {
+  readonly capabilities: ReadonlySet<Capability>;
+  send(message: AgentDown): void;
+}
+
+export interface TunnelsOptions {
+  readonly view: View;
+  /** Undefined while the node has none. */
+  readonly sessionOf: (node: string) => AgentSession | undefined;
+  /** For the audit. */
+  readonly onEvent: (event: Event['spec']) => void;
+  readonly log: (fields: object, message: string) => void;
+  readonly clock: Clock;
+}
+
+interface Tunnel {
+  readonly client: WebSocket;
+  readonly target: TunnelTarget;
+  /** Once it is joined. */
+  agent?: WebSocket;
+  /** The last frame was sent to the client (T3 of src/protocol/agent/tunnel.ts). */
+  isOver: boolean;
+}
+
+const socketOptions = {
+  noServer: true,
+  maxPayload: limits.tunnelFrameBytesMax,
+  perMessageDeflate: false,
+} as const;
+
+export class Tunnels {
+  readonly #options: TunnelsOptions;
+  readonly #server = new WebSocketServer(socketOptions);
+  readonly #open = new Set<Tunnel>();
+  /** By id. */
+  readonly #awaited = new Map<string, { readonly node: string; readonly join: (agent: WebSocket) => void }>();
+
+  constructor(options: TunnelsOptions) {
+    this.#options = options;
+  }
+
+  /** The replica that a client means; `index` undefined: any that is ready. Throws CONFLICT or BUSY. */
+  find(service: string, index: number | undefined): TunnelTarget {
+    const rows = this.#options.view
+      .assignmentsOfService(service)
+      .filter(({ spec }) => index === undefined || spec.index === index);
+    const [best] = rows.filter(isRunning).toSorted(byUse);
+    const who = index === undefined ? `No replica of ${service}` : `Replica ${index} of ${service}`;
+    if (best === undefined) {
+      const runs = index === undefined ? 'runs' : 'does not run';
+      throw new OrionError('CONFLICT', `${who} ${runs} now: \`orion why ${service}\` tells more.`);
+    }
+    const { node } = best.spec;
+    const session = this.#options.sessionOf(node);
+    if (session === undefined) throw new OrionError('BUSY', `Node ${node} is not connected now.`);
+    if (!session.capabilities.has('tunnels')) {
+      throw new OrionError('CONFLICT', `The agent of node ${node} is too old for this: upgrade it.`);
+    }
+    if (this.#open.size >= limits.tunnelsMax) {
+      throw new OrionError('BUSY', `${limits.tunnelsMax} connections to replicas are open: close one.`);
+    }
+    return { assignment: best.metadata.name, service, index: best.spec.index, node };
+  }
+
+  /** Takes a client's connection. `caller`: who it is, for the audit. */
+  open(client: WebSocket, target: TunnelTarget, caller: string): void {
+    const tunnel: Tunnel = { client, target, isOver: false };
+    this.#open.add(tunnel);
+    noticeEnd(client);
+    const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => fail(tunnel, 'No request came.'));
+    client.once('close', () => {
+      cancel();
+      this.#open.delete(tunnel);
+      tunnel.agent?.terminate();
+    });
+    client.once('message', (data: Buffer, isBinary: boolean) => {
+      cancel();
+      const request = isBinary ? undefined : parsedRequest(data);
+      if (request === undefined) return fail(tunnel, 'This is no request of a tunnel.');
+      this.#tell(target, request, caller);
+      this.#ask(tunnel, request);
+    });
+  }
+
+  /** Of the agent that was asked for a tunnel `id`. `node`: for which it speaks; undefined: any. Throws NOT_FOUND. */
+  accept(id: string, node: string | undefined, [request, socket, head]: Parameters<Upgrade>): void {
+    const awaited = this.#awaited.get(id);
+    if (awaited === undefined || (node !== undefined && awaited.node !== node)) {
+      throw new OrionError('NOT_FOUND', 'Nobody waits for this tunnel.');
+    }
+    this.#awaited.delete(id);
+    this.#server.handleUpgrade(request, socket, head, awaited.join);
+  }
+
+  /** J2 */
+  endNode(node: string): void {
+    for (const tunnel of this.#open) {
+      if (tunnel.target.node === node) fail(tunnel, `Node ${node} is not connected any more.`);
+    }
+  }
+
+  /** J2 */
+  endAll(reason: string): void {
+    for (const tunnel of this.#open) fail(tunnel, reason);
+  }
+
+  close(): void {
+    for (const { client } of this.#open) client.terminate();
+    this.#server.close();
+  }
+
+  /** J4 */
+  #tell({ service, index, node }: TunnelTarget, request: TunnelRequest, caller: string): void {
+    const what = deedOf(request);
+    this.#options.log({ caller, service, index, node, what }, 'a client is connected with a replica');
+    const row = this.#options.view.services.get(service);
+    if (row === undefined || request.kind === 'forward') return;
+    const { name, uid } = row.metadata;
+    this.#options.onEvent({
+      regarding: { kind: 'Service', name, uid },
+      type: 'Normal',
+      reason: request.kind === 'exec' ? 'CommandRun' : 'FilesCopied',
+      message: `${caller} ${what} replica ${index} on node ${node}`,
+      source: 'peer',
+    });
+  }
+
+  /** J1 */
+  #ask(tunnel: Tunnel, request: TunnelRequest): void {
+    const { client, target } = tunnel;
+    const early: Buffer[] = []; // Frames that came with the request.
+    const onEarly = (data: Buffer): void => void early.push(data);
+    client.on('message', onEarly);
+    client.pause();
+    const id = randomBytes(24).toString('base64url');
+    const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => {
+      this.#awaited.delete(id);
+      fail(tunnel, `The agent of node ${target.node} did not connect in time.`);
+    });
+    client.once('close', () => {
+      cancel();
+      this.#awaited.delete(id);
+    });
+    const onAgent = (agent: WebSocket): void => {
+      cancel();
+      client.off('message', onEarly);
+      join(tunnel, agent);
+      for (const data of early) agent.send(data);
+      client.resume();
+    };
+    this.#awaited.set(id, { node: target.node, join: onAgent });
+    const session = this.#options.sessionOf(target.node);
+    if (session === undefined) return fail(tunnel, `Node ${target.node} is not connected any more.`);
+    session.send({ type: 'tunnel', id, assignmentId: target.assignment, request });
+  }
+}
+
+// J3
+function join(tunnel: Tunnel, agent: WebSocket): void {
+  const { client } = tunnel;
+  if (client.readyState !== client.OPEN) return agent.terminate();
+  tunnel.agent = agent;
+  noticeEnd(agent);
+  agent.on('message', ([kind]: Buffer) => {
+    if (kind === tunnelFrames.exit || kind === tunnelFrames.error) tunnel.isOver = true;
+  });
+  passMessages(client, agent, limits.tunnelQueueBytesMax);
+  passMessages(agent, client, limits.tunnelQueueBytesMax);
+  agent.on('close', () => {
+    const { node } = tunnel.target;
+    if (!tunnel.isOver) fail(tunnel, `The connection to node ${node} broke off.`);
+    else client.close();
+  });
+}
+
+function fail(tunnel: Tunnel, reason: string): void {
+  const { client, agent } = tunnel;
+  if (!tunnel.isOver && client.readyState === client.OPEN) client.send(encodeFrame('error', reason));
+  tunnel.isOver = true;
+  client.close();
+  client.removeAllListeners('message');
+  client.resume(); // Its answer to the close is read.
+  agent?.terminate();
+}
+
+/** J4 */
+function deedOf(request: TunnelRequest): string {
+  switch (request.kind) {
+    case 'exec':
+      return `ran ${request.command[0]?.slice(0, limits.operationPathCharsMax)} in`;
+    case 'forward':
+      return `was connected with port ${request.port} of`;
+    case 'read':
+      return `copied ${request.path.slice(0, limits.operationPathCharsMax)} from`;
+    case 'write':
+      return `copied to ${request.path.slice(0, limits.operationPathCharsMax)} of`;
+    default:
+      return unreachable(request);
+  }
+}
+
+function parsedRequest(data: Buffer): TunnelRequest | undefined {
+  try {
+    return tunnelRequestSchema.safeParse(JSON.parse(data.toString())).data;
+  } catch {
+    return undefined; // no JSON
+  }
+}
+
+const isRunning = ({ status }: Assignment): boolean =>
+  status.state === 'running' || status.state === 'starting';
+
+/** Ready ones first, then the newest revision, then the first replica. */
+const byUse = (a: Assignment, b: Assignment): number =>
+  Number(isReady(b)) - Number(isReady(a)) || b.spec.revision - a.spec.revision || a.spec.index - b.spec.index;
+
+const isReady = ({ status }: Assignment): boolean => status.state === 'running' && status.ready !== false;

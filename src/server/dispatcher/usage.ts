@@ -1,0 +1,142 @@
+// What replicas and nodes use, as their agents tell it: the newest figures in memory, the last minutes on request.
+// Owns: the newest figures of each node. They are never written to the log.
+
+import { limits } from '../../lib/limits.ts';
+import type { AgentUp } from '../../protocol/agent/agent.ts';
+import type { Assignment, Resources } from '../../model/objects.ts';
+import { isReady } from '../../model/services/replica.ts';
+import type {
+  MeasuredReplica,
+  NodeHistory,
+  NodeUsage,
+  ReplicaUsage,
+  ServiceUsage,
+  Usage,
+  UsageSource,
+} from '../../protocol/agent/usage.ts';
+import type { View } from '../state/view.ts';
+import type { HistoryRequests } from './history-requests.ts';
+
+type Told = Extract<AgentUp, { type: 'usage' }>;
+
+export interface FleetUsageOptions {
+  readonly view: View;
+  /** By name: each node with a session, and what the whole machine uses. */
+  readonly nodes: () => Iterable<readonly [node: string, used: Resources]>;
+  /** Undefined: the node has no session, or an agent that keeps no history. */
+  readonly historyOf: (node: string) => HistoryRequests | undefined;
+  readonly wallMs: () => number;
+}
+
+export class FleetUsage implements UsageSource {
+  readonly #options: FleetUsageOptions;
+  readonly #told = new Map<
+    string,
+    Pick<Told, 'disk' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
+  >();
+
+  constructor(options: FleetUsageOptions) {
+    this.#options = options;
+  }
+
+  onTold(node: string, { disk, gpus, replicas }: Told): void {
+    this.#told.set(node, { disk, gpus, replicas: new Map(replicas.map((one) => [one.assignmentId, one])) });
+  }
+
+  forget(node: string): void {
+    this.#told.delete(node);
+  }
+
+  now(): Usage {
+    const { view, nodes, wallMs } = this.#options;
+    const used = [...nodes()].toSorted(([a], [b]) => (a < b ? -1 : 1));
+    return {
+      at: Math.floor(wallMs()),
+      nodes: used.flatMap(([node, { cpu, memory }]) => this.#nodeUsage(node, { cpu, memory })),
+      replicas: used
+        .flatMap(([node]) => view.assignmentsOfNode(node).filter(hasProcess))
+        .toSorted(byReplica)
+        .map((assignment) => this.#replicaUsage(assignment)),
+    };
+  }
+
+  /** Over the ready replicas of `service`; undefined: no agent reports this figure. */
+  averageOf(service: string, figure: 'cpu' | 'memory' | 'eventLoopLagMs'): number | undefined {
+    const values = this.#options.view
+      .assignmentsOfService(service)
+      .filter(isReady)
+      .flatMap(
+        ({ metadata, spec }) => this.#told.get(spec.node)?.replicas.get(metadata.name)?.[figure] ?? [],
+      );
+    return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
+  }
+
+  async ofService(service: string): Promise<ServiceUsage> {
+    const { view, historyOf } = this.#options;
+    const running = view.assignmentsOfService(service).filter(hasProcess).toSorted(byReplica);
+    const nodes = [...new Set(running.map(({ spec }) => spec.node))];
+    const answers = await Promise.all(nodes.map(async (node) => historyOf(node)?.ask(service)));
+    const histories = new Map(
+      answers.flatMap((answer) => answer?.replicas ?? []).map((one) => [one.assignmentId, one]),
+    );
+    return {
+      stepSeconds: (limits.usageSampleMs * limits.usageStepSamples) / 1_000,
+      replicas: running.flatMap(({ metadata, spec: { index, node } }) => {
+        const history = histories.get(metadata.name);
+        if (history === undefined) return [];
+        const { assignmentId: assignment, ...series } = history;
+        return [{ index, assignment, node, ...series }];
+      }),
+      missing: nodes.filter((_, at) => answers[at] === undefined).toSorted(),
+    };
+  }
+
+  async ofNode(node: string): Promise<NodeHistory | undefined> {
+    return (await this.#options.historyOf(node)?.ask(undefined))?.node;
+  }
+
+  #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {
+    const row = this.#options.view.nodes.get(node);
+    if (row === undefined) return [];
+    const { disk, gpus } = this.#told.get(node) ?? {};
+    const { cpu, memory, gpus: all } = row.status.capacity;
+    return [
+      {
+        node,
+        ...used,
+        ...(disk !== undefined && { disk: disk.used }),
+        ...(gpus !== undefined && { gpus }),
+        capacity: {
+          cpu,
+          memory,
+          ...(disk !== undefined && { disk: disk.size }),
+          ...(all !== undefined && { gpus: all }),
+        },
+      },
+    ];
+  }
+
+  #replicaUsage({ metadata, spec, status }: Assignment): ReplicaUsage {
+    const { service, index, node } = spec;
+    const { assignmentId: assignment = metadata.name, ...used } =
+      this.#told.get(node)?.replicas.get(metadata.name) ?? {};
+    const { limits: most } = spec.workload.resources;
+    return {
+      service,
+      index,
+      assignment,
+      node,
+      restarts: status.restarts,
+      ...used,
+      ...(most !== undefined && { limits: most }),
+    };
+  }
+}
+
+const hasProcess = ({ status }: Assignment): boolean =>
+  ['starting', 'running', 'stopping'].includes(status.state);
+
+function byReplica(a: Assignment, b: Assignment): number {
+  if (a.spec.service !== b.spec.service) return a.spec.service < b.spec.service ? -1 : 1;
+  return a.spec.index - b.spec.index || (a.metadata.name < b.metadata.name ? -1 : 1);
+}

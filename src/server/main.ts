@@ -1,0 +1,439 @@
+// One peer as a process: builds its parts, starts them in order, stops them in reverse.
+// Owns: the order, and nothing else. Everything it knows comes from cluster.toml and its data directory.
+//
+// S1. Nothing listens before the disk has been judged, but what says that there is no room to do so; the API listens before
+//     the peer has found a cluster, so that `/livez`, `/readyz` and `/api/cluster` can say why it has not.
+// S2. A peer that cannot go on closes its sockets before it tells anybody else.
+//
+// Why no flags for V8: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more processor time, and it would have to
+// be switched on for load. V8 shrinks the heap by itself within two minutes of a start.
+
+import { builtPath, helperPath } from '../platform/helper-programs.ts';
+import { randomUUID } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { raftDefaults } from '../../raft/config.ts';
+import { asPeerId } from '../../raft/types.ts';
+import { buildApi } from './api/api.ts';
+import { PeerArchives } from '../features/archives/archives.ts';
+import { ArchiveKeeper } from '../features/archives/controller.ts';
+import { createBodies } from './api/bodies.ts';
+import { buildWaitingApi } from './api/waiting.ts';
+import { listenAt } from './api-listener.ts';
+import { loadCluster } from '../platform/config/cluster.ts';
+import { Control } from './control/control.ts';
+import { LevelRaise } from './control/level-raise.ts';
+import { EventRecorder } from './control/events.ts';
+import { planDryRun } from './control/scheduler/dry-run.ts';
+import { planLoss } from './control/scheduler/loss.ts';
+import { QueueConsumers } from '../features/queues/job-consumers.ts';
+import { QueueTimers } from '../features/queues/timers.ts';
+import { PluginScores } from './control/scheduler/plugin-scores.ts';
+import { planRebalance } from './control/scheduler/rebalance.ts';
+import { metricsOf } from './metrics.ts';
+import { proxyMetrics } from './proxy-metrics.ts';
+import { createGateway } from './dispatcher/dispatcher.ts';
+import { deliverer } from './dispatcher/secrets.ts';
+import { findOwnPlace } from '../platform/discovery/own-place.ts';
+import { LookupProcess } from '../platform/resolver/lookup-process.ts';
+import { ownAddress } from '../platform/resolver/own-address.ts';
+import { Resolver } from '../platform/resolver/resolver.ts';
+import { apiAddress, formatAddress, parseAddress, type Address } from '../lib/address.ts';
+import { present } from '../lib/assert.ts';
+import { systemClock } from '../lib/clock.ts';
+import { buildOf } from '../platform/build.ts';
+import { messageOf, OrionError } from '../lib/errors.ts';
+import { hash128, randomHex } from '../lib/hash.ts';
+import { eventLimits, limits } from '../lib/limits.ts';
+import { nodeHttp } from '../platform/net/node-http.ts';
+import { Prng } from '../lib/prng.ts';
+import { keepInReach } from './address-changes.ts';
+import { Metrics } from './telemetry/metrics.ts';
+import { compactionDefaults } from './peer/snapshots/compactor.ts';
+import { Peer } from './peer/peer.ts';
+import { createPeerSecurity } from './security/wiring.ts';
+import { Plugins } from '../features/plugins/plugins.ts';
+import { supportedLevel } from '../model/level.ts';
+import { version as release } from '../model/version.ts';
+import { createCertificateKeeper } from '../features/certificates/wiring.ts';
+import { createScalers } from '../features/autoscaling/wiring.ts';
+import type { ClusterSecurity } from './security/cluster-security.ts';
+import { CredentialFile } from '../platform/pki/credentials.ts';
+import { Entrance, type PortSecurity, securityToPeers } from '../platform/pki/entrance.ts';
+import { RecordKeeper } from '../features/dns-records/controller.ts';
+import { DnsZones } from '../features/dns-records/zones.ts';
+import { openOwnSecret } from './security/own-secret.ts';
+import type { RowChange } from './state/view.ts';
+import { openStorageOnceThereIsRoom } from './storage/open.ts';
+import { createTcpTransport } from './transport/tcp-transport.ts';
+
+export interface PeerProcess {
+  /** Answers what it was asked, then stops deciding, serving, talking and writing, in that order; resolves when the disk is closed. */
+  stop(): Promise<void>;
+}
+
+export interface PeerProcessOptions {
+  /** File of the cluster's configuration. */
+  readonly configFile: string;
+  /** Which of its `[[peer]]` this process is. */
+  readonly id: string;
+  readonly dataDir: string;
+  /** URLs of peers of a running cluster that this one waits to be added to: the order for that is printed with them. Empty for a founder. */
+  readonly join: readonly string[];
+  readonly log: (fields: object, message: string) => void;
+  /** Aborts when the process is told to end: a start that waits for room on its disk ends then. */
+  readonly signal: AbortSignal;
+  /** The peer cannot go on (its disk failed, or an invariant broke) and has stopped: the process should end. */
+  readonly onFatal: (error: unknown) => void;
+}
+
+/**
+ * Starts one peer; resolves once its API listens. Throws `USAGE` (no such file), `CONFIG_INVALID`, `DIRECTORY_LOCKED`,
+ * `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `DISK_FAILED`, or once `signal` aborts `DISK_FULL` or `UNREACHABLE` (it waited for room, or for
+ * the address of its own name), with everything closed again.
+ */
+export async function startPeer(options: PeerProcessOptions): Promise<PeerProcess> {
+  const { log } = options;
+  const version = buildOf(release);
+  const credentials = new CredentialFile(options.dataDir);
+  const config = loadCluster(options.configFile, {
+    joins: options.join.length > 0,
+    isEncrypted: credentials.current !== undefined,
+  });
+  const listed = config.peers.find((peer) => peer.id === options.id);
+  if (listed === undefined) {
+    const ids = config.peers.map((peer) => peer.id).join(', ');
+    throw new OrionError(
+      'CONFIG_INVALID',
+      `${options.configFile} has no [[peer]] "${options.id}": it lists ${ids}`,
+    );
+  }
+  const seed = Number.parseInt(randomHex(6), 16);
+  const random = new Prng(seed);
+  const peerId = asPeerId(listed.id);
+  const lookups = new LookupProcess();
+  const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
+  const ownAt = async (address: Address | undefined): Promise<Address> => {
+    const { host, port } = present(address, 'configured addresses are checked');
+    return { host: await ownAddress({ host, resolver, signal: options.signal, report: log }), port };
+  };
+  const apiUrl = apiAddress(listed.api);
+  const isOnLocalhost = apiUrl?.host === 'localhost'; // The API listens on both of its addresses.
+  const ownAddresses = Promise.all([
+    isOnLocalhost ? apiUrl : ownAt(apiUrl),
+    ownAt(parseAddress(listed.raft)),
+  ]);
+  ownAddresses.catch(() => undefined); // Awaited below: the disk is opened meanwhile.
+  let mode = (): ClusterSecurity['mode'] => (credentials.current === undefined ? 'open' : 'locked');
+  const ports: PortSecurity = { credentials, isConverting: () => mode() === 'converting' };
+  const apiEntrance = new Entrance(ports);
+  const storage = await openStorageOnceThereIsRoom({
+    directory: options.dataDir,
+    peerId,
+    clock: systemClock,
+    signal: options.signal,
+    report: log,
+    onWait: async (reason) => {
+      const waiting = buildWaitingApi({
+        clusterName: config.name,
+        self: listed.id,
+        peers: config.peers,
+        version,
+        reason,
+        refusalOf: (socket) => apiEntrance.refusalOf(socket),
+        sinceMs: Math.floor(systemClock.wallMs()),
+      });
+      await listenAt(waiting, (await ownAddresses)[0], apiEntrance);
+      return () => waiting.close();
+    },
+  });
+  let hasFailed = false;
+  const closers: (() => Promise<void>)[] = [
+    async () => {
+      lookups.close();
+      apiEntrance.close();
+    },
+    () => storage.close(),
+  ];
+  const stop = async (): Promise<void> => {
+    for (const close of closers.splice(0).toReversed()) await close();
+  };
+  try {
+    const [apiAt, raftAt] = await ownAddresses;
+    const moving = { mayMove: () => storage.log.identity.clusterId !== undefined, report: log };
+    const configured = { api: listed.api, raft: listed.raft, apiAt, raftAt };
+    let place = await findOwnPlace({ ...moving, configured, signal: options.signal });
+    const transport = createTcpTransport({
+      listen: formatAddress(place.raftAt),
+      peerId,
+      clock: systemClock,
+      random: () => random.fraction(),
+      lookup: resolver.lookup,
+      security: ports,
+      log,
+    });
+    const peer = await Peer.open({
+      clusterName: config.name,
+      founders: config.peers.map((one) => {
+        const { api, raft } = one === listed ? place : one;
+        return { peerId: asPeerId(one.id), api, raft };
+      }),
+      peerId,
+      joins: options.join.length > 0,
+      version,
+      supportedLevel,
+      raftConfig: {
+        ...raftDefaults,
+        tickMs: limits.tickMs,
+        applyingMax: limits.applyPortionEntries,
+        priority: listed.priority,
+      },
+      compaction: compactionDefaults,
+      log: storage.log,
+      seenRuns: storage.seenRuns,
+      savedPlaces: storage.savedPlaces,
+      stateStore: storage.state,
+      mismatchFlag: storage.mismatchFlag,
+      codec: storage.codec,
+      transport,
+      clock: systemClock,
+      seed,
+      requestId: () => randomUUID(),
+      hash: hash128,
+      report: log,
+      onFatal: (error) => {
+        hasFailed = true;
+        log({ error: messageOf(error) }, 'this peer cannot go on');
+        options.onFatal(error);
+      },
+    });
+    const plugins: Plugins = new Plugins({
+      configs: config.plugins,
+      cluster: config.name,
+      peer: listed.id,
+      directory: dirname(options.configFile),
+      view: peer.view,
+      lookUp: (kind, name) => (kind === 'secret' ? secret(name) : peer.view.settings.get(name)?.spec.data),
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      serve: (plugin, request) => pluginApi.serve(plugin, request),
+      clock: systemClock,
+      log,
+    });
+    closers.push(() => plugins.close(), followLeadership(peer, [plugins]));
+    const scores = new PluginScores({
+      view: peer.view,
+      ask: (plugin, question) => plugins.score(plugin, question),
+      onEvent: (event) => recorder.record(event),
+      nowMs: () => systemClock.monotonicMs(),
+    });
+    const control = new Control({
+      scores,
+      view: peer.view,
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      nowMs: () => systemClock.monotonicMs(),
+      wallMs: () => systemClock.wallMs(),
+      soon: (callback) => systemClock.soon(callback),
+      onError: (error) => log({ error: messageOf(error) }, 'a controller failed'),
+    });
+    const recorder = new EventRecorder({
+      self: listed.id,
+      members: () => {
+        const { peers, alarms } = peer.cluster();
+        const lacksFiles = (id: string): boolean =>
+          alarms.some((alarm) => alarm.kind === 'archives' && alarm.peer === id);
+        return peers.map(({ id, voter }) => ({ id, voter, lacksFiles: lacksFiles(id) }));
+      },
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      nowMs: () => systemClock.monotonicMs(),
+      wallMs: () => systemClock.wallMs(),
+      isUnderLoad: () => {
+        const { waitingProposals, unflushedRows } = peer.measures();
+        return (
+          waitingProposals > eventLimits.waitingProposalsMax || unflushedRows > eventLimits.unflushedRowsMax
+        );
+      },
+      onDropped: (count) => log({ count }, 'events were dropped under load'),
+      onError: (error) => log({ error: messageOf(error) }, 'events cannot be recorded'),
+    });
+    const levelRaise = new LevelRaise({
+      view: peer.view,
+      supportedLevel,
+      members: () => peer.cluster().peers.map(({ level }) => level ?? null),
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      onError: (error) => log({ error: messageOf(error) }, 'the level cannot be raised'),
+    });
+    const { security, access, registrar, renewal, locking, conversion, leaderParts } = createPeerSecurity({
+      peer,
+      id: listed.id,
+      dataDir: options.dataDir,
+      credentials,
+      links: transport,
+      onLocked: () => {
+        apiEntrance.endPlain();
+        transport.endPlain();
+      },
+      log,
+    });
+    mode = () => security.mode;
+    const secret = (name: string): string | undefined =>
+      openOwnSecret(name, { view: peer.view, security })?.toString();
+    const dnsZones = new DnsZones({ view: peer.view, secret, clock: systemClock });
+    const records = new RecordKeeper({
+      view: peer.view,
+      zones: dnsZones,
+      leads: (term) => peer.controlTerm() === term,
+      onEvent: (event) => recorder.record(event),
+      log,
+      nowMs: () => systemClock.monotonicMs(),
+      random: () => random.fraction(),
+    });
+    const certificates = createCertificateKeeper({ peer, name: config.name, security, dnsZones, log });
+    closers.push(
+      followLeadership(peer, [control, recorder, levelRaise, records, certificates, ...leaderParts]),
+    );
+    const gateway = createGateway({
+      controlPlane: peer,
+      liveness: control,
+      onEvent: (event) => recorder.record(event),
+      lookup: resolver.lookup,
+      security: ports,
+      locking,
+      deliver: deliverer({ view: peer.view, security, log }),
+      clock: systemClock,
+      log,
+    });
+    closers.push(() => gateway.close());
+    closers.push(followLeadership(peer, createScalers(peer, gateway, log)));
+    const queueOptions = {
+      view: peer.view,
+      propose: peer.proposeAsLeader.bind(peer),
+      soon: (callback: () => void) => systemClock.soon(callback),
+      nowMs: () => systemClock.monotonicMs(),
+      onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
+    };
+    closers.push(followLeadership(peer, [new QueueTimers(queueOptions), new QueueConsumers(queueOptions)]));
+    const archives = await PeerArchives.open({
+      directory: join(options.dataDir, 'archives'),
+      controlPlane: peer,
+      http: nodeHttp,
+      security: () => securityToPeers(ports),
+      clock: systemClock,
+      report: log,
+    });
+    closers.push(() => archives.close());
+    const archiveKeeper = new ArchiveKeeper({
+      archives,
+      controlPlane: peer,
+      clock: systemClock,
+      alarm: (message) => peer.setLack(message),
+      setPromotable: (learners) => peer.setPromotable(learners),
+      report: log,
+    });
+    archiveKeeper.start();
+    closers.push(async () => archiveKeeper.stop());
+    const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
+    closers.push(() => bodies.close());
+    const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
+      const mayControl = peer.controlTerm() !== undefined; // elsewhere nobody knows of sessions
+      return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs() };
+    };
+    const {
+      app: api,
+      plugins: pluginApi,
+      drain,
+    } = buildApi({
+      controlPlane: peer,
+      bodies,
+      metrics: new Metrics({
+        about: { peer: listed.id, version },
+        metrics: [
+          ...metricsOf({ peer, log: storage.log, transport, gateway }),
+          ...proxyMetrics(gateway.traffic),
+        ],
+      }),
+      logs: gateway,
+      usage: gateway.usage,
+      archives,
+      planner: {
+        dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
+        loss: (node) => planLoss(peer.view, node, schedulingFacts()),
+        rebalance: () => planRebalance(peer.view, schedulingFacts()),
+      },
+      access,
+      registrar,
+      locking,
+      openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
+      allowedHosts: config.peers.map((one) => one.api),
+      ownApi: () => place.api,
+      dashboardFolder: builtPath('web'),
+      tunnels: gateway.tunnels,
+      upgrades: {
+        '/ws': { access: 'agent', upgrade: gateway.upgrade },
+        '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
+      },
+      refusalOf: (socket) => apiEntrance.refusalOf(socket),
+      securityToPeers: () => securityToPeers(ports),
+      log,
+    });
+    closers.push(() => api.close());
+    const listenAlsoAt = await listenAt(api, place.apiAt, apiEntrance);
+    closers.push(() => peer.stop());
+    closers.push(() => (hasFailed ? Promise.resolve() : drain())); // who cannot go on answers nobody
+    await peer.start();
+    for (const part of [renewal, locking, conversion]) {
+      part.start();
+      closers.push(async () => part.stop());
+    }
+    const stopMoving = keepInReach({
+      ...moving,
+      id: listed.id,
+      place,
+      discovers: config.discovery,
+      clusterId: () => storage.log.identity.clusterId,
+      peer,
+      transport,
+      listenAlsoAt,
+      onMoved: (moved) => (place = moved),
+    });
+    closers.push(stopMoving);
+    if (options.join.length > 0 && storage.log.identity.clusterId === undefined) {
+      const flags = `--api ${listed.api} --raft ${listed.raft} --peers ${options.join.join(',')}`;
+      log({ command: `orion cluster add ${listed.id} ${flags}` }, 'waiting to be added to the cluster');
+    }
+    log({ api: place.api, raft: place.raft, dataDir: options.dataDir }, 'peer started');
+    return { stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+/** What works on the leader alone. */
+interface LeaderPart {
+  start(term: number): void;
+  stop(): void;
+  onChanges(changes: readonly RowChange[]): void;
+  tick(): void;
+}
+
+/** Controllers work while this peer may control, and not a moment longer. */
+function followLeadership(peer: Peer, parts: readonly LeaderPart[]): () => Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const start = (term: number): void => {
+    for (const part of parts) part.start(term);
+    timer ??= setInterval(() => parts.forEach((part) => part.tick()), limits.controlTickMs);
+  };
+  const stop = (): void => {
+    clearInterval(timer);
+    timer = undefined;
+    for (const part of parts) part.stop();
+  };
+  const unsubscribe = [
+    peer.onControlTerm((term) => (term === undefined ? stop() : start(term))),
+    peer.onChanges((_index, changes) => parts.forEach((part) => part.onChanges(changes))),
+  ];
+  return async () => {
+    for (const end of unsubscribe) end();
+    stop();
+  };
+}

@@ -1,0 +1,46 @@
+// Certificates that end soon, though they should have been renewed long before. They follow from the state: no peer raises them.
+
+import type { ClusterView } from '../../protocol/api/api.ts';
+import type { Certificate } from '../../model/objects.ts';
+import type { SecurityView } from '../state/view.ts';
+
+type Alarms = ClusterView['alarms'];
+
+const monthMs = 30 * 86_400_000;
+
+export function certificateAlarms(
+  {
+    security,
+    certificates,
+  }: { readonly security: SecurityView; readonly certificates: Iterable<Certificate> },
+  nowMs: number,
+): Alarms {
+  const { cluster } = security;
+  if (cluster === undefined) return [];
+  const alarmOf = (peer: string, expires: string, message: string, beforeMs = monthMs): Alarms => {
+    const sinceMs = Date.parse(expires) - beforeMs;
+    return sinceMs > nowMs ? [] : [{ peer, kind: 'certificate', message, sinceMs: Math.max(0, sinceMs) }];
+  };
+  const ofMachines = security.credentials().flatMap(({ role, name, expires }) => {
+    const remedy = role === 'peer' ? `orion cluster remove ${name}` : `orion node remove ${name}`;
+    const message = `The certificate of the ${role} "${name}" ends on ${dayOf(expires)}: start it, and it gets another one, or remove it with \`${remedy}\`.`;
+    return alarmOf(name, expires, message);
+  });
+  const ofRoutes = [...certificates].flatMap(({ metadata: { name }, spec, status }) => {
+    const { notBefore, notAfter, unusedSince } = status;
+    if (notBefore === undefined || notAfter === undefined || unusedSince !== undefined) return [];
+    const remedy =
+      spec.issuer === 'file'
+        ? `set another one with \`orion cert set ${name}\``
+        : `it is not renewed, and \`orion describe certificate ${name}\` says why`;
+    const message = `The certificate "${name}" for ${spec.hosts.join(', ')} ends on ${dayOf(notAfter)}: ${remedy}.`;
+    const beforeMs = Math.min(monthMs, (Date.parse(notAfter) - Date.parse(notBefore)) / 3);
+    return alarmOf('cluster', notAfter, message, beforeMs);
+  });
+  const authority = cluster.authorities.at(-1);
+  if (authority === undefined) return [...ofMachines, ...ofRoutes];
+  const message = `The authority of the cluster ends on ${dayOf(authority.expires)}: replace it with \`orion cert rotate\`.`;
+  return [...ofMachines, ...ofRoutes, ...alarmOf('cluster', authority.expires, message)];
+}
+
+const dayOf = (time: string): string => time.slice(0, 10);

@@ -1,0 +1,367 @@
+// The running half of a peer: a Raft core with its driver, the applier, and the requests that wait for either.
+// It exists from genesis on and is discarded as a whole; the phases around it are in lifecycle.ts.
+
+import { membersOf } from '../../../raft/membership.ts';
+import type { Raft } from '../../../raft/raft.ts';
+import type { RaftStatus } from '../../../raft/status.ts';
+import type { ClusterId, Member, Snapshot, StoreId, Term } from '../../../raft/types.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { LeaderRequest } from '../../protocol/api/api.ts';
+import type { State } from '../state/state.ts';
+import type { RowChange } from '../state/view.ts';
+import { type Alarms, ownTroubles } from './alarms.ts';
+import { Applier } from './applier.ts';
+import { Barriers } from './barriers.ts';
+import { type CompactionBounds, Compactor } from './snapshots/compactor.ts';
+import { Driver } from './driver.ts';
+import { answerForward } from './forwarding.ts';
+import type { MismatchFlag } from './mismatch-flag.ts';
+import { MismatchFlagWriter } from './mismatch-flag-writer.ts';
+import { PeerRequests } from './peer-requests.ts';
+import { PeerStatsExchange, statsOf } from './peer-stats.ts';
+import { PendingMemberChanges } from './membership/pending-member-changes.ts';
+import type {
+  CallAnswer,
+  CommandCodec,
+  ForwardAnswer,
+  LogStore,
+  PeerMessage,
+  StateStore,
+  Transport,
+} from './ports.ts';
+import { Proposals } from './proposals.ts';
+import { SnapshotExchange } from './snapshots/exchange.ts';
+import { StateCheck } from './state-check.ts';
+import type { Standing } from './state-comparison.ts';
+import { Transfers } from './transfers.ts';
+import type { Route, WriteParts } from './writer.ts';
+
+export interface CoreOptions {
+  readonly raft: Raft;
+  readonly self: Member;
+  readonly clusterId: ClusterId;
+  readonly log: LogStore;
+  readonly state: State;
+  readonly stateStore: StateStore;
+  readonly mismatchFlag: MismatchFlag;
+  readonly codec: CommandCodec;
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly compaction: CompactionBounds;
+  readonly alarms: Alarms;
+  /** The peers that this peer has links to. */
+  readonly linked: () => readonly StoreId[];
+  readonly onStatus: (status: RaftStatus) => void;
+  readonly onChanges: (index: number, changes: readonly RowChange[]) => void;
+  /** A snapshot replaced the state; its last entry is `index`. */
+  readonly onReset: (index: number) => void;
+  /** Called with false when this peer may not serve or decide by its state, and with true when it may again. */
+  readonly onTrusted: (isTrusted: boolean) => void;
+  readonly onStall: (ms: number) => void;
+  /** Carries out a request that only the leader can; this peer leads. */
+  readonly onCall: (request: LeaderRequest) => Promise<CallAnswer>;
+  readonly report: (fields: object, message: string) => void;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export class Core implements WriteParts {
+  readonly proposals: Proposals;
+  /** Writes forwarded to the leader. */
+  readonly forwards: PeerRequests<ForwardAnswer>;
+  readonly members: PendingMemberChanges;
+  /** Requests that only the leader can carry out. */
+  readonly calls: PeerRequests<CallAnswer>;
+  readonly barriers: Barriers;
+  readonly transfers: Transfers;
+  readonly applier: Applier;
+  readonly snapshots: SnapshotExchange;
+  readonly stateCheck: StateCheck;
+  readonly peerStats: PeerStatsExchange;
+  readonly #options: CoreOptions;
+  readonly #driver: Driver;
+  readonly #compactor: Compactor;
+  readonly #mismatchFlagWriter: MismatchFlagWriter;
+  #status: RaftStatus;
+  #isFull = false;
+  /** Why this build cannot apply the log any further. */
+  #outdated: OrionError | undefined;
+
+  constructor(options: CoreOptions) {
+    const { raft, log, state, stateStore, codec, transport, clock, onFatal } = options;
+    this.#options = options;
+    this.#status = raft.status();
+    this.#driver = new Driver({
+      raft,
+      log,
+      clock,
+      events: {
+        send: (message) => void transport.send(message.to, { kind: 'raft', message }),
+        apply: (entry) => this.applier.apply(entry),
+        sendSnapshot: (request, term) => this.snapshots.request(request, term),
+        install: (snapshot) => this.#install(snapshot),
+        onInstalled: () => this.snapshots.onInstalled(),
+        discard: () => this.snapshots.onDiscarded(),
+        onProposal: (outcome) => this.proposals.onOutcome(outcome),
+        onTransfer: (outcome) => this.transfers.onOutcome(outcome),
+        onChange: (outcome) => this.members.onOutcome(outcome),
+        onRead: (outcome) => this.barriers.onRead(outcome),
+        onStatus: (status) => this.#onStatus(status),
+        onDiskStalled: (stalls) => this.#raise('disk-stalled', stalls),
+        onStall: options.onStall,
+        onFatal,
+      },
+    });
+    this.proposals = new Proposals({
+      clock,
+      push: (requestId, time, data) => this.#driver.tryPush({ kind: 'propose', requestId, time, data }),
+    });
+    const send = (to: StoreId, message: PeerMessage): boolean => transport.send(to, message);
+    const { incarnation } = log.identity;
+    const requests = { clock, incarnation, send };
+    this.forwards = new PeerRequests({ ...requests, waitingMax: limits.proposalsMax });
+    this.calls = new PeerRequests({ ...requests, waitingMax: limits.callsMax });
+    this.transfers = new Transfers({ clock, push: (input) => this.#driver.tryPush(input) });
+    this.members = new PendingMemberChanges({ clock, push: (input) => this.#driver.tryPush(input) });
+    this.barriers = new Barriers({
+      clock,
+      push: (requestId) => this.#driver.tryPush({ kind: 'read', requestId }),
+      appliedIndex: () => state.appliedIndex,
+    });
+    this.applier = new Applier({
+      state,
+      store: stateStore,
+      codec,
+      clock,
+      events: {
+        onApplied: (entry, result) => {
+          if (result?.kind === 'refused' && result.code === 'INTERNAL') {
+            options.report({ index: entry.index, error: result.message }, 'a command could not be applied');
+          }
+          this.proposals.onApplied(entry, result);
+          this.members.onApplied(entry);
+          this.barriers.onApplied();
+          this.stateCheck.onApplied();
+        },
+        onChanges: options.onChanges,
+        onFlushed: (index) => this.#compactor.onFlushed(index),
+        onUnreadable: (error) => this.#onOutdated(error),
+        onFatal,
+      },
+    });
+    this.snapshots = new SnapshotExchange({
+      store: stateStore,
+      clock,
+      status: () => this.#driver.status(),
+      isFull: () => this.#isFull,
+      send,
+      onSent: (storeId, index) => this.#driver.tell({ kind: 'snapshotSent', storeId, index }),
+      onReceived: (term, snapshot) => this.#driver.tell({ kind: 'snapshotReceived', term, snapshot }),
+      report: options.report,
+      onFatal,
+    });
+    this.#compactor = new Compactor({
+      bounds: options.compaction,
+      log,
+      clock,
+      tell: (base) => this.#driver.tell({ kind: 'compacted', base }),
+      onFatal,
+    });
+    this.#mismatchFlagWriter = new MismatchFlagWriter(options);
+    this.stateCheck = new StateCheck({
+      self: options.self,
+      clock,
+      state,
+      configuration: () => this.#status.configuration,
+      linked: options.linked,
+      send,
+      alarms: options.alarms,
+      mismatchFlag: options.mismatchFlag,
+      onStanding: (standing) => this.#onStanding(standing),
+    });
+    this.peerStats = new PeerStatsExchange({
+      self: options.self.peerId,
+      own: () => statsOf(log, state),
+      linked: options.linked,
+      members: () => membersOf(this.#status.configuration),
+      send,
+    });
+  }
+
+  /** As of the end of the last batch of inputs. */
+  get status(): RaftStatus {
+    return this.#status;
+  }
+
+  /** Why nothing may be read here or through here, or undefined. */
+  get refusesAll(): OrionError | undefined {
+    return this.#outdated ?? this.stateCheck.refusesAll;
+  }
+
+  start(): void {
+    this.#driver.start();
+    this.stateCheck.start();
+  }
+
+  /** The disk has no room for entries, or has room again. */
+  onSpace(full: boolean): void {
+    this.#isFull = full;
+    this.#driver.tell({ kind: 'diskFull', full });
+    this.snapshots.onSpace(full);
+    this.#raise('disk-full', full);
+  }
+
+  /** Which learners may become voters; undefined: any. */
+  setPromotable(learners: readonly StoreId[] | undefined): void {
+    this.#driver.tell({ kind: 'promotable', learners });
+  }
+
+  /** Stops sending, writing and applying. Pending requests end with an unknown outcome. */
+  halt(): void {
+    this.#driver.stop();
+    this.proposals.stop();
+    this.forwards.abandon();
+    this.members.stop();
+    this.calls.abandon();
+    this.barriers.stop();
+    this.transfers.stop();
+    this.stateCheck.stop();
+    this.#mismatchFlagWriter.stop();
+  }
+
+  /** Halts, and flushes the state. A write to the log in progress, which may wait for room, ends by itself. */
+  async stop(): Promise<void> {
+    this.halt();
+    await this.snapshots.stop();
+    await this.applier.stop();
+    await this.#compactor.stop();
+  }
+
+  /** Where a user's write can go now; `isUp` says whether a store has a live link. */
+  route(isUp: (storeId: StoreId) => boolean): Route {
+    const { role, leader, term } = this.#status;
+    if (role === 'leader') return { kind: 'here' };
+    if (leader === undefined || !isUp(leader)) return { kind: 'nowhere' };
+    return { kind: 'leader', storeId: leader, term };
+  }
+
+  /** The process of that store is dead. */
+  onPeerLost(storeId: StoreId): void {
+    this.#driver.tell({ kind: 'peerLost', storeId });
+  }
+
+  onMessage(from: StoreId, message: PeerMessage): void {
+    switch (message.kind) {
+      case 'raft':
+        if (message.message.from === from)
+          this.#driver.tryPush({ kind: 'receive', message: message.message });
+        return;
+      case 'forward':
+        void this.#answer(from, message.requestId, message.term, message.data);
+        return;
+      case 'forwardAnswer':
+        this.forwards.onAnswer(from, message.requestId, message.answer);
+        return;
+      case 'call':
+        void this.#answerCall(from, message.requestId, message.term, message.request);
+        return;
+      case 'callAnswer':
+        this.calls.onAnswer(from, message.requestId, message.answer);
+        return;
+      case 'stateHash':
+        this.stateCheck.onTold(from, message.index, message.hash);
+        return;
+      case 'alarms':
+        this.#options.alarms.onMessage(from, message.alarms);
+        return;
+      case 'figures':
+        this.peerStats.onMessage(from, message);
+        return;
+      default:
+        this.snapshots.onMessage(from, message);
+    }
+  }
+
+  onLinkUp(storeId: StoreId): void {
+    this.stateCheck.onLinkUp(storeId);
+  }
+
+  /** The link to `storeId` is down: requests to that peer get no answer any more. */
+  onLinkDown(storeId: StoreId): void {
+    this.forwards.onLinkDown(storeId);
+    this.calls.onLinkDown(storeId);
+    this.snapshots.onLinkDown(storeId);
+    this.peerStats.onLinkDown(storeId);
+  }
+
+  #onStatus(status: RaftStatus): void {
+    const { leader, term } = this.#status;
+    this.#status = status;
+    const isLedAnew = status.leader !== undefined && (status.leader !== leader || status.term !== term);
+    if (isLedAnew) this.forwards.abandon(); // the new leader can tell how they ended, the old one maybe never
+    this.#raise('corruption', status.impaired);
+    this.snapshots.onStatus(status);
+    if (this.stateCheck.standing.kind === 'differs') this.snapshots.onDiffers();
+    this.#compactor.onStatus(status);
+    this.#options.onStatus(status);
+  }
+
+  /** In the order of R10: the state first, then the log, which the driver writes when this has resolved. */
+  async #install(snapshot: Snapshot): Promise<void> {
+    const { clusterId, onReset, report } = this.#options;
+    await this.applier.install(snapshot, clusterId);
+    report({ index: snapshot.index }, 'a snapshot took the place of the state');
+    this.proposals.onJump(snapshot);
+    this.members.onJump(snapshot);
+    this.barriers.onApplied();
+    this.#compactor.onInstalled(snapshot.index);
+    onReset(snapshot.index);
+  }
+
+  #onStanding(standing: Standing): void {
+    const differs = standing.kind === 'differs';
+    this.#tellTrust();
+    if (standing.kind !== 'undecided') this.#mismatchFlagWriter.write(differs);
+  }
+
+  /**
+   * This build cannot apply an entry, so that the state of this peer stays behind while its log is sound. The peer votes and
+   * acknowledges, but neither serves nor leads, like a peer whose state differs.
+   */
+  #onOutdated(error: OrionError): void {
+    const { alarms, self } = this.#options;
+    this.#outdated = new OrionError('NO_LEADER', `${error.message} Ask another peer meanwhile.`);
+    alarms.set('outdated', self.peerId, error.message);
+    this.#tellTrust();
+  }
+
+  #tellTrust(): void {
+    const { standing } = this.stateCheck;
+    const isOutdated = this.#outdated !== undefined;
+    this.#driver.tell({ kind: 'distrusted', distrusted: isOutdated || standing.kind === 'differs' });
+    this.#options.onTrusted(!isOutdated && standing.kind === 'trusted');
+  }
+
+  #raise(kind: keyof typeof ownTroubles, stands: boolean): void {
+    const { alarms, self } = this.#options;
+    alarms.set(kind, self.peerId, stands ? ownTroubles[kind] : undefined);
+  }
+
+  async #answerCall(from: StoreId, requestId: number, term: Term, request: LeaderRequest): Promise<void> {
+    const leads = this.#status.role === 'leader' && this.#status.term === term;
+    const answer: CallAnswer = leads ? await this.#options.onCall(request) : { kind: 'refused' };
+    this.#options.transport.send(from, { kind: 'callAnswer', requestId, answer });
+  }
+
+  async #answer(from: StoreId, requestId: number, term: Term, data: Uint8Array): Promise<void> {
+    const { codec, transport } = this.#options;
+    const isTrusted = this.#outdated === undefined && this.stateCheck.standing.kind === 'trusted';
+    const mayWrite = this.#status.role === 'leader' && isTrusted;
+    const leadsTerm = mayWrite ? this.#status.term : undefined;
+    const answer = this.applier.lagging
+      ? ({ kind: 'refused', reason: 'BUSY' } as const)
+      : await answerForward({ proposals: this.proposals, codec, leadsTerm, term, data });
+    transport.send(from, { kind: 'forwardAnswer', requestId, answer });
+  }
+}

@@ -1,0 +1,48 @@
+// The address book: where each member of the cluster is reached, as far as this peer knows.
+// Owns: what members said of their addresses in handshakes. Does not own: the configuration, or which addresses are dialled (roster.ts).
+//
+// A1. A member knows best where it is. Its last word counts until the configuration gives it another address than it had then.
+// A2. The book survives restarts where the disk allows it. Without it, a peer is only found more slowly.
+
+import type { Member, Place, StoreId } from '../../../../raft/types.ts';
+import { isDialable, parseAddress } from '../../../lib/address.ts';
+import type { HeardPlace, SavedPlaces } from './saved-places.ts';
+
+type Addresses = Pick<Place, 'api' | 'raft'>;
+
+export class AddressBook {
+  readonly #saved: SavedPlaces;
+  readonly #heard: Map<StoreId, HeardPlace>;
+
+  constructor(saved: SavedPlaces) {
+    this.#saved = saved;
+    this.#heard = new Map(saved.places.map((place) => [place.storeId, place]));
+  }
+
+  /** `member`, which is as the configuration has it, with its current addresses. */
+  current<M extends Member>(member: M): M {
+    const heard = this.#heard.get(member.storeId);
+    if (heard === undefined || !isSame(heard.insteadOf, member)) return member; // A1
+    return { ...member, api: heard.api, raft: heard.raft };
+  }
+
+  /** A member said where it is reached. */
+  hear({ storeId, api, raft }: Member, said: Addresses): void {
+    if (!isUsable(said)) return;
+    const before = this.#heard.get(storeId);
+    if (before !== undefined && isSame(before, said) && isSame(before.insteadOf, { api, raft })) return;
+    if (isSame(said, { api, raft })) {
+      if (!this.#heard.delete(storeId)) return;
+    } else {
+      this.#heard.set(storeId, { storeId, api: said.api, raft: said.raft, insteadOf: { api, raft } });
+    }
+    this.#saved.save([...this.#heard.values()]);
+  }
+}
+
+export const isSame = (one: Addresses, other: Addresses): boolean =>
+  one.api === other.api && one.raft === other.raft;
+
+/** Whether others may be told of these addresses: somebody can be reached there. */
+export const isUsable = ({ api, raft }: Addresses): boolean =>
+  URL.canParse(api) && isDialable(parseAddress(raft));

@@ -1,0 +1,123 @@
+// Admission: which peers may connect to this one, judged by their handshake.
+//
+// A1. Peers of another cluster are refused. A store that is merely absent from the configuration is accepted, since this peer may
+//     lag (§4.1).
+// A2. A store that a committed configuration removed is refused.
+// A3. A peer of this cluster in a lower epoch is refused: a recovery began the cluster anew without it. A peer that hears of a higher
+//     epoch refuses all others.
+// A4. A store is refused if its disk was rolled back to an older copy, which lacks votes and entries that it promised since
+//     (disk-rollback.ts). A recovery of the cluster voids promises from before it: A3 comes first.
+// A5. If two disks connect under the name of one peer, the linked one stays, unless the other has a higher role: voter, then learner,
+//     then non-member. Otherwise a second process under the name of a peer would end its links again and again.
+// A6. A build that does not support the active level of the cluster is refused: it could not apply the log (src/model/level.ts).
+
+import type { RaftStatus } from '../../../../raft/status.ts';
+import type { ClusterId, Configuration, Genesis, PeerId, StoreId } from '../../../../raft/types.ts';
+import type { Core } from '../core.ts';
+import { diskRollbackReason, isRolledBack } from './disk-rollback.ts';
+import { isPristine } from './bootstrap.ts';
+import type { Links } from '../links.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { PeerIdentity } from '../ports.ts';
+import type { SeenRuns } from './seen-runs.ts';
+
+export interface AdmissionFacts {
+  readonly clusterName: string;
+  /** Undefined while this peer belongs to none. */
+  readonly clusterId: ClusterId | undefined;
+  /** It may still drop its genesis for another (raft/genesis.ts, N3). */
+  readonly pristine: boolean;
+  readonly removed: readonly StoreId[];
+  /** Of this peer's disk. */
+  readonly epoch: number;
+  readonly seenRuns: Pick<SeenRuns, 'last'>;
+  /** The active one of this peer's state. */
+  readonly level: number;
+  /** The newest; undefined before genesis. */
+  readonly configuration: Configuration | undefined;
+  /** The store that is linked under a name. */
+  readonly linked: (peerId: PeerId) => StoreId | undefined;
+}
+
+/** The facts about this peer that decide which others it admits. */
+export function factsOf(
+  { clusterName, log, seenRuns }: Pick<PeerOptions, 'clusterName' | 'log' | 'seenRuns'>,
+  now: {
+    readonly level: number;
+    readonly genesis: Genesis | undefined;
+    readonly core: Core | undefined;
+    readonly links: Links;
+  },
+): AdmissionFacts {
+  const { level, genesis, core, links } = now;
+  return {
+    clusterName,
+    clusterId: genesis?.clusterId,
+    pristine: isPristine(core?.status),
+    removed: committedRemovals(core?.status),
+    epoch: log.identity.epoch,
+    seenRuns,
+    level,
+    configuration: core?.status.configuration,
+    linked: (peerId) => links.identities().find((one) => one.peerId === peerId)?.storeId,
+  };
+}
+
+/** The stores that the configuration removed, as far as it is committed. */
+export function committedRemovals(status: RaftStatus | undefined): readonly StoreId[] {
+  if (status === undefined || status.configuration.index > status.commit) return [];
+  return status.configuration.removed;
+}
+
+const formerly =
+  'belongs to the cluster as it was before it was recovered; to bring it back, start it with an empty data directory and --join, and add it';
+
+/** The reason that a peer gives to all others if its cluster was recovered without it. */
+export const supersededReason = `this peer ${formerly}`;
+
+/** A reason to refuse `identity`, in a sentence, or undefined. */
+export function refusalOf(facts: AdmissionFacts, identity: PeerIdentity): string | undefined {
+  if (identity.clusterName !== facts.clusterName) {
+    return `it belongs to the cluster "${identity.clusterName}", this is "${facts.clusterName}"`;
+  }
+  if (facts.removed.includes(identity.storeId)) {
+    return `REMOVED: ${identity.peerId} with this disk was removed from the cluster; to bring it back, start it with an empty data directory and --join, and add it`;
+  }
+  const theirs = identity.genesis?.clusterId;
+  const isOwn = theirs !== undefined && theirs === facts.clusterId;
+  if (isOwn && identity.epoch > facts.epoch) return supersededReason;
+  if (isRolledBack(identity, facts.seenRuns.last(identity.storeId))) return diskRollbackReason;
+  if (isOwn && identity.epoch < facts.epoch) return `EPOCH: ${identity.peerId} ${formerly}`;
+  const linked = facts.linked(identity.peerId);
+  if (linked !== undefined && linked !== identity.storeId && isLess(facts, identity.storeId, linked)) {
+    return `${identity.peerId} is linked already, with the disk that is a member: end one of the two processes`;
+  }
+  const isForeign = facts.clusterId !== undefined && theirs !== undefined && facts.clusterId !== theirs;
+  if (isForeign && !facts.pristine && identity.settled) {
+    return `it belongs to another cluster of that name (${theirs}, here ${facts.clusterId})`;
+  }
+  return identity.level < facts.level ? levelReason(facts.level, identity) : undefined;
+}
+
+/** A6. */
+const levelReason = (level: number, { peerId, version, level: supported }: PeerIdentity): string =>
+  `LEVEL: orion ${version} on ${peerId} supports levels up to ${supported}, and the cluster is at level ${level}: ` +
+  'start it with the version of orion that the other peers run';
+
+/** A5. */
+function isLess({ configuration }: AdmissionFacts, storeId: StoreId, linked: StoreId): boolean {
+  const weights = [linked, storeId].map((one) => {
+    const isOf = (set: readonly { readonly storeId: StoreId }[] = []): boolean =>
+      set.some((member) => member.storeId === one);
+    if (isOf(configuration?.voters) || isOf(configuration?.outgoing)) return 2;
+    return isOf(configuration?.learners) ? 1 : 0;
+  });
+  const [held = 0, offered = 0] = weights;
+  return held > 0 && offered <= held;
+}
+
+/** Whether a peer is let in that this one does not know: of its own cluster, or of the one that it waits to join. */
+export function isWelcome(facts: AdmissionFacts, identity: PeerIdentity): boolean {
+  const theirs = identity.genesis?.clusterId;
+  return theirs !== undefined && (facts.clusterId === undefined || facts.clusterId === theirs);
+}

@@ -1,0 +1,77 @@
+// Disk rollback detection: peers refuse a disk that was replaced by an older copy of itself, and such a disk retires.
+//
+// Each run of a disk has a number, one higher than that of the run before, and a random id. Number and id are durable before any
+// other peer learns of the run, together with the ids of the last few runs. Each peer remembers the last run that it admitted of
+// each store (seen-runs.ts). A disk has been rolled back if it comes with a lower number than the remembered one, or with
+// another id under the remembered number. Other peers may hold votes and acknowledgements of the remembered run, and this disk
+// lacks them.
+//
+// A sound disk is never refused for this. It keeps every run that another peer learned of, and each start adds one: a crash before
+// a run is durable leaves a run that no peer knows, a crash afterwards skips a number. If the id of a run is not known (written by
+// an older version, or more than `diskRunsMax` starts ago), only its number counts. A peer that was cut off or lost its data
+// remembers fewer runs, and so refuses less.
+// If two copies of one disk run at the same time, different peers may admit different copies, and then both are refused: each copy
+// lacks promises that the other one made, so neither may count.
+//
+// V1. A remembered run becomes durable soon after the link is up, not before: a run that ends within that moment may be
+//     forgotten.
+// V2. A peer that knows of its own rollback closes all links for good: its later starts must not pass for later runs of the disk
+//     that was copied.
+// V3. A recovery of the cluster voids earlier promises: runs are compared within one epoch, and runs of a higher epoch are later.
+
+import type { ClusterId } from '../../../../raft/types.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import type { PeerOptions } from '../peer-options.ts';
+import type { PeerIdentity } from '../ports.ts';
+import type { SeenRun } from './seen-runs.ts';
+
+/** Sent to the refused peer, which recognises it by `STALE` in any version. */
+export const diskRollbackReason =
+  'STALE: this disk has gone back in time (an old copy was put in place, or the cluster was recovered without it): start it with an empty data directory and --join, and add it with --replace';
+
+/** Whether a disk lacks the run that this peer remembers of it. */
+export function isRolledBack(
+  { epoch, incarnation, runs }: Pick<PeerIdentity, 'epoch' | 'incarnation' | 'runs'>,
+  last: SeenRun | undefined,
+): boolean {
+  if (last === undefined || epoch > last.epoch) return false; // V3
+  if (epoch < last.epoch || incarnation < last.incarnation) return true;
+  const own = runs[incarnation - last.incarnation] ?? '';
+  return own !== '' && last.id !== '' && own !== last.id;
+}
+
+/**
+ * Whether `reason`, a refusal that the transport reports, says that this peer's own disk was rolled back. It must come from a peer
+ * `by` of the same cluster; a disk that belongs to no cluster yet accepts it from any peer.
+ */
+export function reportsDiskRollback(
+  clusterId: ClusterId | undefined,
+  reason: string,
+  by: PeerIdentity | undefined,
+): boolean {
+  const isOwn = clusterId === undefined || by?.genesis?.clusterId === clusterId;
+  return by !== undefined && isOwn && reason.includes(': STALE: ');
+}
+
+/** Remembers the run of an admitted peer. A full disk is only reported: the next write includes this run. */
+export async function noteRun(
+  { seenRuns, report }: Pick<PeerOptions, 'seenRuns' | 'report'>,
+  { storeId, epoch, incarnation, runs, peerId }: PeerIdentity,
+): Promise<void> {
+  try {
+    await seenRuns.note(storeId, { epoch, incarnation, id: runs[0] ?? '' });
+  } catch (error) {
+    if (!(error instanceof OrionError) || error.code !== 'DISK_FULL') throw error;
+    report({ peer: peerId }, error.message);
+  }
+}
+
+/** Waits for `writing`, marks this disk durably as rolled back, and closes all links for good (V2). */
+export async function retire(
+  { log, transport }: Pick<PeerOptions, 'log' | 'transport'>,
+  writing: Promise<void> | undefined,
+): Promise<void> {
+  await writing;
+  if (!log.identity.retired) await log.retire();
+  await transport.stop();
+}

@@ -1,0 +1,123 @@
+// Refusals: the errors of a peer that cannot serve a request now, each with its remedy.
+//
+// F1. A write that is refused with NO_LEADER, NO_QUORUM or BUSY was certainly not applied.
+
+import type { StoreId } from '../../../raft/types.ts';
+import { unreachable } from '../../lib/assert.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
+import { firstLevel } from '../../model/level.ts';
+import type { Lifecycle } from './lifecycle.ts';
+import { countQuorum } from './quorum.ts';
+import { busy } from './writer.ts';
+
+const removedReason = 'this peer was removed from the cluster: stop it, and ask another one';
+
+/** Throws NO_LEADER while this peer's state differs from the others'. */
+export function assertReadable({ core }: Lifecycle): void {
+  const differs = core?.refusesAll;
+  if (differs !== undefined) throw differs;
+}
+
+/** Throws NO_LEADER while nothing can be done through this peer: it was removed, or its state differs. */
+export function assertServing(life: Lifecycle): void {
+  // A removed peer never learns of a new leader: it refuses requests at once instead of waiting for one.
+  if (life.isRemoved) throw new OrionError('NO_LEADER', removedReason);
+  assertReadable(life);
+}
+
+/** Throws LEVEL_TOO_LOW when the cluster is not at `level` yet, and names the peers that hold it back. */
+export function assertLevel(level: number, { level: at, peers }: Pick<ClusterView, 'level' | 'peers'>): void {
+  const active = at?.active ?? firstLevel;
+  if (active >= level) return;
+  const behind = peers.filter((peer) => (peer.level ?? 0) < level);
+  const remedy =
+    behind.length === 0
+      ? 'it rises in a moment: send it again'
+      : `upgrade orion on ${behind.map(({ id }) => id).join(', ')}, or remove what will not come back`;
+  throw new OrionError(
+    'LEVEL_TOO_LOW',
+    `This needs feature level ${level}, and the cluster is at ${active}: ${remedy}.`,
+  );
+}
+
+/** Throws NO_QUORUM while nothing can be committed, or while the states of the peers differ without a majority for one of them. */
+export function assertWritable(life: Lifecycle): void {
+  const why = life.core?.stateCheck.refusesWrites ?? withoutRoom(life);
+  if (why !== undefined) throw why;
+}
+
+/** The error that explains why this peer knows of no leader. */
+export function noLeader({ phase, core, links, alarms, self }: Lifecycle): OrionError {
+  if ('reason' in phase) {
+    return new OrionError('NO_LEADER', phase.reason);
+  }
+  if (core === undefined) return new OrionError('NO_LEADER', 'this peer is stopping: ask another one');
+  const isReached = (storeId: StoreId): boolean =>
+    storeId === self.storeId || links.identity(storeId) !== undefined;
+  const { need, have, voters } = countQuorum(core.status.configuration, ({ storeId }) => isReached(storeId));
+  if (have < need) {
+    return new OrionError(
+      'NO_QUORUM',
+      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or mend the network`,
+    );
+  }
+  const lost = alarms
+    .list()
+    .filter(({ kind }) => kind === 'corruption')
+    .map(({ peer }) => peer);
+  const sound = countQuorum(
+    core.status.configuration,
+    ({ peerId, storeId }) => isReached(storeId) && !lost.includes(peerId),
+  );
+  if (sound.have < sound.need) {
+    return new OrionError(
+      'NO_QUORUM',
+      `entries were lost from the disks of ${lost.join(', ')}, so that they may not elect a leader, and without them no majority is here: ` +
+        'start the others, put a sound disk back, or decide what may be forgotten (orion cluster recover)',
+    );
+  }
+  return new OrionError('NO_LEADER', 'no leader was found in time: an election is under way, try again');
+}
+
+/** The error for a request that this peer cannot accept now: full disks need another remedy than too many requests. */
+export function tooBusy(life: Lifecycle): OrionError {
+  return withoutRoom(life) ?? busy();
+}
+
+/** Refuses writes while the disks of too many voters are full: a leader with room would append entries that never commit. */
+function withoutRoom({ core, alarms }: Lifecycle): OrionError | undefined {
+  if (core === undefined || !alarms.stands('disk-full')) return undefined;
+  const full = alarms.list().filter(({ kind }) => kind === 'disk-full');
+  const names = full.map(({ peer }) => peer);
+  const { need, have } = countQuorum(core.status.configuration, ({ peerId }) => !names.includes(peerId));
+  if (have >= need) return undefined;
+  return new OrionError('NO_QUORUM', `the disks of ${names.join(', ')} are full: make room on them`);
+}
+
+/** Why this peer cannot serve yet, or any more; empty when it can. `isLed`: a leader was heard lately. */
+export function notReady(life: Lifecycle, isLed: boolean): readonly string[] {
+  const { phase } = life;
+  switch (phase.kind) {
+    case 'founding':
+    case 'foreign':
+    case 'superseded':
+      return [phase.reason];
+    case 'stopped':
+      return ['this peer is stopping'];
+    case 'running': {
+      const { refusesAll, snapshots } = phase.core;
+      if (life.isRemoved) return [removedReason];
+      if (refusesAll !== undefined) return [refusesAll.message];
+      if (!isLed) return [noLeader(life).message];
+      return phase.caughtUp ? [] : [catchingUp(snapshots.received)];
+    }
+    default:
+      return unreachable(phase);
+  }
+}
+
+const catchingUp = (chunks: number | undefined): string =>
+  chunks === undefined
+    ? 'this peer has not yet applied what was committed when it came back'
+    : `this peer takes over the state of another one: ${chunks} parts have come`;

@@ -1,0 +1,176 @@
+// The state check: what a peer does, and which alarms it raises, after peers compared their states (state-comparison.ts).
+//
+// S1. A peer whose state differs from that of a majority serves nothing, sends its state to nobody, hands over what it leads, and
+//     says so; all others say so, too. It goes on keeping the log, voting and acknowledging: those rest on the log alone, and it
+//     campaigns where nobody else can lead (raft/own-disk.ts, Y6).
+// S2. While states differ and no majority tells which is right, nothing is written and nothing decided, anywhere.
+// S3. Both end by themselves once a later comparison finds the states equal. While an alarm of this kind is active on any peer,
+//     states are compared at every entry. So a repaired peer is trusted again soon, and a peer that only restarted is not.
+// S4. While nothing can be written, no later comparison comes: a peer whose link comes up again is judged again.
+// S5. A peer that has started sends the hash of the state that it loaded, and a peer that receives a hash compares its own state
+//     at the same index. So the results about other peers, which are lost in a restart, are soon there again.
+// S6. The result about the peer's own state survives a restart (mismatch-flag.ts): such a peer serves nothing before the next
+//     comparison. The only voter of a cluster has no peer to compare with: its state is the state of the cluster.
+
+import { membersOf } from '../../../raft/membership.ts';
+import {
+  asIndex,
+  type Configuration,
+  type LogIndex,
+  type Member,
+  type PeerId,
+  type StoreId,
+} from '../../../raft/types.ts';
+import { unreachable } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { State } from '../state/state.ts';
+import type { Alarms } from './alarms.ts';
+import type { MismatchFlag } from './mismatch-flag.ts';
+import type { PeerMessage } from './ports.ts';
+import { type Standing, StateComparison } from './state-comparison.ts';
+
+export interface StateCheckOptions {
+  readonly self: Member;
+  readonly clock: Clock;
+  readonly state: Pick<State, 'appliedIndex' | 'hash'>;
+  readonly configuration: () => Configuration;
+  /** The peers that this peer has links to. */
+  readonly linked: () => readonly StoreId[];
+  readonly send: (to: StoreId, message: PeerMessage) => boolean;
+  readonly alarms: Pick<Alarms, 'set' | 'stands'>;
+  readonly mismatchFlag: Pick<MismatchFlag, 'isSet'>;
+  /** Called when the result for this peer's own state changes. */
+  readonly onStanding: (standing: Standing) => void;
+}
+
+export class StateCheck {
+  readonly #options: StateCheckOptions;
+  readonly #comparison: StateComparison;
+  #standing: Standing = { kind: 'trusted' };
+  /** Where the own state was last told. */
+  #toldIndex: LogIndex | undefined;
+  /** About whom alarms may stand. */
+  #judged: readonly PeerId[] = [];
+
+  constructor(options: StateCheckOptions) {
+    this.#options = options;
+    const { self, clock, configuration, linked, send } = options;
+    this.#comparison = new StateComparison({
+      self: self.storeId,
+      clock,
+      configuration,
+      isLinked: (storeId) => linked().includes(storeId),
+      tell: (index, hash) => {
+        for (const storeId of linked()) send(storeId, { kind: 'stateHash', index, hash });
+      },
+      onChange: () => this.#judge(),
+    });
+  }
+
+  /** Of this peer's own state. */
+  get standing(): Standing {
+    return this.#standing;
+  }
+
+  /** Of any peer's: whether it is known not to be that of a majority. */
+  readonly foundToDiffer = (storeId: StoreId): boolean =>
+    this.#comparison.standingOf(storeId).kind === 'differs';
+
+  /** Why nothing may be read here or through here, or undefined (S1). */
+  get refusesAll(): OrionError | undefined {
+    if (this.#standing.kind !== 'differs') return undefined;
+    return new OrionError(
+      'NO_LEADER',
+      `${differs(this.#options.self, this.#standing.index)} Ask another peer`,
+    );
+  }
+
+  /** Why nothing may be written, or undefined (S2). */
+  get refusesWrites(): OrionError | undefined {
+    if (this.#standing.kind !== 'undecided') return undefined;
+    return new OrionError('NO_QUORUM', undecided(this.#standing.index));
+  }
+
+  /** S6. */
+  start(): void {
+    const { mismatchFlag, state } = this.#options;
+    if (!mismatchFlag.isSet) return;
+    this.#comparison.suspect(asIndex(state.appliedIndex));
+    this.#judge();
+    this.#tell();
+  }
+
+  /** The state here has applied one entry more. */
+  onApplied(): void {
+    const index = asIndex(this.#options.state.appliedIndex);
+    const isDue = index % limits.stateHashEvery === 0 || this.#options.alarms.stands('state-differs'); // S3
+    if (isDue || this.#comparison.isTold(index)) this.#tell(); // S5
+  }
+
+  onTold(from: StoreId, index: LogIndex, hash: string): void {
+    this.#comparison.onTold(from, index, hash);
+    const isNews = index === this.#options.state.appliedIndex && index !== this.#toldIndex;
+    if (isNews) this.#tell(); // S5
+  }
+
+  onLinkUp(storeId: StoreId): void {
+    if (this.#comparison.standingOf(storeId).kind === 'undecided') this.#comparison.forget(storeId); // S4
+    const { newest } = this.#comparison;
+    if (newest !== undefined) this.#options.send(storeId, { kind: 'stateHash', ...newest });
+    else if (this.#options.state.appliedIndex > 0) this.#tell(); // S5
+  }
+
+  stop(): void {
+    this.#comparison.stop();
+  }
+
+  #tell(): void {
+    const { state } = this.#options;
+    this.#toldIndex = asIndex(state.appliedIndex);
+    this.#comparison.onApplied(this.#toldIndex, state.hash());
+  }
+
+  #judge(): void {
+    const { self, configuration, alarms, onStanding } = this.#options;
+    const messages = new Map<PeerId, string | undefined>(this.#judged.map((peerId) => [peerId, undefined]));
+    const members = membersOf(configuration());
+    for (const member of members) {
+      const message = messageOf(member, this.#comparison.standingOf(member.storeId));
+      messages.set(member.peerId, messages.get(member.peerId) ?? message); // two disks have a name while one is replaced
+    }
+    this.#judged = members.map(({ peerId }) => peerId);
+    for (const [peerId, message] of messages) alarms.set('state-differs', peerId, message);
+    const before = this.#standing;
+    this.#standing = this.#comparison.standingOf(self.storeId);
+    if (before.kind !== this.#standing.kind) onStanding(this.#standing);
+  }
+}
+
+function messageOf(member: Member, standing: Standing): string | undefined {
+  switch (standing.kind) {
+    case 'trusted':
+      return undefined;
+    case 'differs':
+      return (
+        `${differs(member, standing.index)} Look after its memory and disk; then stop it, move the folder "state" of its ` +
+        'data directory away, and start it again: it takes over the state of the others. If there are several such peers, mend one after ' +
+        'the other, each only once no alarm names the one before.'
+      );
+    case 'undecided':
+      return undecided(standing.index);
+    default:
+      return unreachable(standing);
+  }
+}
+
+const differs = ({ peerId }: Member, index: LogIndex): string =>
+  `The state of ${peerId} at entry ${index} is not the one that a majority has, and it serves no more.`;
+
+const undecided = (index: LogIndex): string =>
+  `The peers have different states at entry ${index}, no majority has the same, and so nothing is written any more. ` +
+  'First find out which peer is right, and have it lead (orion cluster transfer). Then mend the others, one peer after the ' +
+  'other: stop it, move the folder "state" of its data directory away, and start it again; it takes over the ' +
+  'state of the leader. Go on to the next peer only once no alarm names this one any more: until then it may not count, ' +
+  'and two such peers may be too many.';

@@ -1,0 +1,72 @@
+// What a peer knows of the security of its cluster: the mode, the secrets opened with its own key, and the authority to sign with.
+//
+// C1. It follows from the state and the credentials of the peer as they are now: nothing has to be told of a change.
+// C2. A peer with credentials is protected from its start, also before its state says so. While its cluster is being locked, its
+//     credentials say that: it must find the other peers first, which may speak plain text alone.
+
+import { isOrionError } from '../../lib/errors.ts';
+import { recipientOf, type SecurityRow } from '../../model/security/security.ts';
+import type { View } from '../state/view.ts';
+import type { Signer } from '../../platform/pki/certify.ts';
+import { type OpenSecret, openSecrets, openSigner } from '../../platform/pki/cluster-secret.ts';
+import type { CredentialFile, Credentials } from '../../platform/pki/credentials.ts';
+
+export interface ClusterSecurityOptions {
+  readonly view: Pick<View, 'security'>;
+  readonly credentials: Pick<CredentialFile, 'current'>;
+  /** Id of this peer. */
+  readonly peer: string;
+}
+
+interface Opened {
+  readonly cluster: SecurityRow;
+  readonly credentials: Credentials;
+  readonly secrets: readonly OpenSecret[];
+}
+
+export class ClusterSecurity {
+  readonly #options: ClusterSecurityOptions;
+  #opened: Opened | undefined;
+
+  constructor(options: ClusterSecurityOptions) {
+    this.#options = options;
+  }
+
+  /** C2. */
+  get mode(): 'open' | SecurityRow['mode'] {
+    const { view, credentials } = this.#options;
+    const { current } = credentials;
+    const before = current?.isConverting === true ? 'converting' : 'locked';
+    return view.security.cluster?.mode ?? (current === undefined ? 'open' : before);
+  }
+
+  /** Those in use, the current one last. Empty in an open cluster, and until the state of this peer has them. */
+  get secrets(): readonly OpenSecret[] {
+    const { view, credentials, peer } = this.#options;
+    const { cluster } = view.security;
+    const { current } = credentials;
+    if (cluster === undefined || current === undefined) return [];
+    if (this.#opened?.cluster !== cluster || this.#opened.credentials !== current) {
+      this.#opened = { cluster, credentials: current, secrets: opened(cluster, peer, current) };
+    }
+    return this.#opened.secrets;
+  }
+
+  /** The current one, with which certificates are signed; undefined while this peer has not the current secret. */
+  get signer(): Signer | undefined {
+    const { cluster } = this.#options.view.security;
+    const secret = this.secrets.at(-1);
+    if (cluster === undefined || secret === undefined) return undefined;
+    return secret.generation === cluster.secrets.at(-1)?.generation ? openSigner(secret, cluster) : undefined;
+  }
+}
+
+/** None while the state is that from before this peer joined anew, with another key. */
+function opened(cluster: SecurityRow, peer: string, { box }: Credentials): readonly OpenSecret[] {
+  try {
+    return openSecrets(cluster, recipientOf(peer), box);
+  } catch (error) {
+    if (isOrionError(error, 'FORBIDDEN')) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,92 @@
+// What a peer does for itself while its cluster is being locked: it takes its credentials, and has its links encrypted.
+//
+// V1. The leader ends its links in plain text one after the other, each once the one before stands again: so it keeps its majority, and no
+//     follower misses more than a heartbeat. The remaining ones end when the cluster is locked.
+
+import type { Clock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import type { Equipment } from './enrolment.ts';
+import type { Locking } from './locking.ts';
+import type { PeerRenewal } from './peer-renewal.ts';
+
+export interface ConversionOptions {
+  /** Id of this peer. */
+  readonly peer: string;
+  readonly security: Pick<ClusterSecurity, 'mode'>;
+  readonly equipment: Pick<Equipment, 'look'>;
+  readonly renewal: Pick<PeerRenewal, 'look'>;
+  readonly locking: Pick<Locking, 'isWaiting'>;
+  /** Id of the peer that leads, as far as it is known. */
+  readonly leader: () => string | null;
+  readonly links: {
+    /** The peers that are linked, and whether over TLS. */
+    links(): ReadonlyMap<string, boolean>;
+    renewLink(peer: string): void;
+  };
+  /** Nobody may speak plain text any more. */
+  readonly onLocked: () => void;
+  readonly clock: Clock;
+  readonly report: (fields: object, message: string) => void;
+}
+
+/** Between two looks while the cluster is not being locked, in milliseconds. */
+const restingMs = 1_000;
+
+export class Conversion {
+  readonly #options: ConversionOptions;
+  #mode: ClusterSecurity['mode'];
+  #cancelTimer: () => void = () => {};
+  #isStopped = false;
+  /** V1: those whose link was renewed, the last one last. */
+  readonly #renewed = new Set<string>();
+
+  constructor(options: ConversionOptions) {
+    this.#options = options;
+    this.#mode = options.security.mode;
+  }
+
+  start(): void {
+    const delayMs = this.#mode === 'converting' ? limits.controlTickMs : restingMs;
+    const look = (): void => {
+      void this.#look().finally(() => {
+        if (!this.#isStopped) this.start();
+      });
+    };
+    this.#cancelTimer = this.#options.clock.after(delayMs, look, 'periodic');
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer();
+  }
+
+  async #look(): Promise<void> {
+    const { security, equipment, renewal, onLocked, report } = this.#options;
+    const before = this.#mode;
+    this.#mode = security.mode;
+    if (this.#mode === 'locked' && before !== 'locked') onLocked();
+    if (this.#mode === 'converting') this.#renewLink();
+    try {
+      if (await equipment.look()) await renewal.look(); // which tells the cluster
+    } catch (error) {
+      report({ error: messageOf(error) }, 'this peer cannot take its credentials');
+    }
+  }
+
+  /** V1. */
+  #renewLink(): void {
+    const { peer, leader, locking, links } = this.#options;
+    if (leader() !== peer || locking.isWaiting('peer', peer)) return;
+    const standing = links.links();
+    const last = [...this.#renewed].at(-1);
+    if (last !== undefined && !standing.has(last)) return;
+    const next = [...standing].find(
+      ([id, isEncrypted]) => !isEncrypted && !this.#renewed.has(id) && !locking.isWaiting('peer', id),
+    );
+    if (next === undefined) return;
+    this.#renewed.add(next[0]);
+    links.renewLink(next[0]);
+  }
+}

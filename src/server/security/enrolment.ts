@@ -1,0 +1,84 @@
+// A peer of an open cluster that is being locked gets its credentials. It makes its keys, and the cluster seals its secret for them in the
+// state (locking.ts). With that the peer signs its own certificate.
+//
+// E1. The keys are durable before anybody hears of them.
+// E2. All follows from the state and the files of this peer: after a restart it goes on where it was.
+
+import { createPublicKey } from 'node:crypto';
+import { OrionError } from '../../lib/errors.ts';
+import type { NewMachine } from '../../protocol/api/machines.ts';
+import { recipientOf } from '../../model/security/security.ts';
+import type { View } from '../state/view.ts';
+import { certify } from '../../platform/pki/certify.ts';
+import { openSecrets, openSigner } from '../../platform/pki/cluster-secret.ts';
+import { type CredentialFile, newCredentials, trustOf } from '../../platform/pki/credentials.ts';
+import type { Issue } from '../../platform/pki/issuing.ts';
+import { NextKeys } from '../../platform/pki/next-keys.ts';
+import { provedMachine, secretOfOffer } from '../../platform/pki/proved-machine.ts';
+import { keyHashOf } from '../../platform/pki/public-key.ts';
+
+export interface EquipmentOptions {
+  /** Id of this peer. */
+  readonly peer: string;
+  /** Its data directory. */
+  readonly directory: string;
+  readonly view: Pick<View, 'security'>;
+  readonly credentials: CredentialFile;
+  /** IP addresses of this machine, in an order that stays. */
+  readonly addresses: () => readonly string[];
+  readonly wallMs: () => number;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue | undefined;
+}
+
+export class Equipment {
+  readonly #options: EquipmentOptions;
+  readonly #keys: NextKeys;
+
+  constructor(options: EquipmentOptions) {
+    this.#options = options;
+    this.#keys = new NextKeys(options.directory);
+  }
+
+  /** Its public keys, for the peer that locks the cluster. Throws CONFLICT when this peer has credentials. */
+  offer(nonce: string): NewMachine {
+    const { peer: name, credentials, addresses } = this.#options;
+    if (credentials.current !== undefined) {
+      throw new OrionError('CONFLICT', `The peer "${name}" has credentials already.`);
+    }
+    const about = { role: 'peer' as const, name, addresses: [...addresses()] };
+    return provedMachine(secretOfOffer(nonce), about, this.#keys.make()); // E1
+  }
+
+  /** Does what has to be done now; answers whether this peer has other credentials. */
+  async look(): Promise<boolean> {
+    const { view, credentials } = this.#options;
+    const { current } = credentials;
+    if (current === undefined) return this.#equip();
+    if (current.isConverting !== true || view.security.cluster?.mode !== 'locked') return false;
+    const { isConverting: _over, ...locked } = current;
+    credentials.replace(locked);
+    return true;
+  }
+
+  async #equip(): Promise<boolean> {
+    const { peer: name, view, credentials, addresses, wallMs, issue } = this.#options;
+    const { cluster } = view.security;
+    const keys = this.#keys.current;
+    if (cluster === undefined || keys === undefined) return false;
+    const key = keyHashOf(createPublicKey(keys.publicKey));
+    if (view.security.credential('peer', name)?.key !== key) return false;
+    const secret = openSecrets(cluster, recipientOf(name), keys.box).at(-1);
+    const signer = secret && openSigner(secret, cluster);
+    if (signer === undefined) return false;
+    const identity = { role: 'peer', name } as const;
+    const subject = { identity, publicKey: keys.publicKey, addresses: addresses() };
+    const { certificate } = await certify(signer, subject, { nowMs: wallMs(), issue });
+    credentials.replace({
+      ...newCredentials(keys, certificate, trustOf(cluster)),
+      ...(cluster.mode === 'converting' && { isConverting: true }),
+    });
+    this.#keys.forget();
+    return true;
+  }
+}

@@ -1,0 +1,40 @@
+// Texts that the cluster keeps sealed for itself, as secrets of services are (secrets.ts): every peer can open them.
+
+import type { SealedSecret } from '../../model/security/security.ts';
+import type { View } from '../state/view.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { openOwnSecret } from './own-secret.ts';
+import { sealSecretFor } from '../../platform/pki/secrets.ts';
+
+export interface KeptTextsOptions {
+  readonly view: Pick<View, 'security'>;
+  readonly security: Pick<ClusterSecurity, 'secrets' | 'mode'>;
+}
+
+export class KeptTexts {
+  readonly #options: KeptTextsOptions;
+
+  constructor(options: KeptTextsOptions) {
+    this.#options = options;
+  }
+
+  /** False in a cluster that is not locked, and while this peer has not its current keys. */
+  get isReady(): boolean {
+    const { view, security } = this.#options;
+    const current = view.security.cluster?.secrets.at(-1)?.generation;
+    return security.mode === 'locked' && security.secrets.at(-1)?.generation === current;
+  }
+
+  /** To be called while `isReady`. */
+  seal(name: string, text: string): SealedSecret {
+    const current = this.#options.security.secrets.at(-1);
+    if (current === undefined) throw new Error('this peer has no keys of the cluster');
+    const { generation, keys } = current;
+    return sealSecretFor({ generation, publicKey: keys.box.publicKey }, name, Buffer.from(text));
+  }
+
+  /** Undefined when there is none of that name, or this peer has not the key for it. */
+  open(name: string): string | undefined {
+    return openOwnSecret(name, this.#options)?.toString();
+  }
+}

@@ -1,0 +1,278 @@
+// `orion cluster lock`: an open cluster gets an authority, a secret, and credentials for each of its machines, while everybody works on.
+//
+// L1. The peer that is asked founds the security of the cluster. It calls each member at its address for its public keys; so the entry that
+//     founds it has the secret sealed for all that are there, and the loss of one peer afterwards loses nothing.
+// L2. Members that were off get their part later: from the leader, or from any other peer while the leader has no keys itself.
+// L3. Agents follow once all connected peers have credentials, since an agent with credentials speaks TLS alone.
+// L4. Plain text ends on request (`--finish`), and never while a majority of the voters has nothing else.
+// L5. A small board needs seconds for L1. The caller hears after a moment that the cluster is still open, and asks again with the same key.
+
+import { createPublicKey } from 'node:crypto';
+import { OrionError, messageOf } from '../../lib/errors.ts';
+import { randomHex } from '../../lib/hash.ts';
+import { limits } from '../../lib/limits.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import { problemError } from '../../protocol/api/problem.ts';
+import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
+import type { CommandBody, Origin } from '../../model/command.ts';
+import {
+  type LockBody,
+  type NewMachine,
+  newMachineSchema,
+  type RenewAnswer,
+} from '../../protocol/api/machines.ts';
+import { type JoinedMachine, type MachineRole, recipientOf } from '../../model/security/security.ts';
+import { certify, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
+import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { trustOf } from '../../platform/pki/credentials.ts';
+import type { Equipment } from './enrolment.ts';
+import { newDomain } from '../../platform/pki/identity.ts';
+import { type Issue, newAuthority } from '../../platform/pki/issuing.ts';
+import { isHere, plainMachines, speaksPlain } from './plain-machines.ts';
+import { proposeSecurity } from './proposal.ts';
+import { provedKey, secretOfOffer } from '../../platform/pki/proved-machine.ts';
+import { keyHashOf } from '../../platform/pki/public-key.ts';
+
+export interface LockingOptions {
+  /** Id of this peer. */
+  readonly peer: string;
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'propose' | 'cluster' | 'readBarrier'>;
+  readonly security: ClusterSecurity;
+  readonly equipment: Pick<Equipment, 'offer'>;
+  readonly wallMs: () => number;
+  readonly report: (fields: object, message: string) => void;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue | undefined;
+}
+
+/** What an agent gets. */
+export type AgentCredentials = Required<RenewAnswer>;
+
+const lookMs = 2_000;
+/** An answer is owed by then. */
+const answerMs = 1_000;
+
+const passed = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+export class Locking {
+  readonly #options: LockingOptions;
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+  /** L5: until its end was told. */
+  #founding:
+    | { readonly recoveryKey: string; readonly outcome: Promise<{ readonly error: unknown } | undefined> }
+    | undefined;
+  /** Told once. */
+  #problem = '';
+
+  constructor(options: LockingOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#timer = setTimeout(() => {
+      void this.#admitPeers().finally(() => {
+        if (!this.#isStopped) this.start();
+      });
+    }, lookMs);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** Begins, or with `finish` ends plain text. Throws CONFLICT, and what a write throws. */
+  async lock({ recoveryKey, finish, force }: LockBody, origin: Origin): Promise<void> {
+    await this.#options.controlPlane.readBarrier();
+    if (finish) return this.#finish(force, origin);
+    if (recoveryKey === undefined) {
+      throw new OrionError('INVALID', 'recoveryKey: the public half of a recovery key, or "finish": true.');
+    }
+    const { cluster } = this.#options.controlPlane.view.security;
+    if (cluster?.recoveryKey === recoveryKey) return; // L5
+    if (cluster === undefined) return this.#begin(recoveryKey, origin);
+    throw new OrionError(
+      'CONFLICT',
+      cluster.mode === 'locked'
+        ? 'This cluster is locked already.'
+        : 'This cluster is being locked already: `orion cluster status` shows who still speaks plain text, and `orion cluster lock --finish` ends that.',
+    );
+  }
+
+  /** Public keys of this peer. Throws CONFLICT when it has credentials. */
+  offer(nonce: string): NewMachine {
+    return this.#options.equipment.offer(nonce);
+  }
+
+  /** L3. */
+  get mayEquipAgents(): boolean {
+    const { controlPlane, security } = this.#options;
+    if (security.mode !== 'converting' || security.signer === undefined) return false;
+    return !controlPlane
+      .cluster()
+      .peers.some((peer) => isHere(peer, this.#options.peer) && this.isWaiting('peer', peer.id));
+  }
+
+  /** It has no credentials, or does not use them yet. */
+  isWaiting(role: MachineRole, name: string): boolean {
+    return speaksPlain(this.#options.controlPlane.view, role, name);
+  }
+
+  /** Credentials for the agent of `node`, which said `machine` over its session. */
+  async equipAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials> {
+    const { controlPlane, security, wallMs, issue } = this.#options;
+    const { signer } = security;
+    const { cluster } = controlPlane.view.security;
+    if (signer === undefined || cluster === undefined) {
+      throw new OrionError('BUSY', 'This peer does not have the keys of the cluster.');
+    }
+    const key = keyHashOf(provedKey(secretOfOffer(nonce), machine));
+    const identity = { role: 'agent', name: node } as const;
+    const subject = { identity, publicKey: machine.publicKey, addresses: [] };
+    const { certificate, issued } = await certify(signer, subject, { nowMs: wallMs(), issue });
+    const admitted = { ...identity, key, box: machine.box, ...issued, isWaiting: true } as const;
+    await this.#propose({ kind: 'machine.admit', machine: admitted, sealed: {} });
+    return { certificate, ...trustOf(cluster) };
+  }
+
+  /** L5. */
+  async #begin(recoveryKey: string, origin: Origin): Promise<void> {
+    const { view } = this.#options.controlPlane;
+    if (this.#founding?.recoveryKey !== recoveryKey) {
+      const outcome = this.#found(recoveryKey, origin).then(
+        () => undefined,
+        (error: unknown) => (view.security.cluster?.recoveryKey === recoveryKey ? undefined : { error }),
+      );
+      this.#founding = { recoveryKey, outcome };
+    }
+    const { outcome } = this.#founding;
+    const ended = await Promise.race([outcome.then((failure) => ({ failure })), passed(answerMs)]);
+    if (ended === undefined) return; // asked again soon
+    this.#founding = undefined;
+    if (ended.failure !== undefined) throw ended.failure.error;
+  }
+
+  /** L1. */
+  async #found(recoveryKey: string, origin: Origin): Promise<void> {
+    const { controlPlane, peer, wallMs, issue } = this.#options;
+    const asked = controlPlane.cluster().peers.map(async (one) => {
+      if (one.id === peer) return this.offer(randomHex(16));
+      return this.#ask(one).catch((error: unknown) => this.#tell(one, error));
+    });
+    const offers = (await Promise.all(asked)).filter((one) => one !== undefined);
+    const domain = newDomain();
+    const signer = signerOf(domain, await newAuthority(domain, wallMs(), issue));
+    const secret = newSecret(1);
+    const boxes = [
+      ['recovery', recoveryKey] as const,
+      ...offers.map(({ name, box }) => [recipientOf(name), box] as const),
+    ];
+    await this.#propose(
+      {
+        kind: 'security.found',
+        mode: 'converting',
+        domain,
+        authority: recordOf(signer),
+        authorityKey: sealAuthorityKey(secret, signer, domain),
+        secret: Object.fromEntries(boxes.map(([to, box]) => [to, sealSecret(secret, domain, box)])),
+        recoveryKey,
+        machines: offers.map((offer) => memberOf(offer, signer)),
+      },
+      origin,
+    );
+  }
+
+  /** L4. */
+  async #finish(force: boolean, origin: Origin): Promise<void> {
+    const { controlPlane } = this.#options;
+    const { cluster } = controlPlane.view.security;
+    if (cluster === undefined) {
+      throw new OrionError('CONFLICT', 'This cluster is open: begin with `orion cluster lock`.');
+    }
+    if (cluster.mode === 'locked') return;
+    const plain = plainMachines(controlPlane);
+    const names = plain.map(({ role, name, reason }) => `${role} ${name} ${reason}`).join('; ');
+    const voters = controlPlane.cluster().peers.filter(({ voter }) => voter);
+    const ready = voters.filter(({ id }) => !this.isWaiting('peer', id));
+    if (ready.length * 2 <= voters.length) {
+      const message = `Only ${ready.length} of ${voters.length} voters have certificates, and the cluster would stop: ${names}.`;
+      throw new OrionError('CONFLICT', message);
+    }
+    if (plain.length > 0 && !force) {
+      const remedy = 'Wait for them, or cut them off with `orion cluster lock --finish --yes`';
+      const message = `These machines still speak plain text: ${names}. ${remedy}: each of them has to join again then.`;
+      throw new OrionError('CONFLICT', message);
+    }
+    await this.#propose({ kind: 'security.lock' }, origin);
+  }
+
+  /** L2. */
+  async #admitPeers(): Promise<void> {
+    const { controlPlane, security, peer } = this.#options;
+    const { signer, secrets } = security;
+    if (security.mode !== 'converting' || signer === undefined) return;
+    const { leader, peers } = controlPlane.cluster();
+    if (leader === null || (leader !== peer && !this.isWaiting('peer', leader))) return;
+    for (const one of peers) {
+      if (one.id === peer || !isHere(one, peer) || !this.isWaiting('peer', one.id)) continue;
+      try {
+        const offer = await this.#ask(one);
+        const machine = memberOf(offer, signer);
+        if (controlPlane.view.security.credential('peer', one.id)?.key === machine.key) continue; // it will use it
+        const sealed = sealSecrets(secrets, signer.domain, offer.box);
+        await this.#propose({ kind: 'machine.admit', machine, sealed });
+      } catch (error) {
+        this.#tell(one, error);
+      }
+    }
+  }
+
+  /** The public keys of another member, from where the cluster knows it to be. */
+  async #ask({ id, api }: PeerView): Promise<NewMachine> {
+    const nonce = randomHex(16);
+    const { status, body } = await nodeHttp.text(
+      { target: new URL(api).origin },
+      {
+        method: 'POST',
+        path: '/api/security/offer',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ nonce }),
+        signal: AbortSignal.timeout(limits.requestMs),
+      },
+    );
+    if (status !== 200) throw problemError(status, body);
+    const machine = newMachineSchema.parse(JSON.parse(body));
+    provedKey(secretOfOffer(nonce), machine);
+    if (machine.role === 'peer' && machine.name === id) return machine;
+    throw new OrionError('CONFLICT', `${api} is not the peer "${id}", but "${machine.name}".`);
+  }
+
+  #tell({ id, api }: PeerView, error: unknown): undefined {
+    const problem = `${id} ${messageOf(error)}`;
+    if (problem === this.#problem) return undefined;
+    this.#problem = problem;
+    this.#options.report(
+      { peer: id, api, error: messageOf(error) },
+      'a peer gives no keys for its certificate',
+    );
+    return undefined;
+  }
+
+  #propose(body: CommandBody, origin = ownOrigin(this.#options.peer, '/api/security/lock')): Promise<void> {
+    return proposeSecurity(this.#options.controlPlane, body, origin);
+  }
+}
+
+/** It signs its own certificate, and tells the cluster when that ends. */
+const memberOf = ({ name, publicKey, box }: NewMachine, { fingerprint, expires }: Signer): JoinedMachine => ({
+  role: 'peer',
+  name,
+  key: keyHashOf(createPublicKey(publicKey)),
+  box,
+  authority: fingerprint,
+  expires,
+  isWaiting: true,
+});

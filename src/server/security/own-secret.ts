@@ -1,0 +1,25 @@
+// Secrets of services that the cluster itself uses, as tokens of DNS providers: opened on the leader, which needs them.
+
+import { isOrionError } from '../../lib/errors.ts';
+import type { View } from '../state/view.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { openSecret } from '../../platform/pki/secrets.ts';
+
+/** Undefined: there is none, or this peer has not the key that opens it. */
+export function openOwnSecret(
+  name: string,
+  {
+    view,
+    security,
+  }: { readonly view: Pick<View, 'security'>; readonly security: Pick<ClusterSecurity, 'secrets'> },
+): Buffer | undefined {
+  const sealed = view.security.secret(name);
+  const opened = security.secrets.find(({ generation }) => generation === sealed?.generation);
+  if (sealed === undefined || opened === undefined) return undefined;
+  try {
+    return openSecret(name, sealed, opened.keys.box);
+  } catch (error) {
+    if (isOrionError(error, 'FORBIDDEN')) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,117 @@
+// A peer keeps its own certificate good. It has the keys of the authority, and signs for itself.
+//
+// R1. It replaces its certificate when a third of its lifetime has passed, when another authority is the current one, and when its
+//     addresses have changed. Connections that stand go on.
+// R2. First it uses the new certificate, then it tells the cluster: the record follows, and is told again until it is right.
+// R3. A peer that hears no leader asks others for a certificate: perhaps they have forgotten the authority that its own state knows.
+//     Until that state is up to date again, it signs nothing.
+
+import { createPublicKey, X509Certificate } from 'node:crypto';
+import type { Clock } from '../../lib/clock.ts';
+import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { IssuedCertificate } from '../../model/security/security.ts';
+import { certify, issuedOf } from '../../platform/pki/certify.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { type CredentialFile, type Credentials, trustOf, withTrust } from '../../platform/pki/credentials.ts';
+import type { Issue } from '../../platform/pki/issuing.ts';
+import { keyHashOf } from '../../platform/pki/public-key.ts';
+import { askForRenewal } from '../../platform/pki/renewal-call.ts';
+import { isGood } from './validity.ts';
+
+export interface PeerRenewalOptions {
+  /** Id of this peer. */
+  readonly peer: string;
+  readonly controlPlane: Pick<ControlPlane, 'view' | 'propose' | 'freshness' | 'notReady' | 'peerApis'>;
+  readonly security: ClusterSecurity;
+  readonly credentials: CredentialFile;
+  /** IP addresses of this machine, in an order that stays. */
+  readonly addresses: () => readonly string[];
+  readonly clock: Clock;
+  readonly report: (fields: object, message: string) => void;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue;
+}
+
+export class PeerRenewal {
+  readonly #options: PeerRenewalOptions;
+  #cancelTimer: () => void = () => {};
+  #isStopped = false;
+  #askedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: PeerRenewalOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    this.#cancelTimer = this.#options.clock.after(limits.peerRenewalMs, () => {
+      void this.look().finally(() => {
+        if (!this.#isStopped) this.start();
+      });
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer();
+  }
+
+  /** Does what has to be done now. */
+  async look(): Promise<void> {
+    const { credentials, report } = this.#options;
+    if (credentials.current === undefined) return;
+    try {
+      await this.#keepGood(credentials.current);
+    } catch (error) {
+      if (!isOrionError(error, 'UNREACHABLE', ...passingCodes)) {
+        report({ error: messageOf(error) }, 'the certificate of this peer cannot be renewed');
+      }
+    }
+  }
+
+  async #keepGood(current: Credentials): Promise<void> {
+    const { controlPlane, security, credentials, addresses, clock, issue, peer, report } = this.#options;
+    const { signer } = security;
+    const { cluster } = controlPlane.view.security;
+    if ((controlPlane.freshness().lastContactMs ?? Infinity) > limits.nodeDownMs) return this.#askOthers(); // R3
+    const isBehind = controlPlane.notReady().length > 0; // R3
+    if (isBehind || signer === undefined || cluster === undefined) return;
+    let leaf = new X509Certificate(current.certificates[0] ?? '');
+    let certificate: string | undefined;
+    if (!isGood(leaf, { signer, addresses: addresses(), nowMs: clock.wallMs() })) {
+      const identity = { role: 'peer', name: peer } as const;
+      const publicKey = createPublicKey(current.privateKey)
+        .export({ type: 'spki', format: 'pem' })
+        .toString();
+      const subject = { identity, publicKey, addresses: addresses() };
+      ({ certificate } = await certify(signer, subject, { nowMs: clock.wallMs(), issue }));
+      leaf = new X509Certificate(certificate);
+      report({ expires: leaf.validTo }, 'this peer has another certificate');
+    }
+    const next = withTrust(current, trustOf(cluster), certificate);
+    if (next !== current) credentials.replace(next);
+    await this.#tell(keyHashOf(leaf.publicKey), issuedOf(leaf, signer.fingerprint)); // R2
+  }
+
+  async #tell(key: string, issued: IssuedCertificate): Promise<void> {
+    const { controlPlane, peer } = this.#options;
+    const row = controlPlane.view.security.credential('peer', peer);
+    const isRight =
+      row?.authority === issued.authority && row.expires === issued.expires && row.isWaiting === undefined;
+    if (row?.key !== key || isRight) return;
+    const body: CommandBody = { kind: 'machine.renew', role: 'peer', name: peer, key, ...issued };
+    await controlPlane.propose(body, ownOrigin(peer, '/api/certificates/renew'));
+  }
+
+  async #askOthers(): Promise<void> {
+    const { controlPlane, credentials, addresses, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const [, ...others] = controlPlane.peerApis();
+    if (nowMs - this.#askedMs < limits.renewalAskMs || others.length === 0) return;
+    this.#askedMs = nowMs;
+    await askForRenewal(credentials, others, addresses());
+  }
+}

@@ -1,0 +1,348 @@
+// How machines come into a protected cluster and stay there: invitations, joining, renewal, and the replacement of the authority.
+// Every peer that has the cluster secret can do all of it.
+//
+// M1. A machine proves that it has the key for which it gets a certificate. The key itself never leaves it.
+// M2. The cluster knows its machines by their keys, so that one whose certificate has expired, or is of an authority that was forgotten,
+//     can renew it, and one that was removed cannot.
+// M3. Only a peer that joins gets an invitation for the next box: it could make one itself.
+// M4. Keys of services' secrets are sealed anew when the cluster secret was replaced. The earlier one is not forgotten before.
+
+import { X509Certificate } from 'node:crypto';
+import { TLSSocket } from 'node:tls';
+import { addressOfUrl, formatAddress } from '../../lib/address.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { randomId } from '../../lib/hash.ts';
+import { limits } from '../../lib/limits.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import type { CommandBody, Origin } from '../../model/command.ts';
+import {
+  type InviteAnswer,
+  type JoinAnswer,
+  type JoinBody,
+  type NewMachine,
+  type RenewAnswer,
+  type SecurityAnswer,
+} from '../../protocol/api/machines.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
+import type { SecretKey } from '../../protocol/api/secrets.ts';
+import {
+  type CredentialRow,
+  type JoinedMachine,
+  keepsNoSecrets,
+  type MachineRole,
+  type NewInvite,
+  recipientOf,
+  type SealedSecret,
+} from '../../model/security/security.ts';
+import {
+  type CertificateFiles,
+  readCertificateFiles,
+} from '../../features/certificates/certificate-files.ts';
+import { certify, issuedOf, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
+import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { trustOf } from '../../platform/pki/credentials.ts';
+import {
+  encodeInvitation,
+  type Invitation,
+  inviteIdOf,
+  newInvitation,
+} from '../../platform/pki/invitation.ts';
+import { crossCertificate, type Issue, newAuthority } from '../../platform/pki/issuing.ts';
+import { KeptTexts } from './kept-texts.ts';
+import { readLocalAuthorities } from '../../features/certificates/local-cas.ts';
+import { presentedBy } from '../../platform/pki/presented.ts';
+import { plainMachines } from './plain-machines.ts';
+import { proposeSecurity } from './proposal.ts';
+import { provedKey } from '../../platform/pki/proved-machine.ts';
+import { keyHashOf } from '../../platform/pki/public-key.ts';
+import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
+import { isGood } from './validity.ts';
+
+export interface RegistrarOptions {
+  readonly controlPlane: Pick<
+    ControlPlane,
+    'view' | 'propose' | 'cluster' | 'stats' | 'peerApis' | 'readBarrier'
+  >;
+  readonly security: ClusterSecurity;
+  readonly wallMs: () => number;
+  /** Brings this peer's own certificate up to date. Never rejects. */
+  readonly renewOwn: () => Promise<void>;
+  /** Default: in a process of its own. */
+  readonly issue?: Issue;
+}
+
+export class Registrar {
+  readonly #options: RegistrarOptions;
+
+  constructor(options: RegistrarOptions) {
+    this.#options = options;
+  }
+
+  /** What people see. */
+  status(): SecurityAnswer {
+    const { controlPlane, security } = this.#options;
+    const { cluster } = controlPlane.view.security;
+    const current = cluster?.authorities.at(-1)?.fingerprint;
+    const secretKey = this.#secretKey();
+    return {
+      mode: security.mode,
+      authorities: (cluster?.authorities ?? []).map(({ fingerprint, expires }) => ({ fingerprint, expires })),
+      machines: controlPlane.view.security.credentials().map(({ role, name, since, expires, authority }) => ({
+        role,
+        name,
+        since,
+        expires,
+        renewed: authority === current,
+      })),
+      plain: plainMachines(controlPlane),
+      ...(secretKey !== undefined && { secretKey }),
+      localAuthorities: readLocalAuthorities(new KeptTexts({ view: controlPlane.view, security })).map(
+        ({ certificate }) => certificate,
+      ),
+    };
+  }
+
+  sealSecret(name: string, secret: Uint8Array): SealedSecret {
+    this.#signer();
+    const key = this.#secretKey();
+    if (key === undefined) throw new OrionError('CONFLICT', keepsNoSecrets('converting'));
+    return sealSecretFor(key, name, secret);
+  }
+
+  /** A certificate from files, checked, with its key sealed. Throws INVALID. */
+  readCertificate(name: string, files: CertificateFiles): Extract<CommandBody, { kind: 'certificate.put' }> {
+    const { mode } = this.#options.security;
+    if (mode !== 'locked') throw new OrionError('CONFLICT', keepsNoSecrets(mode));
+    const { privateKey, ...facts } = readCertificateFiles(files, this.#options.wallMs());
+    const sealed = this.sealSecret(certificateSecret(name), Buffer.from(privateKey));
+    return { kind: 'certificate.put', name, ...facts, sealed };
+  }
+
+  /** To whom secrets of services are sealed. */
+  #secretKey(): SecretKey | undefined {
+    const { security } = this.#options;
+    const current = security.secrets.at(-1);
+    if (security.mode !== 'locked' || current === undefined) return undefined;
+    return { generation: current.generation, publicKey: current.keys.box.publicKey };
+  }
+
+  async invite(role: MachineRole, origin: Origin): Promise<InviteAnswer> {
+    const invitation = this.#newInvitation(role, this.#signer());
+    await this.#propose({ kind: 'invite.create', invite: inviteOf(invitation) }, origin);
+    const expiresMs = this.#options.wallMs() + limits.inviteSeconds * 1_000;
+    return { token: encodeInvitation(invitation), expires: new Date(expiresMs).toISOString() };
+  }
+
+  async join({ secret, machines }: JoinBody, origin: Origin): Promise<JoinAnswer> {
+    const { controlPlane, security } = this.#options;
+    const signer = this.#signer();
+    await controlPlane.readBarrier(); // a wrong secret costs no certificate
+    const invite = inviteIdOf({ secret });
+    if (controlPlane.view.security.invite(invite) === undefined) {
+      const message =
+        'This invitation was used, has expired, or is of another cluster: make another one with `orion cluster invite`.';
+      throw new OrionError('FORBIDDEN', message);
+    }
+    const made = await Promise.all(machines.map((machine) => this.#admit(machine, secret, signer)));
+    const peer = machines.find(({ role }) => role === 'peer');
+    const next = peer && this.#newInvitation('peer', signer);
+    await this.#propose(
+      {
+        kind: 'machine.join',
+        invite,
+        machines: made.map(({ machine }) => machine),
+        sealed: peer === undefined ? {} : sealSecrets(security.secrets, signer.domain, peer.box),
+        next: next && inviteOf(next),
+      },
+      origin,
+    );
+    const { name, peers } = controlPlane.cluster();
+    return {
+      cluster: name,
+      certificates: made.map(({ certificate }) => certificate),
+      ...this.#trust(),
+      peers: peers.map(({ id, api, raft }) => ({ id, api, raft })),
+      ...(next !== undefined && { next: encodeInvitation(next) }),
+    };
+  }
+
+  /** For the machine at the other end of `socket`. Throws FORBIDDEN for one that does not belong to the cluster. */
+  async renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewAnswer> {
+    const signer = this.#signer();
+    const leaf = socket instanceof TLSSocket ? presentedBy(socket)?.leaf : undefined;
+    const key = leaf && keyHashOf(leaf.publicKey);
+    const find = (): CredentialRow | undefined =>
+      this.#options.controlPlane.view.security.credentials().find((one) => one.key === key);
+    if (find() === undefined) await this.#options.controlPlane.readBarrier(); // it may have joined a moment ago
+    const row = find();
+    if (leaf === undefined || row === undefined) {
+      const message =
+        'This machine does not belong to the cluster, or was removed: let it join again with `orion cluster join`.';
+      throw new OrionError('FORBIDDEN', message); // M2
+    }
+    const nowMs = this.#options.wallMs();
+    const { role, name } = row;
+    const own = { ...origin, actor: `${role}/${name}` }; // also while the cluster is being locked, when callers are anonymous
+    if (isGood(leaf, { signer, addresses, nowMs })) {
+      if (row.isWaiting === true) {
+        const issued = issuedOf(leaf, signer.fingerprint);
+        await this.#propose({ kind: 'machine.renew', role, name, key: row.key, ...issued }, own);
+      }
+      return this.#trust();
+    }
+    const publicKey = leaf.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+    const subject = { identity: { role, name }, publicKey, addresses };
+    const { certificate, issued } = await certify(signer, subject, { nowMs, issue: this.#options.issue });
+    await this.#propose({ kind: 'machine.renew', role, name, key: row.key, ...issued }, own);
+    return { certificate, ...this.#trust() };
+  }
+
+  /** Another authority and secret. With `finish`, those before are forgotten, though machines have not renewed their certificates. */
+  async rotate({ finish }: { readonly finish: boolean }, origin: Origin): Promise<SecurityAnswer> {
+    const { controlPlane, wallMs, issue, renewOwn } = this.#options;
+    const signer = this.#signer();
+    const { cluster } = controlPlane.view.security;
+    const isUnderWay = cluster !== undefined && cluster.authorities.length > 1;
+    await this.#resealSecrets(origin); // an earlier replacement may have left some
+    if (finish) {
+      await this.#propose({ kind: 'security.forget' }, origin);
+      await renewOwn(); // The caller's new token names the current CA alone.
+      return this.status();
+    }
+    if (controlPlane.view.level < 3) {
+      const message =
+        'Below feature level 3, a rotation would lock out every client: upgrade all peers first, or remove those that will not return.';
+      throw new OrionError('LEVEL_TOO_LOW', message);
+    }
+    if (cluster === undefined || isUnderWay) {
+      const late = this.status().machines.filter(({ renewed }) => !renewed);
+      const names = late.map(({ role, name }) => `${role} ${name}`).join(', ');
+      const message = `The authority is being replaced already. These have not renewed their certificates yet: ${names}. Start or remove them, or forget the earlier authority now with \`orion cert rotate --finish\`.`;
+      throw new OrionError('CONFLICT', message);
+    }
+    const { domain } = signer;
+    const next = signerOf(domain, await newAuthority(domain, wallMs(), issue));
+    const publicKey = new X509Certificate(next.certificate).publicKey.export({ type: 'spki', format: 'pem' });
+    const cross = await crossCertificate(
+      { domain, publicKey: publicKey.toString() },
+      signer,
+      wallMs(),
+      issue,
+    );
+    const secret = newSecret((cluster.secrets.at(-1)?.generation ?? 0) + 1);
+    const peers = controlPlane.view.security.credentials().filter(({ role }) => role === 'peer');
+    const boxes = [
+      ['recovery', cluster.recoveryKey] as const,
+      ...peers.map(({ name, box }) => [recipientOf(name), box] as const),
+    ];
+    await this.#propose(
+      {
+        kind: 'security.rotate',
+        generation: secret.generation,
+        authority: recordOf(next),
+        authorityKey: sealAuthorityKey(secret, next, domain),
+        cross,
+        sealed: Object.fromEntries(boxes.map(([name, box]) => [name, sealSecret(secret, domain, box)])),
+      },
+      origin,
+    );
+    await this.#resealSecrets(origin);
+    const status = this.status();
+    await renewOwn(); // New tokens and invitations name the new CA, so this peer has to present it.
+    return status;
+  }
+
+  /** M4. */
+  async #resealSecrets(origin: Origin): Promise<void> {
+    const { controlPlane, security } = this.#options;
+    await controlPlane.readBarrier();
+    const { secrets } = security;
+    const current = secrets.at(-1);
+    if (current === undefined) return;
+    const { generation, keys: to } = current;
+    const keys = controlPlane.view.security.secrets().flatMap((row) => {
+      const from = secrets.find((one) => one.generation === row.generation);
+      if (from === undefined || from === current) return [];
+      const key = passOnKey(row, from.keys.box, to.box.publicKey);
+      return [{ name: row.name, version: row.version, key, generation }];
+    });
+    if (keys.length > 0)
+      await this.#propose({ kind: 'secret.reseal', keys }, { ...origin, operation: randomId() });
+  }
+
+  async #admit(
+    machine: NewMachine,
+    secret: string,
+    signer: Signer,
+  ): Promise<{ readonly certificate: string; readonly machine: JoinedMachine }> {
+    const { role, name, publicKey, box, addresses, joins } = machine;
+    const hash = keyHashOf(provedKey(secret, machine)); // M1
+    const before = this.#options.controlPlane.view.security.credential(role, name);
+    const isRepeated = before?.key === hash;
+    if (before !== undefined && !isRepeated) await this.#assertGone(before);
+    const member = this.#options.controlPlane.cluster().peers.find(({ id }) => id === name);
+    const replaces = isRepeated ? before.joins?.replaces : (member?.storeId ?? undefined);
+    const { certificate, issued } = await certify(
+      signer,
+      { identity: { role, name }, publicKey, addresses },
+      { nowMs: this.#options.wallMs(), issue: this.#options.issue },
+    );
+    return {
+      certificate,
+      machine: {
+        role,
+        name,
+        key: hash,
+        box,
+        ...issued,
+        ...(before !== undefined && { replaces: before.key }),
+        ...(role === 'peer' &&
+          joins !== undefined && { joins: { ...joins, ...(replaces !== undefined && { replaces }) } }),
+      },
+    };
+  }
+
+  /** Throws CONFLICT while the machine of `row` is there: another one wants its name. */
+  async #assertGone({ role, name }: CredentialRow): Promise<void> {
+    const { controlPlane } = this.#options;
+    if (role === 'peer') {
+      const { peers } = (await controlPlane.stats()).cluster; // as the leader sees it
+      const heardMs = peers.find(({ id }) => id === name)?.lastContactMs ?? Infinity;
+      if (heardMs > limits.nodeDownMs) return;
+    } else if ((controlPlane.view.nodes.get(name)?.status.state ?? 'down') === 'down') return;
+    const message = `Another ${role} "${name}" runs: name this box with --id, or stop that one, wait ten seconds, and try again.`;
+    throw new OrionError('CONFLICT', message);
+  }
+
+  #signer(): Signer {
+    const { security } = this.#options;
+    const { signer } = security;
+    if (signer !== undefined) return signer;
+    if (security.mode === 'open') {
+      throw new OrionError('CONFLICT', 'This cluster is open: `orion cluster lock` protects it first.');
+    }
+    throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');
+  }
+
+  #newInvitation(role: MachineRole, { fingerprint }: Signer): Invitation {
+    const peers = this.#options.controlPlane.peerApis().map((url) => formatAddress(addressOfUrl(url)));
+    return newInvitation({ role, authority: fingerprint, peers });
+  }
+
+  #propose(body: CommandBody, origin: Origin): Promise<void> {
+    return proposeSecurity(this.#options.controlPlane, body, origin);
+  }
+
+  /** What machines trust, and send along with their certificates. */
+  #trust(): Pick<RenewAnswer, 'authorities' | 'crosses'> {
+    const { cluster } = this.#options.controlPlane.view.security;
+    return cluster === undefined ? { authorities: [], crosses: [] } : trustOf(cluster);
+  }
+}
+
+const inviteOf = (invitation: Invitation): NewInvite => ({
+  id: inviteIdOf(invitation),
+  role: invitation.role,
+  seconds: limits.inviteSeconds,
+});

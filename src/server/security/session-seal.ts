@@ -1,0 +1,37 @@
+// Seals the credentials of dashboard sessions, so that every peer can open them and nobody else can make one.
+
+import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { seal, unseal } from '../../platform/pki/sealing.ts';
+
+/** Both methods throw BUSY until the peer has the keys of its cluster. */
+export class SessionSeal {
+  readonly #keys: () => readonly Uint8Array[];
+
+  /** `keys`: the ones that are valid now; the last one seals. */
+  constructor(keys: () => readonly Uint8Array[]) {
+    this.#keys = keys;
+  }
+
+  seal(text: string, purpose: string): string {
+    const key = this.#keys().at(-1);
+    if (key === undefined) throw noKeys();
+    return seal(key, Buffer.from(text), purpose);
+  }
+
+  /** Undefined unless this cluster sealed it for this purpose. */
+  open(sealed: string, purpose: string): string | undefined {
+    const keys = this.#keys();
+    if (keys.length === 0) throw noKeys();
+    for (const key of keys.toReversed()) {
+      try {
+        return unseal(key, sealed, purpose).toString();
+      } catch (error) {
+        if (!isOrionError(error, 'FORBIDDEN')) throw error;
+      }
+    }
+    return undefined;
+  }
+}
+
+const noKeys = (): OrionError =>
+  new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');

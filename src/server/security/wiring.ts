@@ -1,0 +1,136 @@
+// The parts of a peer that protect its cluster, put together: invitations and joining, certificates and their renewal, and the founding.
+
+import type { CallerFacts } from '../api/callers.ts';
+import { JoiningPeers } from '../control/joining-peers.ts';
+import { present } from '../../lib/assert.ts';
+import { systemClock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
+import type { Peer } from '../peer/peer.ts';
+import type { Token } from '../../model/objects.ts';
+import { ClusterSecurity } from './cluster-security.ts';
+import { Conversion, type ConversionOptions } from './conversion.ts';
+import type { CredentialFile } from '../../platform/pki/credentials.ts';
+import { Equipment } from './enrolment.ts';
+import { FirstProposal } from '../../platform/pki/first-command.ts';
+import { Locking } from './locking.ts';
+import { ownAddresses } from '../../platform/pki/own-addresses.ts';
+import { PeerRenewal } from './peer-renewal.ts';
+import { Registrar } from './registrar.ts';
+import { SessionSeal } from './session-seal.ts';
+import { judgementOf } from '../../platform/pki/tls.ts';
+import { AccessTokens } from './tokens.ts';
+
+export interface PeerSecurity {
+  readonly security: ClusterSecurity;
+  readonly access: CallerFacts;
+  readonly registrar: Registrar;
+  /** To be started and stopped, as the next two. */
+  readonly renewal: PeerRenewal;
+  readonly locking: Locking;
+  readonly conversion: Conversion;
+  /** These work on the leader alone. */
+  readonly leaderParts: readonly [FirstProposal, JoiningPeers];
+}
+
+const wallMs = (): number => systemClock.wallMs();
+
+export function createPeerSecurity(options: {
+  readonly peer: Peer;
+  readonly id: string;
+  readonly dataDir: string;
+  readonly credentials: CredentialFile;
+  /** To the other peers. */
+  readonly links: ConversionOptions['links'];
+  /** Nobody may speak plain text any more. */
+  readonly onLocked: () => void;
+  readonly log: (fields: object, message: string) => void;
+}): PeerSecurity {
+  const { peer, id, dataDir, credentials, links, onLocked, log } = options;
+  const { view } = peer;
+  const security = new ClusterSecurity({ view, credentials, peer: id });
+  const propose = peer.proposeAsLeader.bind(peer);
+  const { signToken, verifyToken } = tokensOf(security);
+  const addresses = ownAddresses;
+  const equipment = new Equipment({ peer: id, directory: dataDir, view, credentials, addresses, wallMs });
+  const locking = new Locking({ peer: id, controlPlane: peer, security, equipment, wallMs, report: log });
+  const renewal = new PeerRenewal({
+    peer: id,
+    controlPlane: peer,
+    security,
+    credentials,
+    addresses,
+    clock: systemClock,
+    report: log,
+  });
+  return {
+    security,
+    access: {
+      isLocked: () => security.mode === 'locked',
+      verifyToken,
+      machineOf: (socket) => {
+        const judgement = judgementOf(socket);
+        if (judgement?.kind !== 'trusted') return undefined;
+        const { role, name } = judgement.identity;
+        // A machine that was removed has a certificate, too.
+        return view.security.credential(role, name)?.key === judgement.key ? { role, name } : undefined;
+      },
+      sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
+      tokenSigner: () => (security.secrets.length === 0 ? undefined : signToken),
+    },
+    registrar: new Registrar({ controlPlane: peer, security, wallMs, renewOwn: () => renewal.look() }),
+    renewal,
+    locking,
+    conversion: new Conversion({
+      peer: id,
+      security,
+      equipment,
+      renewal,
+      locking,
+      leader: () => peer.cluster().leader,
+      links,
+      onLocked,
+      clock: systemClock,
+      report: log,
+    }),
+    leaderParts: [
+      new FirstProposal({
+        view,
+        directory: dataDir,
+        propose,
+        onError: (error) =>
+          log({ error: messageOf(error) }, 'the state does not take the security of this cluster'),
+      }),
+      new JoiningPeers({
+        view,
+        cluster: () => peer.cluster(),
+        propose,
+        changeMembers: (request, origin) => peer.changeMembers(request, origin),
+        nowMs: () => systemClock.monotonicMs(),
+        report: log,
+      }),
+    ],
+  };
+}
+
+/** Access tokens, by the secrets that this peer has open now. */
+function tokensOf(security: ClusterSecurity): {
+  readonly signToken: (token: Token) => Promise<string>;
+  readonly verifyToken: CallerFacts['verifyToken'];
+} {
+  let secrets = security.secrets;
+  const tokens = new AccessTokens(() =>
+    security.secrets.map(({ keys, generation }) => ({ ...keys.token, generation })),
+  );
+  return {
+    signToken: async ({ metadata: { name, uid }, spec: { role, expiresAt } }) => {
+      const expiresMs = expiresAt === undefined ? undefined : Date.parse(expiresAt);
+      const text = await tokens.sign({ name, uid, role, expiresMs }, security.signer?.fingerprint);
+      return present(text, 'a peer signs with the secret that it has');
+    },
+    verifyToken: (token) => {
+      if (secrets !== security.secrets) tokens.forget();
+      ({ secrets } = security);
+      return tokens.verify(token);
+    },
+  };
+}

@@ -1,0 +1,374 @@
+// Assignments: placed and stopped by the controllers, observed by agents.
+//
+// A1. A slot (service uid, revision, index) is held by at most one live assignment. One that it replaces may run beside it
+//     (succession.ts).
+// A2. What runs is what an agent reported, and nothing else; an older report than the last is ignored.
+// A3. An assignment that was asked to stop stays until its end is reported: its ports and room are in use till then. From
+//     level 2 on, a crash does not count as that end: its agent may have started it again before it heard of the stop.
+// A4. A lost assignment comes back only when its node registers (node.ts): until then its reports are ignored.
+// A5. Changed health checks and a changed `onIsolation` apply to the replicas of the current revision, without a restart.
+// A6. From level 2 on, an assignment says whether it is ready, and since when by the clock of the leader.
+// A7. A replica gives its room up to a service of higher priority alone.
+// A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision.
+// A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with its data has ended.
+//     A held replica may be placed before that: A8 and A9 then apply to its release.
+
+import { assert } from '../../../lib/assert.ts';
+import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import { misfit, misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
+import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';
+import { isAttempt } from '../../../model/jobs/jobs.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import type { Placement } from '../../../model/scheduling/placement-schema.ts';
+import {
+  isRecreated,
+  lacksCapacity,
+  mustEndFirst,
+  predecessorsOf,
+} from '../../../model/services/recreate.ts';
+import {
+  holdsSlot,
+  isHeld,
+  isLive,
+  isReady,
+  isReserving,
+  priorityOf,
+} from '../../../model/services/replica.ts';
+import type { Overlay } from '../overlay.ts';
+import { bindReported, knownDataFor } from './binding.ts';
+import { recordEvent } from './event.ts';
+import { pinFor, recordImage } from './image-pin.ts';
+import { reportAttempt } from './job-attempt.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
+import { mountRulesFor } from './privileges.ts';
+import { currentOf, currentWorkload } from './revision.ts';
+import { succeed, withdrawn } from './succession.ts';
+
+export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const obstacle = obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command);
+  if (obstacle !== undefined) return stale(obstacle);
+  markObserved(overlay, service);
+  return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
+}
+
+/** Skips replicas that do not fit: the scheduler underrates the size of settings, and would plan a refused batch again. */
+export function createAssignments(
+  overlay: Overlay,
+  command: CommandOf<'assignment.createSome'>,
+): CommandResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const { replicas } = command;
+  assert(new Set(replicas.map(({ index }) => index)).size === replicas.length, 'each index comes once'); // A1
+  let isAnyPlaced = false;
+  // All slots first: once a replica is written, each look at them copies the rows of the service.
+  for (const replica of replicas.filter((one) => obstacleToSlot(overlay, service, one) === undefined)) {
+    if (obstacleOnNode(overlay, service, replica) !== undefined) continue;
+    placeReplica(overlay, service, replica);
+    isAnyPlaced = true;
+  }
+  if (!isAnyPlaced) return stale('no replica has a free slot and room on its node');
+  markObserved(overlay, service);
+  return { kind: 'done' };
+}
+
+function markObserved(overlay: Overlay, service: Service): void {
+  const { metadata, status } = service;
+  overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
+}
+
+function placeReplica(
+  overlay: Overlay,
+  service: Service,
+  { index, node, replaces, held }: NewReplica,
+): Assignment {
+  const { metadata, spec, status } = service;
+  const assignment: Assignment = {
+    kind: 'Assignment',
+    metadata: overlay.metadata({
+      name: `${metadata.name.slice(0, 40)}-${index}-${overlay.index.toString(36)}`,
+      labels: {},
+    }),
+    spec: {
+      service: metadata.name,
+      serviceUid: metadata.uid,
+      revision: status.revision,
+      index,
+      node,
+      desired: 'running',
+      workload: currentWorkload(overlay, service),
+      ...pinFor(currentOf(overlay, service), node),
+      ...careOf(spec),
+      ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
+      ...(replaces !== undefined && { replaces }),
+      ...(held === true ? { held } : gpusFor(overlay, node, spec.placement)),
+      ...knownDataFor(service, { index, node }),
+      ...mountRulesFor(overlay, service),
+      ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
+    },
+    status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
+  };
+  overlay.put('assignment', assignment);
+  succeed(overlay, assignment);
+  return assignment;
+}
+
+export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignment.release'>): CommandResult {
+  const service = plannedService(overlay, command);
+  const assignment = overlay.get('assignment', command.assignmentId);
+  if (service === undefined || assignment === undefined || !isHeld(assignment) || !isLive(assignment)) {
+    return stale(`assignment "${command.assignmentId}" has changed`);
+  }
+  const { held: _held, ...spec } = assignment.spec;
+  const [first] = predecessorsOf(service, assignment, overlay.assignmentsOfService(spec.service));
+  if (first !== undefined) return stale(`"${first.metadata.name}" has to end first`);
+  const node = overlay.get('node', spec.node);
+  if (node === undefined || lacksCapacity(service, node, overlay.assignmentsOfNode(spec.node))) {
+    return stale(`it does not fit node "${spec.node}"`);
+  }
+  if (isBoundElsewhere(service, spec)) return stale('it is bound to another node');
+  overlay.put('assignment', {
+    ...assignment,
+    spec: { ...spec, ...gpusFor(overlay, spec.node, service.spec.placement) },
+    status: { ...assignment.status, progressAt: overlay.time },
+  });
+  return { kind: 'done' };
+}
+
+/** The first that are free. */
+function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assignment['spec'], 'gpus'> {
+  const node = overlay.get('node', name);
+  if (gpus === undefined || node === undefined) return {};
+  return { gpus: roomOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
+}
+
+/** A user's wish, held to the same rules as a plan of the controllers. Unlike that, it does not mark the spec as observed. */
+export function moveReplica(
+  overlay: Overlay,
+  { name, index, node, ...preconditions }: CommandOf<'service.move'>,
+): CommandResult {
+  const service = overlay.get('service', name);
+  if (service === undefined) return notFound('Service', name);
+  const unmet = unmetPrecondition(preconditions, service);
+  if (unmet !== undefined) return unmet;
+  const moving = slotHolder(overlay, slotOf(service, index));
+  if (moving?.spec.node === node) return { kind: 'object', created: false, object: service };
+  const replica = { index, node, replaces: moving?.metadata.name };
+  const obstacle = obstacleToMove(service, moving) ?? obstacleToSlot(overlay, service, replica);
+  const reason = obstacle ?? obstacleOnNode(overlay, service, replica);
+  if (reason !== undefined)
+    return refused('CONFLICT', `Replica ${index} of "${name}" is not moved: ${reason}.`);
+  placeReplica(overlay, service, replica);
+  return { kind: 'object', created: false, object: service };
+}
+
+function obstacleToMove(service: Service, moving: Assignment | undefined): string | undefined {
+  const { restart, rollout } = service.spec;
+  if (moving === undefined) return 'none of this revision runs';
+  const runsAlone = restart === 'never' || isRecreated(service) || rollout?.surge === 0;
+  return runsAlone ? 'no other may run beside it' : undefined;
+}
+
+function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica): string | undefined {
+  const { name } = service.metadata;
+  const { index, replaces } = replica;
+  if (!isAskedFor(service, replica)) return `service "${name}" has no such replica`;
+  const holder = slotHolder(overlay, slotOf(service, index))?.metadata.name; // A1
+  if (holder !== replaces) {
+    return holder === undefined
+      ? `"${replaces}" is not replica ${index} any more`
+      : `replica ${index} is "${holder}" already`;
+  }
+  if (isBoundElsewhere(service, replica)) return `its data is on ${boundNode(service, index)}`; // A9
+  if (replica.held === true) return undefined;
+  const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name), overlay.level); // A8, A9
+  return first && `"${first.metadata.name}" has to end first`;
+}
+
+function obstacleOnNode(
+  overlay: Overlay,
+  service: Service,
+  { node: name, held }: NewReplica,
+): string | undefined {
+  const node = overlay.get('node', name);
+  if (node === undefined) return `node "${name}" is gone`;
+  const room = roomOf(node, overlay.assignmentsOfNode(name));
+  const reason = held === true ? misfitWhileHeld(service, node, room) : misfit(service, node, room);
+  return reason && `it does not fit node "${name}" (${reason.explain(1, service)})`;
+}
+
+interface SlotKey {
+  readonly service: string;
+  readonly serviceUid: string;
+  readonly index: number;
+  readonly revision?: number;
+}
+
+const slotOf = ({ metadata, status }: Service, index: number): SlotKey => ({
+  service: metadata.name,
+  serviceUid: metadata.uid,
+  index,
+  revision: status.revision,
+});
+
+/** The live assignment of a slot; without a `revision`, of that index in any. */
+export function slotHolder(overlay: Overlay, slot: SlotKey): Assignment | undefined {
+  return overlay
+    .assignmentsOfService(slot.service)
+    .find(
+      (assignment) =>
+        isLive(assignment) &&
+        holdsSlot(assignment) &&
+        assignment.spec.serviceUid === slot.serviceUid &&
+        assignment.spec.index === slot.index &&
+        (slot.revision === undefined || assignment.spec.revision === slot.revision),
+    );
+}
+
+export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.stop'>): CommandResult {
+  const assignment = overlay.get('assignment', command.assignmentId);
+  if (assignment?.metadata.resourceVersion !== command.resourceVersion) {
+    return stale(`assignment "${command.assignmentId}" has changed`);
+  }
+  const service = overlay.get('service', assignment.spec.service);
+  if ((service?.metadata.generation ?? 0) !== command.generation) {
+    return stale(`service "${assignment.spec.service}" has changed`);
+  }
+  askToStop(overlay, assignment);
+  return { kind: 'done' };
+}
+
+/** A7. */
+export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignment.preempt'>): CommandResult {
+  const assignment = overlay.get('assignment', command.assignmentId);
+  if (assignment?.metadata.resourceVersion !== command.resourceVersion) {
+    return stale(`assignment "${command.assignmentId}" has changed`);
+  }
+  const { service: name, serviceUid, index, node } = assignment.spec;
+  const taker = overlay.get('service', command.service);
+  if (taker?.metadata.generation !== command.generation) {
+    return stale(`service "${command.service}" has changed`);
+  }
+  const priority = priorityOf(taker);
+  if (priority <= priorityOf(overlay.get('service', name))) {
+    return stale(`service "${name}" has as high a priority`);
+  }
+  recordEvent(overlay, {
+    regarding: { kind: 'Service', name, uid: serviceUid },
+    type: 'Warning',
+    reason: 'Preempted',
+    message: `replica ${index} on ${node} made room for ${command.service}, whose priority is ${priority}`,
+    source: 'scheduler',
+  });
+  askToStop(overlay, assignment);
+  return { kind: 'done' };
+}
+
+/** A3. Where nothing can run any more, or nobody is left to report, the row goes at once. */
+export function askToStop(overlay: Overlay, assignment: Assignment): void {
+  const { state } = assignment.status;
+  const alone = withdrawn(overlay, assignment);
+  const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
+  if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
+  else {
+    const { readySince: _readySince, ...status } = assignment.status;
+    overlay.put('assignment', {
+      ...alone,
+      spec: { ...alone.spec, desired: 'stopped' },
+      status: { ...status, ...(status.ready === true && { ready: false }) },
+    });
+  }
+}
+
+/** A3. Its agent may have started it since its last report. */
+export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
+  overlay.level >= 2 && isReserving(assignment);
+
+/** What agents have to know beside the workload. */
+const careOf = ({
+  health,
+  onIsolation,
+}: Service['spec']): Pick<Assignment['spec'], 'health' | 'onIsolation'> => ({
+  ...(health !== undefined && { health }),
+  ...(onIsolation !== undefined && { onIsolation }),
+});
+
+/** A5. `service` as it was put. */
+export function changeCare(overlay: Overlay, { metadata, spec, status }: Service): void {
+  for (const assignment of overlay.assignmentsOfService(metadata.name)) {
+    const { health: _health, onIsolation: _onIsolation, ...rest } = assignment.spec;
+    if (rest.serviceUid !== metadata.uid || rest.revision !== status.revision) continue;
+    overlay.put('assignment', { ...assignment, spec: { ...rest, ...careOf(spec) } });
+  }
+}
+
+export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): CommandResult {
+  for (const report of command.reports) {
+    const assignment = overlay.get('assignment', report.assignmentId);
+    if (assignment === undefined || assignment.spec.node !== command.node) continue;
+    if (assignment.status.state === 'lost') continue; // A4
+    if (report.sequence <= assignment.status.sequence) continue; // A2
+    const reported = withReport(assignment, report, overlay);
+    bindReported(overlay, reported);
+    if (isAttempt(assignment)) {
+      reportAttempt(overlay, reported, report);
+      continue;
+    }
+    if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
+    const isOver = report.state === 'exited' || report.state === 'failed';
+    // A3: a crash may be on its way here when the replica is asked to stop.
+    const isStopped =
+      assignment.spec.desired === 'stopped' &&
+      (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
+    if (isOver && (isStopped || hasNeverRun(assignment, report))) overlay.delete(assignment);
+    else overlay.put('assignment', reported);
+  }
+  return { kind: 'done' };
+}
+
+/** M3 of maintenance.ts: one that was evicted before it had a process may start elsewhere. Agents say nothing of such an end. */
+const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport): boolean =>
+  spec.evicted === true && reason === 'STOPPED' && message === undefined;
+
+function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
+  const added = level >= 3 && sinceLevel3(assignment, report, time);
+  const reported = { ...assignment, status: { ...statusOf(report), ...added } };
+  if (level < 2) return reported;
+  const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
+  const said = { ...reported, status: { ...reported.status, ...ready } };
+  if (!isReady(said)) return said;
+  const readySince = (isReady(assignment) ? assignment.status.readySince : undefined) ?? time;
+  return { ...said, status: { ...said.status, readySince } };
+}
+
+function sinceLevel3(
+  { status }: Assignment,
+  { data = status.data, image, preparation }: AssignmentReport,
+  time: string,
+): Pick<Assignment['status'], 'data' | 'image' | 'preparation' | 'progressAt'> {
+  const progressAt = [status.preparation, preparation].includes('progressing') ? time : status.progressAt;
+  return {
+    ...(data !== undefined && { data }),
+    ...(image !== undefined && { image }),
+    ...(preparation !== undefined && { preparation }),
+    ...(progressAt !== undefined && { progressAt }),
+  };
+}
+
+function statusOf(report: AssignmentReport): Assignment['status'] {
+  const { pid, startedAt, exitCode, reason, message } = report;
+  return {
+    state: report.state,
+    sequence: report.sequence,
+    ports: report.ports,
+    restarts: report.restarts,
+    ...(pid !== undefined && { pid }),
+    ...(startedAt !== undefined && { startedAt }),
+    ...(exitCode !== undefined && { exitCode }),
+    ...(reason !== undefined && { reason }),
+    ...(message !== undefined && { message }),
+  };
+}

@@ -1,0 +1,270 @@
+// Creates and releases the bindings of services and jobs (src/model/services/binding.ts), from level 3 on.
+//
+// D1. A replica binds when its agent reports a start, or when its node goes down and it may have started.
+// D2. A report never moves a binding that is in use: only `orion unbind` does.
+// D3. A new revision binds the running replicas whose mounts it turns into data.
+// D4. The bindings of a deleted service stay with their nodes. A new service takes them over if it has the same mount source, or the
+//     same name and image volumes.
+// D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
+
+import { limits } from '../../../lib/limits.ts';
+import {
+  bindingOf,
+  dataMountsOf,
+  isBoundElsewhere,
+  isDataMount,
+  keptVolumesOf,
+  normalPath,
+  sharesMount,
+  usesData,
+} from '../../../model/services/binding.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
+import { indexesOf } from '../../../model/scheduling/every-node.ts';
+import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
+import type { Assignment, Job, Node, Service } from '../../../model/objects.ts';
+import { isReady } from '../../../model/services/replica.ts';
+import type { Overlay } from '../overlay.ts';
+import { byCodeUnits } from '../row.ts';
+import { same } from '../same.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
+
+type LeftData = NonNullable<Node['status']['leftData']>;
+
+/** `name`: of a service, or `job/NAME`. */
+function rowOf(overlay: Overlay, name: string): Service | Job | undefined {
+  const jobName = jobNameOf(name);
+  return jobName === undefined ? overlay.get('service', name) : overlay.get('job', jobName);
+}
+
+function ownerOf(overlay: Overlay, name: string): Service | undefined {
+  const row = rowOf(overlay, name);
+  return row?.kind === 'Job' ? asService(row) : row;
+}
+
+/** Adds bindings to the owner `name`. They replace those with the same index and node, and those that are `obsolete`. */
+function putBindings(
+  overlay: Overlay,
+  name: string,
+  added: readonly Binding[],
+  obsolete: (binding: Binding) => boolean = () => false,
+): void {
+  const row = rowOf(overlay, name);
+  if (row === undefined) return;
+  const before = row.status.bindings ?? [];
+  const isReplaced = ({ index, node }: Binding): boolean =>
+    added.some((one) => one.index === index && one.node === node);
+  const bindings = [...before.filter((one) => !isReplaced(one) && !obsolete(one)), ...added];
+  bindings.sort((a, b) => a.index - b.index || byCodeUnits(a.node, b.node));
+  if (same(before, bindings)) return;
+  if (row.kind === 'Job') overlay.put('job', { ...row, status: withBindings(row.status, bindings) });
+  else overlay.put('service', { ...row, status: withBindings(row.status, bindings) });
+}
+
+function withBindings<Status extends object>(status: Status, bindings: readonly Binding[]): Status {
+  const next = { ...status, bindings };
+  if (bindings.length === 0) Reflect.deleteProperty(next, 'bindings');
+  return next;
+}
+
+const union = (a: readonly string[] = [], b: readonly string[]): string[] =>
+  [...new Set([...a, ...b])].slice(-limits.dataPathsMax).sort();
+
+/** D2. `isConfirmed`: the replica has started with `data`. */
+function bind(overlay: Overlay, { spec }: Assignment, data: ReplicaData, isConfirmed: boolean): void {
+  const { service: name, index, node } = spec;
+  const owner = ownerOf(overlay, name);
+  if (owner === undefined || spec.unbound === true || isBoundElsewhere(owner, spec)) return;
+  const before = owner.status.bindings?.find((one) => one.index === index && one.node === node);
+  const known = before?.unconfirmed === true || before?.released === true ? undefined : before;
+  if (known !== undefined && !isConfirmed) return;
+  // A mount that counted as data before the agent's report may be a socket.
+  const candidates = dataMountsOf(spec.workload);
+  const mounts = union(
+    known?.mounts.filter((source) => !candidates.includes(source)),
+    data.mounts,
+  );
+  const imageVolumes = union(known?.imageVolumes, data.imageVolumes);
+  const binding: Binding = { index, node, mounts, imageVolumes, ...(!isConfirmed && { unconfirmed: true }) };
+  if (mounts.length + imageVolumes.length === 0) putBindings(overlay, name, [], (one) => one === before);
+  else putBindings(overlay, name, [binding], (one) => one.index === index && one.released === true);
+}
+
+const hasStarted = ({ status }: Assignment): boolean => (status.startedAt ?? status.exitCode) !== undefined;
+
+/** For replicas whose agents have not reported their data. */
+const assumedData = ({ spec }: Assignment): ReplicaData => ({
+  mounts: dataMountsOf(spec.workload),
+  imageVolumes: [],
+});
+
+/** D1. `replica` has the report as its status. */
+export function bindReported(overlay: Overlay, replica: Assignment): void {
+  const { data } = replica.status;
+  if (data !== undefined) bind(overlay, replica, data, true);
+  else if (hasStarted(replica)) bindAssumed(overlay, replica);
+}
+
+/** D1. */
+export function bindAssumed(overlay: Overlay, replica: Assignment): void {
+  if (overlay.level < 3 || replica.status.data !== undefined || replica.spec.held === true) return;
+  const data = assumedData(replica);
+  if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
+}
+
+/** Of several replicas with one index, the one that serves has the data; otherwise the oldest revision. */
+const byClaim = (a: Assignment, b: Assignment): number =>
+  Number(isReady(b)) - Number(isReady(a)) || a.spec.revision - b.spec.revision;
+
+/** D3. `service` as it was put. */
+export function bindRunning(overlay: Overlay, service: Service): void {
+  const sources = dataMountsOf(service.spec);
+  if (overlay.level < 3 || sources.length === 0) return;
+  for (const replica of overlay.assignmentsOfService(service.metadata.name).toSorted(byClaim)) {
+    const mounts = (replica.spec.workload.mounts ?? [])
+      .filter((mount) => !isDataMount(mount))
+      .map(({ source }) => normalPath(source))
+      .filter((source) => sources.includes(source));
+    if (mounts.length === 0 || !hasStarted(replica)) continue;
+    const { mounts: reported, imageVolumes } = replica.status.data ?? assumedData(replica);
+    bind(overlay, replica, { mounts: [...reported, ...mounts], imageVolumes }, true);
+  }
+}
+
+/** In the entry that begins level 3: binds services where they run, and jobs where they last succeeded. */
+export function beginBindings(overlay: Overlay): void {
+  for (const { metadata } of overlay.services()) {
+    for (const replica of overlay.assignmentsOfService(metadata.name).toSorted(byClaim)) {
+      const { mounts, image } = replica.spec.workload;
+      if ((mounts ?? image) === undefined) continue;
+      const data = assumedData(replica);
+      if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
+      // Its agent repeats its last report in the next session, and apply then takes the data in it.
+      overlay.put('assignment', { ...replica, status: { ...replica.status, sequence: 0 } });
+    }
+  }
+  for (const { metadata, spec } of overlay.jobs()) {
+    const mounts = dataMountsOf(spec);
+    if (mounts.length === 0) continue;
+    const attempts = overlay.runsOf(metadata.name).flatMap(({ status }) => status.history);
+    const nodes = new Map(
+      attempts.filter(({ state }) => state === 'succeeded').map((one) => [one.task, one.node]),
+    );
+    const bindings = [...nodes].map(([index, node]) => ({ index, node, mounts, imageVolumes: [] }));
+    putBindings(overlay, serviceNameOf(metadata.name), bindings);
+  }
+}
+
+/** What the agent must find on `node` before it starts replica `index`. */
+export function knownDataFor(
+  service: Service,
+  { index, node }: Pick<Binding, 'index' | 'node'>,
+): Pick<Assignment['spec'], 'knownData'> {
+  const binding = bindingOf(service, index);
+  if (binding?.node !== node || binding.unconfirmed === true || binding.released === true) return {};
+  return { knownData: { mounts: binding.mounts, imageVolumes: binding.imageVolumes } };
+}
+
+export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): CommandResult {
+  const { name, index, node } = command;
+  const jobName = jobNameOf(name);
+  const owner = ownerOf(overlay, name);
+  const before = rowOf(overlay, name);
+  if (owner === undefined || before === undefined)
+    return notFound(jobName === undefined ? 'Service' : 'Job', jobName ?? name);
+  const unmet = unmetPrecondition(command, before);
+  if (unmet !== undefined) return unmet;
+  if (node !== undefined && overlay.get('node', node) === undefined) return notFound('Node', node);
+  if (node !== undefined && owner.spec.everyNode === true) {
+    return refused('CONFLICT', `"${name}" runs on every node, so its replicas cannot move.`);
+  }
+  const chosen = index === undefined ? strandedIndexes(overlay, owner) : [index]; // D5
+  const bindings = unboundBindings(owner, node).filter(
+    (one) => chosen.length === 0 || chosen.includes(one.index),
+  );
+  if (bindings.length === 0) {
+    const subject = index === undefined ? `"${name}"` : `Replica ${index} of "${name}"`;
+    return refused('CONFLICT', `${subject} is not bound to a node.`);
+  }
+  const indexes = new Set(bindings.map((one) => one.index));
+  putBindings(overlay, name, bindings, (one) => indexes.has(one.index) && usesData(owner.spec, one));
+  for (const replica of overlay.assignmentsOfService(name)) {
+    if (!indexes.has(replica.spec.index)) continue;
+    const { unbound: _unbound, ...spec } = replica.spec;
+    const stays = spec.node === node && !isAttempt(replica);
+    overlay.put('assignment', { ...replica, spec: stays ? spec : { ...spec, unbound: true } });
+  }
+  return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+}
+
+/** Of the replicas whose node is gone, down or drained. */
+function strandedIndexes(overlay: Overlay, owner: Service): readonly number[] {
+  const isStranded = ({ index, node: name }: Binding): boolean => {
+    const node = overlay.get('node', name);
+    const isUnusable = node?.status.state !== 'ready' || node.spec.drain !== undefined;
+    return isUnusable && bindingOf(owner, index)?.node === name;
+  };
+  return (owner.status.bindings ?? []).filter(isStranded).map(({ index }) => index);
+}
+
+/** With `node`, replicas that have not run yet are bound to it, too. */
+function unboundBindings(owner: Service, node: string | undefined): Binding[] {
+  const used = (owner.status.bindings ?? []).filter((one) => one === bindingOf(owner, one.index));
+  if (node === undefined) return used.map((one) => Object.assign({}, one, { released: true as const }));
+  const mounts = dataMountsOf(owner.spec);
+  const { stopped: _stopped, ...spec } = owner.spec;
+  const asked = mounts.length === 0 ? [] : [0, ...indexesOf({ ...owner, spec })];
+  return [...new Set([...used.map(({ index }) => index), ...asked])].map((index) => {
+    const imageVolumes = bindingOf(owner, index)?.imageVolumes ?? [];
+    return { index, node, mounts, imageVolumes, unconfirmed: true };
+  });
+}
+
+function changeLeftData(overlay: Overlay, change: (left: LeftData, node: string) => LeftData): void {
+  for (const node of overlay.nodes()) {
+    const { leftData: before = [], ...status } = node.status;
+    const leftData = change(before, node.metadata.name).slice(-limits.leftDataMax);
+    if (same(before, leftData)) continue;
+    overlay.put('node', { ...node, status: leftData.length === 0 ? status : { ...status, leftData } });
+  }
+}
+
+/** D4. `owner` is being deleted. */
+export function leaveData(overlay: Overlay, { metadata: { name }, status }: Service): void {
+  const bindings = status.bindings?.filter(({ released }) => released !== true) ?? [];
+  if (bindings.length === 0) return;
+  changeLeftData(overlay, (left, node) => [
+    ...left.filter(
+      (one) =>
+        one.service !== name || !bindings.some((own) => own.node === node && own.index === one.binding.index),
+    ),
+    ...bindings.filter((one) => one.node === node).map((binding) => ({ service: name, binding })),
+  ]);
+}
+
+/** D4. The owner `name` was just created. */
+export function takeLeftData(overlay: Overlay, name: string): void {
+  const spec = overlay.level < 3 ? undefined : ownerOf(overlay, name)?.spec;
+  if (spec === undefined || (spec.mounts ?? spec.image) === undefined) return;
+  const left = overlay.nodes().flatMap(({ status }) => status.leftData ?? []);
+  const own = left.filter(
+    ({ service, binding }) =>
+      service === name && (sharesMount(spec, binding) || keptVolumesOf(spec, binding).length > 0),
+  );
+  const renamed = left.findLast(({ binding }) => sharesMount(spec, binding))?.service;
+  const taken =
+    own.length > 0
+      ? own
+      : left.filter(({ service, binding }) => service === renamed && sharesMount(spec, binding));
+  if (taken.length === 0) return;
+  // Image volumes carry the name of their service.
+  const bindings = taken.map(({ service, binding }) =>
+    service === name ? binding : withoutVolumes(binding),
+  );
+  putBindings(overlay, name, bindings);
+  const isSpent = (one: LeftData[number]): boolean =>
+    taken.includes(one) && (one.service === name || one.binding.imageVolumes.length === 0);
+  changeLeftData(overlay, (all) => all.filter((one) => !isSpent(one)));
+}
+
+const withoutVolumes = (binding: Binding): Binding => ({ ...binding, imageVolumes: [] });

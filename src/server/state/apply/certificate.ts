@@ -1,0 +1,125 @@
+// Certificates for hosts of routes: those that people bring from files, and those that the leader gets (acme/).
+//
+// F1. Chain and private key change in one entry.
+// F2. A certificate that a route names is not deleted. The cluster keeps its own certificates itself.
+
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import { certificateSecret } from '../../../model/network/network-rows.ts';
+import type { Certificate, Condition } from '../../../model/objects.ts';
+import type { SealedSecret } from '../../../model/security/security.ts';
+import type { Overlay } from '../overlay.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+import { routesNeeding } from './route.ts';
+import { unopenable } from './secret.ts';
+
+export function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
+  const { name, sealed, hosts, chain, notBefore, notAfter } = command;
+  const unopened = unopenable(overlay, sealed);
+  if (unopened !== undefined) return unopened;
+  const existing = overlay.get('certificate', name);
+  const unmet = unmetPrecondition(command, existing);
+  if (unmet !== undefined) return unmet;
+  if (existing !== undefined && existing.spec.issuer !== 'file') {
+    const message = `The cluster renews the certificate "${name}" itself: choose another name, and write that name into \`tls\` of the route.`;
+    return refused('CONFLICT', message);
+  }
+  if (existing === undefined && isFull(overlay)) return refused('CONFLICT', tooMany);
+  const condition = { type: 'Ready', status: 'True', reason: 'Set', message: 'it came from files' } as const;
+  const certificate: Certificate = {
+    kind: 'Certificate',
+    metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),
+    spec: { hosts: [...hosts], issuer: 'file' },
+    status: {
+      chain,
+      conditions: withTimes(overlay, existing, [condition]),
+      notAfter,
+      notBefore,
+    },
+  };
+  overlay.put('certificate', certificate);
+  putKey(overlay, sealed); // F1
+  return { kind: 'object', created: existing === undefined, object: certificate };
+}
+
+export function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.delete'>): CommandResult {
+  const { name } = command;
+  const existing = overlay.get('certificate', name);
+  if (existing === undefined) return notFound('Certificate', name);
+  const unmet = unmetPrecondition(command, existing);
+  if (unmet !== undefined) return unmet;
+  const users = routesNeeding(overlay, ({ tls }) => tls === name);
+  if (users !== undefined) {
+    const message = `The certificate "${name}" is used by ${users}: take it out of there first.`;
+    return refused('CONFLICT', message); // F2
+  }
+  drop(overlay, existing);
+  return { kind: 'deleted' };
+}
+
+export function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): CommandResult {
+  const { name, host, issuer } = command;
+  if (overlay.get('certificate', name) !== undefined) return stale(`there is a certificate "${name}"`);
+  if (isFull(overlay)) return refused('CONFLICT', tooMany);
+  const message = 'it was not asked for yet';
+  const condition = { type: 'Ready', status: 'False', reason: 'Pending', message } as const;
+  const certificate: Certificate = {
+    kind: 'Certificate',
+    metadata: overlay.metadata({ name, labels: {} }),
+    spec: { hosts: [host], issuer },
+    status: { conditions: withTimes(overlay, undefined, [condition]) },
+  };
+  overlay.put('certificate', certificate);
+  return { kind: 'object', created: true, object: certificate };
+}
+
+export function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.report'>): CommandResult {
+  const { name, uid, status, conditions, sealed } = command;
+  const existing = overlay.get('certificate', name);
+  if (existing?.metadata.uid !== uid) return stale(`the certificate "${name}" is another one`);
+  if (sealed !== undefined) {
+    const unopened = unopenable(overlay, sealed);
+    if (unopened !== undefined) return unopened;
+    putKey(overlay, sealed); // F1
+  }
+  const certificate: Certificate = {
+    ...existing,
+    status: { ...status, conditions: withTimes(overlay, existing, conditions) },
+  };
+  overlay.put('certificate', certificate);
+  return { kind: 'object', created: false, object: certificate };
+}
+
+export function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.forget'>): CommandResult {
+  const existing = overlay.get('certificate', command.name);
+  if (existing?.metadata.uid !== command.uid)
+    return stale(`the certificate "${command.name}" is another one`);
+  drop(overlay, existing);
+  return { kind: 'deleted' };
+}
+
+const tooMany = `There are ${limits.certificatesMax} certificates: delete those that no route uses.`;
+
+const isFull = (overlay: Overlay): boolean => overlay.sizeBefore('certificate') >= limits.certificatesMax;
+
+const putKey = (overlay: Overlay, sealed: SealedSecret): void =>
+  overlay.security.put({ kind: 'SealedSecret', ...sealed });
+
+function drop(overlay: Overlay, certificate: Certificate): void {
+  overlay.delete(certificate);
+  const key = overlay.security.secret(certificateSecret(certificate.metadata.name));
+  if (key !== undefined) overlay.security.delete(key);
+}
+
+/** A condition whose status is as before keeps its time. */
+function withTimes(
+  { time }: Overlay,
+  existing: Certificate | undefined,
+  conditions: readonly Omit<Condition, 'lastTransitionTime'>[],
+): Condition[] {
+  return conditions.map((condition) => {
+    const before = existing?.status.conditions.find(({ type }) => type === condition.type);
+    const since = before?.status === condition.status ? before.lastTransitionTime : time;
+    return { ...condition, lastTransitionTime: since };
+  });
+}

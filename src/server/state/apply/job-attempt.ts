@@ -1,0 +1,226 @@
+// Attempts of runs. Each is an assignment while it may run, and an entry in the history of its run for as long as that is kept.
+//
+// T1. A task gets another attempt only if it has none, or if `retries` permit one. The agent starts each at most once.
+// T2. An assignment is deleted in the entry that records its end: it reserves room until then.
+// T3. An attempt on a node that is down is `unknown`. If the node returns, the attempt goes on if it still runs and has no successor.
+//     Otherwise its agent is told to stop it, and answers how it ended.
+// T4. An attempt that its agent gave back without a start, at a drain or shutdown, does not count.
+
+import { isBoundElsewhere } from '../../../model/services/binding.ts';
+import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
+import { misfit, roomOf } from '../../../model/scheduling/fit.ts';
+import type { Attempt } from '../../../model/jobs/job-schema.ts';
+import {
+  asService,
+  blockingAttempt,
+  blockingRun,
+  isActive,
+  isActiveState,
+  isolationOf,
+  lastAttempts,
+  needsAttempt,
+  serviceSpecOf,
+  startDeadlineMs,
+} from '../../../model/jobs/jobs.ts';
+import type { Assignment, Job, Run, Workload } from '../../../model/objects.ts';
+import { lastLinesHeading } from '../../../model/services/replica.ts';
+import type { Overlay } from '../overlay.ts';
+import { withRunStatus } from '../run-status.ts';
+import { timestamp } from '../timestamp.ts';
+import { knownDataFor } from './binding.ts';
+import { putRun, stopping } from './job-run.ts';
+import { type CommandOf, stale } from './validate.ts';
+import { mountRulesFor } from './privileges.ts';
+import { workloadNow } from './uses.ts';
+
+type Progress = Omit<Attempt, 'assignment' | 'task' | 'number' | 'node'>;
+
+const messageCharsMax = 400;
+
+export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>): CommandResult {
+  const { service, serviceUid, revision, index } = command;
+  const run = overlay.get('run', command.run);
+  const job = run && overlay.get('job', run.spec.job);
+  const node = overlay.get('node', command.node);
+  if (run?.metadata.uid !== serviceUid || job === undefined || node === undefined)
+    return stale('the run or the node is gone');
+  const last = lastAttempts(run)[index];
+  if (!isActive(run) || !needsAttempt(run, last) || revision !== (last?.number ?? 0) + 1) {
+    return stale(`run "${command.run}" needs no such attempt`); // T1
+  }
+  const others = { runs: overlay.runsOf(run.spec.job), attempts: overlay.assignmentsOfService(service) };
+  if (blockingRun(job, run.spec.number, others) !== undefined) return stale('another run has to end first');
+  if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
+    return stale('an earlier attempt has to end first');
+  const room = roomOf(node, overlay.assignmentsOfNode(command.node));
+  const owner = asService(job);
+  if (isBoundElsewhere(owner, command) || misfit(owner, node, room) !== undefined)
+    return stale(`it does not fit node "${command.node}"`);
+  const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
+  const { gpus } = job.spec.placement;
+  overlay.put('assignment', {
+    kind: 'Assignment',
+    metadata: overlay.metadata({ name, labels: {} }),
+    spec: {
+      service,
+      serviceUid,
+      revision,
+      index,
+      node: command.node,
+      desired: 'running',
+      workload: workloadOf(overlay, job, run, revision),
+      fence: overlay.nextFence(),
+      ...knownDataFor(owner, command),
+      ...mountRulesFor(overlay, job),
+      ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
+      ...(gpus !== undefined && { gpus: room.gpus.slice(0, gpus) }),
+    },
+    status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
+  });
+  const attempt: Attempt = {
+    assignment: name,
+    task: index,
+    number: revision,
+    node: command.node,
+    state: 'pending',
+  };
+  changeRun(overlay, run, { history: [...run.status.history, attempt] });
+  return { kind: 'done' };
+}
+
+/** The job as it is now. The variables of a run are literal: they cannot name settings or secrets. */
+function workloadOf(overlay: Overlay, job: Job, run: Run, attempt: number): Workload {
+  const { usedSecrets, ...workload } = workloadNow(overlay, serviceSpecOf(job.spec));
+  const { env = {}, args = [], input, tick, tasks } = run.spec;
+  const { timeoutSeconds } = job.spec;
+  const deadlineMs = attempt === 1 ? startDeadlineMs(job, run) : undefined;
+  const secretEnv = Object.entries(usedSecrets?.env ?? {}).filter(([name]) => !Object.hasOwn(env, name));
+  return {
+    ...workload,
+    ...(overlay.level >= 3 && { level: overlay.level }),
+    ...(usedSecrets !== undefined && { usedSecrets: { ...usedSecrets, env: Object.fromEntries(secretEnv) } }),
+    args: [...workload.args, ...args],
+    env: {
+      ...workload.env,
+      ...env,
+      ORION_JOB_NAME: job.metadata.name,
+      ORION_RUN_NAME: run.metadata.name,
+      ORION_ATTEMPT: String(attempt),
+      ORION_TASKS: String(tasks),
+      ...(tick !== undefined && { ORION_TICK: tick }),
+    },
+    run: {
+      name: run.metadata.name,
+      ...(input !== undefined && { input }),
+      ...(timeoutSeconds !== undefined && { timeoutSeconds }),
+      ...(deadlineMs !== undefined && { startBy: timestamp(deadlineMs) }),
+    },
+  };
+}
+
+/** `reported`: the assignment with `report` as its status. */
+export function reportAttempt(overlay: Overlay, reported: Assignment, report: AssignmentReport): void {
+  const isOver = report.state === 'exited' || report.state === 'failed';
+  if (isOver) overlay.delete(reported); // T2
+  else overlay.put('assignment', reported);
+  const found = find(overlay, reported);
+  if (found === undefined) return;
+  const { run, attempt } = found;
+  const { startedAt } = report;
+  if (!isOver) {
+    if (isActiveState(attempt.state) && attempt.startedAt === undefined && startedAt !== undefined)
+      record(overlay, found, { state: 'running', startedAt });
+  } else if (report.reason !== 'STOPPED' || startedAt !== undefined) {
+    recordEnd(overlay, found, report);
+  } else if (attempt.state === 'pending') {
+    changeRun(overlay, run, { history: run.status.history.filter((one) => one !== attempt) }); // T4
+  } else {
+    const message = `node ${attempt.node} returned without a record of its start`;
+    record(overlay, found, { state: 'unknown', reason: 'EXIT_UNKNOWN', message });
+  }
+}
+
+function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport): void {
+  const { run, attempt } = found;
+  const { reason = 'CRASHED', exitCode, startedAt, finishedAt } = report;
+  const [sentence = '', ...output] = (report.message ?? '').replace(lastLinesHeading, '\n').split('\n');
+  const state = endState(run, reason);
+  // The output of a task that failed says more than that of the others, and than a late word of an earlier attempt.
+  const last = lastAttempts(run);
+  const isTelling =
+    last.includes(attempt) && (state === 'failed' || !last.some((one) => one?.state === 'failed'));
+  record(
+    overlay,
+    isTelling ? { attempt, run: { ...run, status: { ...run.status, lastLines: output } } } : found,
+    {
+      state,
+      reason,
+      message: Array.from(sentence).slice(0, messageCharsMax).join(''),
+      ...(exitCode !== undefined && { exitCode }),
+      ...(startedAt !== undefined && { startedAt }),
+      ...(finishedAt !== undefined && state !== 'unknown' && { finishedAt }),
+    },
+  );
+}
+
+function endState({ spec }: Run, reason: string): Attempt['state'] {
+  if (reason === 'COMPLETED') return 'succeeded';
+  if (reason === 'EXIT_UNKNOWN') return 'unknown';
+  return reason === 'STOPPED' && spec.cancelledBy !== undefined ? 'cancelled' : 'failed';
+}
+
+/** T3: its node is down. */
+export function loseAttempt(overlay: Overlay, assignment: Assignment): void {
+  const found = find(overlay, assignment);
+  if (found === undefined) return overlay.delete(assignment);
+  const { sequence } = assignment.status;
+  overlay.put('assignment', {
+    ...assignment,
+    status: { state: 'lost', reason: 'NODE_DOWN', sequence, ports: {}, restarts: 0 },
+  });
+  record(overlay, found, {
+    state: 'unknown',
+    reason: 'NODE_DOWN',
+    message: `node ${assignment.spec.node} went silent`,
+  });
+}
+
+/** T3: its node registers. An attempt that has started and does not run is stopped, too: an agent that lost its files would repeat it. */
+export function resumeAttempt(overlay: Overlay, assignment: Assignment, stillRuns: boolean): void {
+  const isLost = assignment.status.state === 'lost';
+  const found = find(overlay, assignment);
+  if (!isLost && (stillRuns || found?.attempt.state === 'pending')) return;
+  const awaited: Assignment = {
+    ...assignment,
+    status: { state: 'starting', sequence: 0, ports: {}, restarts: 0 },
+  };
+  const goesOn =
+    stillRuns &&
+    found !== undefined &&
+    assignment.spec.desired === 'running' &&
+    lastAttempts(found.run).includes(found.attempt);
+  overlay.put('assignment', goesOn ? awaited : stopping(awaited));
+  if (goesOn) record(overlay, found, { state: 'running' });
+}
+
+interface Found {
+  readonly run: Run;
+  readonly attempt: Attempt;
+}
+
+/** Undefined if the run was removed. */
+function find(overlay: Overlay, { metadata, spec }: Assignment): Found | undefined {
+  const run = overlay.get('run', spec.workload.run?.name ?? '');
+  const attempt = run?.status.history.find(({ assignment }) => assignment === metadata.name);
+  return run && attempt && { run, attempt };
+}
+
+function record(overlay: Overlay, { run, attempt }: Found, progress: Progress): void {
+  const { reason: _reason, message: _message, ...kept } = attempt;
+  const { history } = run.status;
+  changeRun(overlay, run, { history: history.with(history.indexOf(attempt), { ...kept, ...progress }) });
+}
+
+function changeRun(overlay: Overlay, run: Run, { history }: Pick<Run['status'], 'history'>): void {
+  putRun(overlay, withRunStatus({ ...run, status: { ...run.status, history } }, overlay.time));
+}

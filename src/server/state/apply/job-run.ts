@@ -1,0 +1,202 @@
+// Runs of jobs: created, cancelled and removed. job-attempt.ts has what happens to their attempts.
+//
+// U1. Every change of a run goes through `putRun`, so that the status of its job and the consequences of its end are in the same entry.
+// U2. A job keeps `keep` finished runs: the newest ones, and its last failure if there is room for two. A further one stays while it
+//     blocks others, so that a user can cancel it.
+
+import { present } from '../../../lib/assert.ts';
+import { jobLimits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import {
+  isActive,
+  isFailure,
+  jobDefaults,
+  mayBeRunning,
+  overlapOf,
+  serviceNameOf,
+} from '../../../model/jobs/jobs.ts';
+import type { Assignment, Job, Run } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { withRunStatus } from '../run-status.ts';
+import { recordEvent } from './event.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+import { settleMessage } from './run-message.ts';
+
+/** `tasks` and `retries` default to the job's `parallel` and `retries`. */
+type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input'> &
+  Partial<Pick<Run['spec'], 'tasks' | 'retries'>>;
+
+/** Answers the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
+export function createRun(overlay: Overlay, jobName: string, request: RunRequest): CommandResult {
+  const job = overlay.get('job', jobName);
+  if (job === undefined) return notFound('Job', jobName);
+  if (job.status.active >= jobLimits.activeRunsMax) {
+    return refused(
+      'CONFLICT',
+      `The job "${jobName}" has ${jobLimits.activeRunsMax} active runs: wait for them, or cancel some.`,
+    );
+  }
+  const bytes = Buffer.byteLength(JSON.stringify(request));
+  if (bytes > jobLimits.runBytesMax) {
+    return refused(
+      'TOO_LARGE',
+      `Input, variables and arguments of the run take ${bytes} bytes, above ${jobLimits.runBytesMax}: pass a reference to the data instead.`,
+    );
+  }
+  const { parallel = jobDefaults.parallel, retries = jobDefaults.retries } = job.spec;
+  const number = job.status.runs + 1;
+  const name = `${jobName}-${number}`;
+  const run: Run = {
+    kind: 'Run',
+    metadata: overlay.metadata({ name, labels: job.metadata.labels }),
+    spec: { job: jobName, jobUid: job.metadata.uid, number, tasks: parallel, retries, ...request },
+    status: { state: 'pending', attempts: 0, history: [] },
+  };
+  const replaced = overlapOf(job.spec) === 'replace' ? overlay.runsOf(jobName).filter(isActive) : [];
+  putRun(overlay, run);
+  for (const one of replaced) cancel(overlay, one, `run ${name}`);
+  return { kind: 'object', created: true, object: run };
+}
+
+export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): CommandResult {
+  const { name, env, args } = command;
+  const job = overlay.get('job', name);
+  const unmet = job && unmetPrecondition(command, job);
+  if (unmet !== undefined) return unmet;
+  return createRun(overlay, name, {
+    startedBy: { kind: 'user', name: overlay.actor },
+    ...(env !== undefined && { env }),
+    ...(args !== undefined && { args }),
+  });
+}
+
+/** Also gives up attempts on nodes that are down: the user vouches that they block nothing. */
+export function cancelRun(overlay: Overlay, command: CommandOf<'run.cancel'>): CommandResult {
+  const run = overlay.get('run', command.name);
+  if (run === undefined) return notFound('Run', command.name);
+  const unmet = unmetPrecondition(command, run);
+  if (unmet !== undefined) return unmet;
+  const { state } = run.status;
+  const lost = assignmentsOf(overlay, run).filter(({ status }) => status.state === 'lost');
+  const hasResult = state === 'succeeded' || state === 'failed';
+  if (hasResult && lost.length === 0) {
+    return refused('CONFLICT', `The run "${command.name}" has ${state} already: there is nothing to cancel.`);
+  }
+  for (const one of lost) overlay.delete(one);
+  return { kind: 'object', created: false, object: hasResult ? run : cancel(overlay, run, overlay.actor) };
+}
+
+/** The run stays active until its agents report that its processes are gone. */
+function cancel(overlay: Overlay, run: Run, cancelledBy: string): Run {
+  for (const one of assignmentsOf(overlay, run)) overlay.put('assignment', stopping(one));
+  const cancelled = withRunStatus({ ...run, spec: { cancelledBy, ...run.spec } }, overlay.time);
+  putRun(overlay, cancelled);
+  return cancelled;
+}
+
+export function setRunWaiting(overlay: Overlay, command: CommandOf<'run.wait'>): CommandResult {
+  const { reason, message } = command;
+  return changeStatus(overlay, command, { reason, message });
+}
+
+export function expireRun(overlay: Overlay, command: CommandOf<'run.expire'>): CommandResult {
+  const obstacle = overlay.get('run', command.run)?.status.message;
+  const message = `it did not start within startWithinSeconds${obstacle === undefined ? '' : `: ${obstacle}`}`;
+  return changeStatus(overlay, command, {
+    state: 'failed',
+    reason: 'TOO_LATE',
+    message,
+    finishedAt: overlay.time,
+  });
+}
+
+function changeStatus(
+  overlay: Overlay,
+  command: CommandOf<'run.wait' | 'run.expire'>,
+  change: Partial<Run['status']>,
+): CommandResult {
+  const run = overlay.get('run', command.run);
+  if (run?.metadata.resourceVersion !== command.resourceVersion)
+    return stale(`run "${command.run}" has changed`);
+  putRun(overlay, { ...run, status: { ...run.status, ...change } });
+  return { kind: 'done' };
+}
+
+/** U1. */
+export function putRun(overlay: Overlay, run: Run): void {
+  const { name, createdAt } = run.metadata;
+  const { state } = run.status;
+  const before = overlay.get('run', name);
+  overlay.put('run', run);
+  if (before?.status.state === state) return;
+  const job = present(overlay.get('job', run.spec.job), 'a run is deleted with its job');
+  const active = job.status.active + Number(isActive(run)) - Number(before !== undefined && isActive(before));
+  const newest = run.spec.number >= job.status.runs && {
+    runs: run.spec.number,
+    lastRun: { name, state, createdAt },
+  };
+  overlay.put('job', { ...job, status: { ...job.status, active, ...newest } });
+  if (isActive(run)) return;
+  pruneRuns(overlay, job);
+  onRunEnded(overlay, run);
+}
+
+/** Called again if the node of an `unknown` run returns with its result. */
+function onRunEnded(overlay: Overlay, run: Run): void {
+  settleMessage(overlay, run);
+  if (run.status.state === 'succeeded') startFollowers(overlay, run);
+}
+
+/** `after`. */
+function startFollowers(overlay: Overlay, { metadata, spec }: Run): void {
+  for (const job of overlay.jobs()) {
+    const { after = [] } = job.spec;
+    if (!after.includes(spec.job)) continue;
+    const { succeeded: before = [], ...status } = job.status;
+    const succeeded = after.filter((name) => name === spec.job || before.includes(name));
+    const isDue = succeeded.length === after.length;
+    overlay.put('job', { ...job, status: isDue ? status : { ...status, succeeded } });
+    if (!isDue) continue;
+    const { name, uid } = job.metadata;
+    const result = createRun(overlay, name, { startedBy: { kind: 'after', name: metadata.name } });
+    if (result.kind !== 'refused') continue;
+    const regarding = { kind: 'Job', name, uid };
+    recordEvent(overlay, {
+      regarding,
+      type: 'Warning',
+      reason: 'RunRefused',
+      message: result.message,
+      source: 'scheduler',
+    });
+  }
+}
+
+/** U2. A run that ends in this entry stays, so that watchers see its result. */
+export function pruneRuns(overlay: Overlay, { metadata, spec }: Job): void {
+  const { keep = jobDefaults.keep } = spec;
+  const finished = overlay.runsOf(metadata.name).filter((run) => !isActive(run));
+  const failure = keep > 1 ? finished.findLast(({ status }) => isFailure(status.state)) : undefined;
+  const removable = finished.filter((run) => run !== failure && !overlay.writes('run', run.metadata.name));
+  for (const run of removable.slice(0, Math.max(0, finished.length - keep))) {
+    const isBlocking = overlapOf(spec) !== 'allow' && assignmentsOf(overlay, run).some(mayBeRunning);
+    if (!isBlocking) removeRun(overlay, run);
+  }
+}
+
+/** An active run is removed only with its job. */
+export function removeRun(overlay: Overlay, run: Run): void {
+  for (const one of assignmentsOf(overlay, run)) {
+    if (one.status.state === 'lost') overlay.delete(one);
+    else overlay.put('assignment', stopping(one));
+  }
+  overlay.delete(run);
+  if (isActive(run)) onRunEnded(overlay, { ...run, status: { ...run.status, state: 'cancelled' } });
+}
+
+export const stopping = (one: Assignment): Assignment => ({
+  ...one,
+  spec: { ...one.spec, desired: 'stopped' },
+});
+
+const assignmentsOf = (overlay: Overlay, { metadata, spec }: Run): readonly Assignment[] =>
+  overlay.assignmentsOfService(serviceNameOf(spec.job)).filter((one) => one.spec.serviceUid === metadata.uid);

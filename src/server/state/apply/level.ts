@@ -1,0 +1,21 @@
+// The active level: raised by the leader once every member supports the higher one (src/model/level.ts).
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Overlay } from '../overlay.ts';
+import { beginBindings } from './binding.ts';
+import { type CommandOf, stale } from './validate.ts';
+import { beginMaintenance } from './maintenance.ts';
+import { inheritAtUpgrade } from './privileges.ts';
+import { labelMachineTokens } from './token.ts';
+
+export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): CommandResult {
+  if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);
+  if (overlay.level < 2) beginMaintenance(overlay);
+  if (overlay.level < 3 && level >= 3) {
+    beginBindings(overlay);
+    labelMachineTokens(overlay);
+    inheritAtUpgrade(overlay);
+  }
+  overlay.raiseLevel(level);
+  return { kind: 'done' };
+}

@@ -1,0 +1,120 @@
+// Maintenance of nodes, from level 2 on: what people ask of a node, and what its drain comes to.
+//
+// M1. All that is known of a drain stands in the node, so that the next leader continues it.
+// M2. A label that people gave takes precedence over the agent's. Labels of the agent are removed where it is started.
+// M3. A replica that runs at most once and is evicted keeps its slot, so that it does not run a second time.
+// M4. An agent may report a replica as stopped before the leader hears of the shutdown. Its program has not ended by itself, so it moves.
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Node } from '../../../model/objects.ts';
+import { drainedType } from '../../../model/scheduling/node.ts';
+import { isEnded, isLive } from '../../../model/services/replica.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { timestamp } from '../timestamp.ts';
+import { askToStop } from './assignment.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+
+/** In the entry that begins level 2: the nodes that there are get what `registerNode` writes from then on. */
+export function beginMaintenance(overlay: Overlay): void {
+  for (const node of overlay.nodes()) {
+    const { labels } = node.metadata;
+    overlay.put('node', { ...node, spec: { schedulable: true }, status: { ...node.status, labels } });
+  }
+}
+
+type Asked = CommandOf<'node.schedule' | 'node.drain' | 'node.label'>;
+
+export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): CommandResult {
+  return change(overlay, command, (node) => {
+    const { drain, ...spec } = node.spec;
+    const { schedulable } = command;
+    if (!schedulable) return { ...node, spec: { ...node.spec, schedulable } };
+    const conditions =
+      drain === undefined
+        ? node.status.conditions
+        : node.status.conditions.filter(({ type }) => type !== drainedType);
+    return { ...node, spec: { ...spec, schedulable }, status: { ...node.status, conditions } };
+  });
+}
+
+/** M1. */
+export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): CommandResult {
+  return change(overlay, command, (node) => {
+    const { deadlineSeconds } = command;
+    const drain = {
+      ...(node.spec.drain ?? { since: overlay.time }),
+      ...(deadlineSeconds !== undefined && {
+        deadline: timestamp(overlay.timeMs + deadlineSeconds * 1_000),
+      }),
+    };
+    return { ...node, spec: { ...node.spec, schedulable: false, drain } };
+  });
+}
+
+/** M2. */
+export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): CommandResult {
+  return change(overlay, command, (node) => {
+    const ofAgent = node.status.labels ?? node.metadata.labels;
+    const labels = new Map(Object.entries(node.spec.labels ?? {}));
+    for (const [key, value] of Object.entries(command.labels)) {
+      if (value !== null) labels.set(key, value);
+      else if (!labels.delete(key) && Object.hasOwn(ofAgent, key)) {
+        const message = `The label ${key}=${ofAgent[key]} of "${command.name}" comes from its agent: start that without \`--label ${key}=${ofAgent[key]}\`, or give the label another value.`;
+        return refused('CONFLICT', message);
+      }
+    }
+    const { labels: _labels, ...rest } = { schedulable: true, ...node.spec };
+    const own = Object.fromEntries(labels);
+    return {
+      ...node,
+      metadata: { ...node.metadata, labels: { ...ofAgent, ...own } },
+      spec: { ...rest, ...(labels.size > 0 && { labels: own }) },
+      status: { ...node.status, labels: ofAgent },
+    };
+  });
+}
+
+function change(overlay: Overlay, command: Asked, to: (node: Node) => Node | CommandResult): CommandResult {
+  const node = overlay.get('node', command.name);
+  if (node === undefined) return notFound('Node', command.name);
+  const unmet = unmetPrecondition(command, node);
+  if (unmet !== undefined) return unmet;
+  const changed = to(node);
+  if (changed.kind !== 'Node') return changed;
+  overlay.put('node', changed);
+  return { kind: 'object', created: false, object: changed };
+}
+
+export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>): CommandResult {
+  const node = overlay.get('node', command.node);
+  if (node === undefined) return stale(`node "${command.node}" is gone`);
+  if (command.cause === 'shutdown') {
+    overlay.put('node', { ...node, status: { ...node.status, leaving: true } });
+  } else {
+    const { deadline } = node.spec.drain ?? {};
+    if (deadline === undefined || Date.parse(deadline) > overlay.timeMs) {
+      return stale(`the drain of node "${command.node}" has time left`);
+    }
+  }
+  for (const assignment of overlay.assignmentsOfNode(command.node)) {
+    const { spec, status } = assignment;
+    const isInterrupted = status.reason === 'STOPPED' && spec.workload.restart !== 'never'; // M4
+    if (!isLive(assignment) || (isEnded(assignment) && !isInterrupted)) continue;
+    const isOnEveryNode = overlay.get('service', spec.service)?.spec.everyNode === true;
+    if (isOnEveryNode && command.cause === 'deadline') continue;
+    if (spec.workload.restart !== 'never') askToStop(overlay, assignment);
+    else overlay.put('assignment', { ...assignment, spec: { ...spec, evicted: true } }); // M3
+  }
+  return { kind: 'done' };
+}
+
+export function setDrained(overlay: Overlay, command: CommandOf<'node.drained'>): CommandResult {
+  const node = overlay.get('node', command.node);
+  if (node?.metadata.resourceVersion !== command.resourceVersion) {
+    return stale(`node "${command.node}" has changed`);
+  }
+  const conditions = withConditions(node.status.conditions, [command.condition], overlay.time);
+  overlay.put('node', { ...node, status: { ...node.status, conditions } });
+  return { kind: 'done' };
+}

@@ -1,0 +1,205 @@
+// A manifest: what one file asks for, made so in one entry, or refused as a whole.
+//
+// M1. A service belongs to the owner that applied it first; nobody else's manifest touches it.
+// M2. A repeated manifest changes nothing, whatever the order of its keys. It only ends the notice of a failed rollout (R6 of
+//     revision.ts).
+// M3. Only owners named in the request are pruned.
+// M4. Every setting and every secret that a service uses is there, and fits.
+
+import type { Issue } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
+import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+import { changeCare } from './assignment.ts';
+import { takeLeftData } from './binding.ts';
+import { dependencyIssues } from './dependencies.ts';
+import { applyJob, refusedJobs, removeJob } from './job.ts';
+import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
+import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
+import { portIssues } from './ports.ts';
+import { absorbStopMark, acceptRevert, beginRevision, hasSameRevision, keepAsked } from './revision.ts';
+import { applyRoute, refusedRoutes } from './route.ts';
+import { keepScale } from './scaling.ts';
+import { removeService } from './service.ts';
+import { keepStopped } from './stopping.ts';
+import { useIssues } from './uses.ts';
+
+export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult {
+  const { manifests, prune } = command;
+  const listedTwice = findListedTwice(manifests);
+  if (listedTwice.length > 0) {
+    return refused('INVALID', 'A service is listed twice: give each a name of its own.', listedTwice);
+  }
+  const foreign = findForeign(overlay, manifests);
+  if (foreign.length > 0) {
+    return refused('CONFLICT', 'A service belongs to another owner: rename it, or delete that one.', foreign);
+  }
+  const unmet = unmetForOne(overlay, command);
+  if (unmet !== undefined) return unmet;
+  const unusable = findUnusable(overlay, manifests);
+  if (unusable.length > 0) {
+    // Stored with the operation, so a change of these words needs a level; the issues name secrets.
+    const message = 'A service could not run with the settings that there are: mend what is listed.';
+    return refused('INVALID', message, unusable);
+  }
+  const unstartable = dependencyIssues(overlay, manifests, (number) => rootOf(manifests, number));
+  if (unstartable.length > 0) {
+    return refused('INVALID', 'A service would wait for ever: mend what is listed.', unstartable);
+  }
+  const refusal = unreachableIn(overlay, command) ?? refusedJobs(overlay, command);
+  if (refusal !== undefined) return refusal;
+  const changes: ObjectChange[] = [];
+  for (const { owner, services } of manifests) {
+    for (const wanted of services) {
+      changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, owner, wanted) });
+    }
+  }
+  for (const { owner, routes = [], jobs = [] } of manifests) {
+    for (const route of routes) changes.push(applyRoute(overlay, owner, route));
+    for (const job of jobs) changes.push(applyJob(overlay, owner, job));
+  }
+  if (prune) changes.push(...pruneOwners(overlay, manifests));
+  // After the pruning: a renamed service finds the data of its former self.
+  for (const { kind, name, action } of changes) {
+    if (action === 'created' && kind !== 'Route')
+      takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
+  }
+  return { kind: 'applied', changes };
+}
+
+/** What clients could not reach: most requests say nothing of that, and are not compared with all other services. */
+function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
+  if (!command.manifests.some(asksForPlaces)) return undefined;
+  const outcome = outcomeOf(overlay, command);
+  const closed = portIssues(outcome);
+  if (closed.length === 0) return refusedRoutes(overlay, outcome);
+  return refused('INVALID', 'A port is taken on every node: mend what is listed.', closed);
+}
+
+const asksForPlaces = ({ services, routes }: Manifest): boolean =>
+  routes !== undefined ||
+  services.some(
+    ({ spec }) => spec.publish !== undefined || spec.ports.some(({ port }) => port !== undefined),
+  );
+
+function findListedTwice(manifests: readonly Manifest[]): Issue[] {
+  const seen = new Set<string>();
+  const issues: Issue[] = [];
+  for (const [number, { owner, services }] of manifests.entries()) {
+    for (const [position, { name }] of services.entries()) {
+      if (seen.has(name)) {
+        issues.push({
+          path: `${rootOf(manifests, number)}spec.services[${position}].name`,
+          message: `"${owner}" lists "${name}", which stands in this request already`,
+        });
+      }
+      seen.add(name);
+    }
+  }
+  return issues;
+}
+
+/** M1. */
+function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] {
+  const issues: Issue[] = [];
+  for (const [number, { owner, services }] of manifests.entries()) {
+    for (const [position, { name }] of services.entries()) {
+      const existing = overlay.get('service', name);
+      if (existing === undefined || existing.metadata.owner === owner) continue;
+      issues.push({
+        path: `${rootOf(manifests, number)}spec.services[${position}].name`,
+        message: `"${name}" belongs to "${existing.metadata.owner}", not to "${owner}"`,
+      });
+    }
+  }
+  return issues;
+}
+
+/** Preconditions speak of one object: whoever edits a service applies it alone. */
+function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
+  if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
+  const [only, ...others] = command.manifests.flatMap(({ services }) => services);
+  const hasMore = command.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined);
+  if (only === undefined || others.length > 0 || hasMore || command.prune) {
+    return refused('INVALID', 'If-Match and If-None-Match go with one service, and without prune.');
+  }
+  return unmetPrecondition(command, overlay.get('service', only.name));
+}
+
+/** M4. */
+function findUnusable(overlay: Overlay, manifests: readonly Manifest[]): Issue[] {
+  const issuesOf = useIssues(overlay);
+  const issues: Issue[] = [];
+  for (const [number, { services }] of manifests.entries()) {
+    for (const [position, { spec }] of services.entries()) {
+      for (const { path, message } of issuesOf(spec)) {
+        const field = path === '' ? '' : `.${path}`;
+        issues.push({ path: `${rootOf(manifests, number)}spec.services[${position}]${field}`, message });
+      }
+      if (issues.length >= limits.issuesMax) return issues.slice(0, limits.issuesMax);
+    }
+  }
+  return issues;
+}
+
+function applyService(overlay: Overlay, owner: string, written: ManifestService): ObjectChange['action'] {
+  const existing = overlay.get('service', written.name);
+  const kept = keepScale(written.spec, existing?.spec.replicas);
+  const spec = keepStopped(kept, existing?.spec);
+  const wanted = { ...written, spec: existing ? absorbStopMark(overlay, existing, spec) : spec };
+  if (existing === undefined) {
+    beginRevision(overlay, newService(overlay, owner, wanted), { revision: 1 });
+    return 'created';
+  }
+  // M2.
+  if (same(existing.spec, wanted.spec) && same(existing.metadata.labels, wanted.labels)) {
+    acceptRevert(overlay, existing);
+    return 'unchanged';
+  }
+  const asked: Service = {
+    ...existing,
+    metadata: { ...existing.metadata, labels: wanted.labels },
+    spec: wanted.spec,
+  };
+  if (hasSameRevision(existing.spec, wanted.spec)) {
+    overlay.put('service', asked);
+    keepAsked(overlay, asked);
+    const { health, onIsolation } = wanted.spec;
+    if (!same(existing.spec.health, health) || existing.spec.onIsolation !== onIsolation)
+      changeCare(overlay, asked);
+  } else {
+    beginRevision(overlay, asked, { revision: existing.status.revision + 1 });
+  }
+  return 'updated';
+}
+
+/** As its first revision finds it. */
+function newService(overlay: Overlay, owner: string, { name, labels, spec }: ManifestService): Service {
+  return {
+    kind: 'Service',
+    metadata: overlay.metadata({ name, labels, owner }),
+    spec,
+    status: {
+      observedGeneration: 0,
+      revision: 1,
+      desired: spec.replicas,
+      running: 0,
+      ready: 0,
+      conditions: [],
+    },
+  };
+}
+
+/** M3. */
+function pruneOwners(overlay: Overlay, manifests: readonly Manifest[]): ObjectChange[] {
+  return prunedBy(overlay, manifests).map((one) => {
+    const { kind, metadata } = one;
+    if (kind === 'Service') removeService(overlay, one);
+    else if (kind === 'Job') removeJob(overlay, one);
+    else overlay.delete(one);
+    return { kind, name: metadata.name, action: 'deleted' };
+  });
+}

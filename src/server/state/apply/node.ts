@@ -1,0 +1,201 @@
+// Nodes: registered by their agents' sessions, judged alive or not by the leader, deleted by users.
+//
+// N1. On a node that is down nothing is live: what should run there is lost, what should stop there is gone.
+// N2. What ended for good stays as it was reported, whatever becomes of its node: it is not run a second time.
+// N3. A lost replica comes back only where its slot is free; else it is dropped, and its agent stops it.
+// N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node returns without it:
+//     another one would run it again. Its agent is told to stop it, and answers how it ended.
+// N5. Cordon, drain and labels of a node (maintenance.ts) stay when its agent registers again.
+// N6. The architecture of a node is its label `arch`, unless its agent or a person gives it another one.
+// N7. What should stop is gone if the node registers without it. Its agent may be starting it, however: from level 2 on, it stays until
+//     the agent answers (A3 of assignment.ts).
+
+import { unreachable } from '../../../lib/assert.ts';
+import { isBoundElsewhere } from '../../../model/services/binding.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import { isAttempt } from '../../../model/jobs/jobs.ts';
+import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
+import type { Assignment, Node, NodeState } from '../../../model/objects.ts';
+import { isEnded, isUnknown } from '../../../model/services/replica.ts';
+import { type ConditionUpdate, withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { mayRunAgain, slotHolder } from './assignment.ts';
+import { bindAssumed } from './binding.ts';
+import { loseAttempt, resumeAttempt } from './job-attempt.ts';
+import { expelMachine } from './security.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+import { withdrawn } from './succession.ts';
+
+export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
+  const { node: name, address, capacity, capabilities, facts } = command;
+  const labels = facts === undefined ? command.labels : { arch: facts.arch, ...command.labels }; // N6
+  const existing = overlay.get('node', name);
+  const conditions = withConditions(
+    existing?.status.conditions ?? [],
+    [readyCondition('ready', 'SessionOpened')],
+    overlay.time,
+  );
+  const isPlain = overlay.level < 2;
+  // It goes on without its agent, which tells of changes.
+  const proxy = capabilities?.includes('network') === true ? existing?.status.proxy : undefined;
+  const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
+  const allLabels = { ...labels, ...spec.labels };
+  const node: Node = {
+    kind: 'Node',
+    metadata: existing
+      ? { ...existing.metadata, labels: allLabels }
+      : overlay.metadata({ name, labels: allLabels }),
+    spec,
+    status: {
+      state: 'ready',
+      address,
+      capacity: { ...capacity, ...(facts !== undefined && facts.gpus.length > 0 && { gpus: facts.gpus }) },
+      allocated: existing?.status.allocated ?? { cpu: 0, memory: 0 },
+      runtimes: [...command.runtimes],
+      ...(facts !== undefined && statusOfMachine(facts)),
+      ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
+      ...(overlay.level >= 3 && facts?.lacks !== undefined && { lacks: facts.lacks }),
+      ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
+      ...(proxy !== undefined && { proxy }),
+      ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
+      conditions,
+    },
+  };
+  overlay.put('node', node);
+  const running = new Set(command.running);
+  for (const assignment of overlay.assignmentsOfNode(name)) {
+    const stillRuns = running.has(assignment.metadata.name);
+    if (isAttempt(assignment)) resumeAttempt(overlay, assignment, stillRuns);
+    else if (assignment.status.state === 'lost') {
+      if (!isWanted(overlay, assignment)) overlay.delete(assignment); // N3
+      else if (stillRuns) revive(overlay, assignment);
+      else if (overlay.level >= 2 && isUnknown(assignment)) {
+        const { spec, ...rest } = withoutOutcome(assignment, 'returned without it');
+        overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
+      } else overlay.delete(assignment);
+    } else if (assignment.spec.desired === 'stopped' && !stillRuns) {
+      if (mayRunAgain(overlay, assignment)) overlay.put('assignment', beforeNews(assignment)); // N7
+      else overlay.delete(assignment);
+    }
+  }
+  return { kind: 'object', created: existing === undefined, object: node };
+}
+
+const statusOfMachine = ({
+  arch,
+  disks,
+  runtimes,
+}: MachineFacts): Pick<Node['status'], 'arch' | 'disks' | 'runtimeVersions'> => ({
+  arch,
+  runtimeVersions: runtimes,
+  ...(disks.length > 0 && { disks }),
+});
+
+/** A replica of an older revision is wanted as long as no other, of any revision, stands in for it. */
+function isWanted(overlay: Overlay, assignment: Assignment): boolean {
+  const { spec } = assignment;
+  const service = overlay.get('service', spec.service);
+  if (service?.metadata.uid !== spec.serviceUid || !isAskedFor(service, spec)) return false;
+  if (isBoundElsewhere(service, spec) && !isUnknown(assignment)) return false;
+  const { service: name, serviceUid, index, revision } = spec;
+  const isCurrent = revision === service.status.revision;
+  const slot = { service: name, serviceUid, index, ...(isCurrent && { revision }) };
+  return slotHolder(overlay, slot) === undefined;
+}
+
+/** Its agent says everything again in a new session: whatever comes next is news. Until then it is only starting. */
+function revive(overlay: Overlay, assignment: Assignment): void {
+  const {
+    reason: _reason,
+    message: _message,
+    ready: _ready,
+    readySince: _since,
+    ...status
+  } = assignment.status;
+  overlay.put('assignment', beforeNews({ ...assignment, status: { ...status, state: 'starting' } }));
+}
+
+const beforeNews = (assignment: Assignment): Assignment => ({
+  ...assignment,
+  status: { ...assignment.status, sequence: 0 },
+});
+
+export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>): CommandResult {
+  const { state, reason } = command;
+  const node = overlay.get('node', command.node);
+  if (node?.metadata.resourceVersion !== command.resourceVersion) {
+    return stale(`node "${command.node}" has changed`);
+  }
+  if (node.status.state === 'down' && state !== 'down') {
+    return stale(`node "${command.node}" is down, and comes back by registering`);
+  }
+  const conditions = withConditions(node.status.conditions, [readyCondition(state, reason)], overlay.time);
+  overlay.put('node', { ...node, status: { ...node.status, state, conditions } });
+  if (state === 'down') for (const row of overlay.assignmentsOfNode(command.node)) lose(overlay, row);
+  return { kind: 'done' };
+}
+
+function lose(overlay: Overlay, assignment: Assignment): void {
+  if (!isEnded(assignment)) bindAssumed(overlay, assignment);
+  if (isAttempt(assignment)) return loseAttempt(overlay, assignment);
+  if (assignment.spec.desired === 'stopped') return overlay.delete(assignment); // N1
+  if (isEnded(assignment)) return; // N2
+  const { pid: _pid, ready: _ready, readySince: _readySince, ...status } = assignment.status;
+  const alone = withdrawn(overlay, assignment);
+  overlay.put('assignment', { ...alone, status: { ...status, state: 'lost', reason: 'NODE_DOWN' } });
+}
+
+export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): CommandResult {
+  const node = overlay.get('node', command.name);
+  if (node === undefined) {
+    // Its agent may have joined, and never connected.
+    return expelMachine(overlay, 'agent', command.name)
+      ? { kind: 'deleted' }
+      : notFound('Node', command.name);
+  }
+  const unmet = unmetPrecondition(command, node);
+  if (unmet !== undefined) return unmet;
+  if (node.status.state !== 'down') {
+    return refused('CONFLICT', isInUse(command.name, node.status.state, overlay.level));
+  }
+  overlay.delete(node);
+  expelMachine(overlay, 'agent', command.name);
+  for (const assignment of overlay.assignmentsOfNode(command.name)) {
+    if (assignment.status.state !== 'lost') continue;
+    if (overlay.level < 2 || isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);
+    else overlay.put('assignment', withoutOutcome(assignment, 'was deleted')); // N4
+  }
+  return { kind: 'deleted' };
+}
+
+function isInUse(name: string, state: NodeState, level: number): string {
+  const what = `The node "${name}" is ${state}, and only one that is down can be deleted:`;
+  if (level < 2) return `${what} stop its agent.`;
+  return `${what} run \`orion node drain ${name} --wait\`, then stop its agent.`;
+}
+
+/** `event`: what became of its node. */
+function withoutOutcome(assignment: Assignment, event: string): Assignment {
+  const { spec, status } = assignment;
+  const message = `its node ${spec.node} ${event}, and nothing tells how it ended; \`orion restart ${spec.service}\` runs it again`;
+  return { ...assignment, status: { ...status, state: 'failed', reason: 'EXIT_UNKNOWN', message } };
+}
+
+function readyCondition(state: NodeState, reason: string): ConditionUpdate {
+  switch (state) {
+    case 'ready':
+      return { type: 'Ready', status: 'True', reason, message: 'its agent has a session' };
+    case 'unknown':
+      return { type: 'Ready', status: 'Unknown', reason, message: 'its agent has not been heard lately' };
+    case 'down':
+      return {
+        type: 'Ready',
+        status: 'False',
+        reason,
+        message: 'its agent has not been heard for so long that its replicas run elsewhere',
+      };
+    default:
+      return unreachable(state);
+  }
+}

@@ -1,0 +1,39 @@
+// Plugins: the leader records the state of each one, and how far it has received events.
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Plugin } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { recordEvent } from './event.ts';
+import { type CommandOf, notFound, stale, unmetPrecondition } from './validate.ts';
+
+export function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {
+  const { name, uid, spec, status } = command;
+  const existing = overlay.get('plugin', name);
+  if (existing?.metadata.uid !== uid) return stale(`plugin ${name} was created or deleted meanwhile`);
+  const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {} });
+  const plugin: Plugin = { kind: 'Plugin', metadata, spec, status };
+  overlay.put('plugin', plugin);
+  if (status.state !== (existing?.status.state ?? 'running')) recordState(overlay, plugin);
+  return { kind: 'done' };
+}
+
+const reasons = { running: 'PluginRecovered', failing: 'PluginFailing', missing: 'PluginMissing' } as const;
+
+function recordState(overlay: Overlay, { kind, metadata: { name, uid }, status }: Plugin): void {
+  recordEvent(overlay, {
+    regarding: { kind, name, uid },
+    type: status.state === 'running' ? 'Normal' : 'Warning',
+    reason: reasons[status.state],
+    message: status.message ?? 'it runs again',
+    source: 'peer',
+  });
+}
+
+export function deletePlugin(overlay: Overlay, command: CommandOf<'plugin.delete'>): CommandResult {
+  const existing = overlay.get('plugin', command.name);
+  if (existing === undefined) return notFound('Plugin', command.name);
+  const unmet = unmetPrecondition(command, existing);
+  if (unmet !== undefined) return unmet;
+  overlay.delete(existing);
+  return { kind: 'deleted' };
+}

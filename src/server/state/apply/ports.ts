@@ -1,0 +1,100 @@
+// Ports that every node listens on: published ones, and those of routes. No two services can have one, and no replica can listen there.
+
+import type { Issue } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import { publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
+import type { Overlay } from '../overlay.ts';
+import type { Outcome } from './outcome.ts';
+
+/** Of every node. Agents can serve routes elsewhere, which a cluster does not know. */
+const routePorts = { plain: 80, tls: 443 } as const;
+
+interface Claim {
+  /** `tcp/3000`. */
+  readonly key: string;
+  readonly kind: 'published' | 'fixed' | 'routes';
+  readonly service: string;
+  /** In the request. Absent: it is not part of that. */
+  readonly path: string | undefined;
+}
+
+/** Ports that the services or routes of a request cannot have. */
+export function portIssues({ services, routes }: Outcome): readonly Issue[] {
+  const byKey = new Map<string, Claim>();
+  const issues: Issue[] = [];
+  const claim = (one: Claim): void => {
+    const other = byKey.get(one.key);
+    if (other === undefined) {
+      if (one.kind !== 'fixed') byKey.set(one.key, one);
+      return;
+    }
+    // Told is the later one of the request, and never what is there already.
+    if (one.path !== undefined) issues.push({ path: one.path, message: messageFor(one, other) });
+    else if (other.path !== undefined) issues.push({ path: other.path, message: messageFor(other, one) });
+  };
+  for (const one of routeClaims(routes)) claim(one);
+  const isExclusive = byKey.size > 0 || services.some(({ spec }) => spec.publish !== undefined);
+  if (!isExclusive) return [];
+  const claims = services.flatMap(serviceClaims);
+  for (const one of claims) if (one.kind === 'published') claim(one);
+  for (const one of claims) if (one.kind === 'fixed') claim(one);
+  return issues.slice(0, limits.issuesMax);
+}
+
+function serviceClaims({ name, spec, path }: Outcome['services'][number]): readonly Claim[] {
+  return servicePorts(spec).flatMap(({ port, publish, protocol }, at) => {
+    const placeOf = (field: string): string | undefined =>
+      path === undefined ? undefined : `${path}${path === '' ? '' : '.'}ports[${at}].${field}`;
+    const claims: Claim[] = [];
+    const add = (kind: Claim['kind'], number: number, field: string): void => {
+      claims.push({ key: `${protocol}/${number}`, kind, service: name, path: placeOf(field) });
+    };
+    if (publish !== undefined) add('published', publish, 'publish');
+    if (port !== undefined) add('fixed', port, 'port');
+    return claims;
+  });
+}
+
+const first = (some: Outcome['routes']): Outcome['routes'][number] | undefined =>
+  some.find(({ path }) => path === undefined) ?? some[0];
+
+/** One for each port; of a route that is there already, if any is. */
+function routeClaims(routes: Outcome['routes']): readonly Claim[] {
+  return [
+    { port: routePorts.plain, route: first(routes) },
+    { port: routePorts.tls, route: first(routes.filter(({ spec }) => spec.tls !== 'off')) },
+  ].flatMap(({ port, route }) =>
+    route === undefined ? [] : [{ key: `tcp/${port}`, kind: 'routes', service: '', path: route.path }],
+  );
+}
+
+/** Why `one` cannot have its port. */
+function messageFor(one: Claim, other: Claim): string {
+  const port = one.key.replace('tcp/', '').replace(/^udp\/(\d+)$/, '$1 (UDP)');
+  if (one.kind === 'routes') {
+    const verb = other.kind === 'fixed' ? 'has as its fixed port' : 'publishes';
+    return `routes are served on port ${port}, which the service "${other.service}" ${verb}: change it there first`;
+  }
+  const remedy = one.kind === 'fixed' ? 'leave port out, and the agent chooses one' : 'publish another one';
+  if (other.kind === 'routes') return `every node serves routes on port ${port}: ${remedy}`;
+  if (other.service === one.service) return `this service publishes port ${port} on every node: ${remedy}`;
+  const verb = other.kind === 'fixed' ? 'has the fixed port' : 'publishes port';
+  return `the service "${other.service}" ${verb} ${port}: ${remedy}`;
+}
+
+/** `earlier`, which `service` is to run again, with ports published as they are now. */
+export function withPublished(overlay: Overlay, service: Service, earlier: ServiceSpec): ServiceSpec {
+  const { publish: before, ...rest } = earlier;
+  if (before === undefined && service.spec.publish === undefined) return earlier;
+  const taken = new Set(
+    overlay
+      .services()
+      .filter(({ metadata }) => metadata.name !== service.metadata.name)
+      .flatMap(({ spec }) => servicePorts(spec).map(({ protocol, publish }) => `${protocol}/${publish}`)),
+  );
+  const publish = publishedAgain(service.spec, earlier, (port) =>
+    taken.has(`${port.protocol}/${port.publish}`),
+  );
+  return { ...rest, ...(publish !== undefined && { publish }) };
+}

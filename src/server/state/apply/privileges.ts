@@ -1,0 +1,60 @@
+// What apply writes for the rules of src/model/security/privileges.ts: the inheritance of objects that are older, and the rules for agents.
+
+import type { MountRules } from '../../../model/services/container-schema.ts';
+import type { Job, Metadata, Service } from '../../../model/objects.ts';
+import {
+  containerMounts,
+  type Inheritance,
+  inheritedAnnotation,
+  isAdminSetting,
+  isWithin,
+  mountRulesOf,
+  mountsSetting,
+  permittedDirectories,
+} from '../../../model/security/privileges.ts';
+import type { Overlay } from '../overlay.ts';
+
+/** For a new replica of `owner`. */
+export function mountRulesFor(overlay: Overlay, owner: Service | Job): { readonly mountRules?: MountRules } {
+  if (overlay.level < 3 || owner.spec.mounts === undefined || overlay.security.cluster?.mode !== 'locked')
+    return {};
+  const mountRules = mountRulesOf(owner, directoriesIn(overlay));
+  return mountRules === undefined ? {} : { mountRules };
+}
+
+/** When level 3 begins in a secure cluster: developers keep what they had. */
+export function inheritAtUpgrade(overlay: Overlay): void {
+  if (overlay.security.cluster?.mode !== 'locked') return;
+  inheritMounts(overlay, ['/']);
+  for (const setting of overlay.settings()) {
+    if (!isAdminSetting(setting.metadata.name, undefined)) continue;
+    overlay.put('setting', {
+      ...setting,
+      metadata: annotated(setting.metadata, { at: overlay.time, mounts: [] }),
+    });
+  }
+}
+
+/** When a cluster becomes secure: it had no developers, but mounts through existing links must keep working. */
+export function inheritAtLock(overlay: Overlay): void {
+  if (overlay.level >= 3) inheritMounts(overlay, directoriesIn(overlay));
+}
+
+function inheritMounts(overlay: Overlay, within: readonly string[]): void {
+  for (const owner of [...overlay.services(), ...overlay.jobs()]) {
+    const mounts = containerMounts(owner.spec)
+      .filter(({ source }) => isWithin(source, within))
+      .map(({ source, readOnly }) => ({ source, readOnly }));
+    if (mounts.length === 0) continue;
+    const metadata = annotated(owner.metadata, { at: overlay.time, mounts });
+    overlay.put(owner.kind === 'Job' ? 'job' : 'service', { ...owner, metadata });
+  }
+}
+
+const annotated = (metadata: Metadata, inheritance: Inheritance): Metadata => ({
+  ...metadata,
+  annotations: { ...metadata.annotations, [inheritedAnnotation]: JSON.stringify(inheritance) },
+});
+
+const directoriesIn = (overlay: Overlay): readonly string[] =>
+  permittedDirectories(overlay.get('setting', mountsSetting)?.spec.data);

@@ -1,0 +1,26 @@
+// The proxies of nodes, from level 2 on, as their agents tell of them.
+
+import type { CommandResult } from '../../../model/command.ts';
+import { proxyType } from '../../../model/scheduling/node.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { type CommandOf, stale } from './validate.ts';
+
+export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): CommandResult {
+  const node = overlay.get('node', command.node);
+  if (node === undefined) return stale(`node "${command.node}" is gone`);
+  const { proxy } = command;
+  const { proxy: _proxy, ...status } = node.status;
+  const { problems = [] } = proxy;
+  const conditions =
+    problems.length === 0
+      ? status.conditions.filter(({ type }) => type !== proxyType)
+      : withConditions(
+          status.conditions,
+          [{ type: proxyType, status: 'False', reason: 'CannotServe', message: problems.join(' ') }],
+          overlay.time,
+        );
+  const isThere = Object.keys(proxy).length > 0;
+  overlay.put('node', { ...node, status: { ...status, ...(isThere && { proxy }), conditions } });
+  return { kind: 'done' };
+}

@@ -1,0 +1,111 @@
+// The rules of delivery. One entry carries the steps of many clients, and each step succeeds or fails on its own.
+//
+// M1. A message leaves its queue only when it is deleted. A full queue refuses new messages, and never drops old ones.
+// M2. A step that names a receipt or a timer does nothing once that delivery or timer has ended.
+// M3. A failed delivery returns the message to its old place, or makes it a dead letter when it has no retries left.
+// M4. A repeated push adds nothing, even if a consumer has deleted its message meanwhile: the message leaves a tombstone.
+
+import { unreachable } from '../../../lib/assert.ts';
+import { queueLimits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import {
+  type MessageRow,
+  type MessageStatus,
+  type QueueStep,
+  receiptOf,
+  type StepOutcome,
+  timerOf,
+} from '../../../model/jobs/queue-records.ts';
+import type { Overlay } from '../overlay.ts';
+import { bytesOf, type QueueSize } from '../queues.ts';
+import type { CommandOf } from './validate.ts';
+
+type StepOf<Kind extends QueueStep['kind']> = Extract<QueueStep, { kind: Kind }>;
+type MessageStep = Exclude<QueueStep, StepOf<'push' | 'take'>>;
+
+export function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {
+  return { kind: 'done', outcomes: steps.map((step) => applyStep(overlay, step)) };
+}
+
+function applyStep(overlay: Overlay, step: QueueStep): StepOutcome {
+  if (step.kind === 'push') return push(overlay, step);
+  if (step.kind === 'take') return take(overlay, step);
+  const row = overlay.queues.get(step);
+  if (row === undefined || !appliesTo(step, row)) return 'skipped';
+  const after = changed(overlay, row, step);
+  if (after === undefined) overlay.queues.delete(row, overlay.index);
+  else overlay.queues.update(after);
+  return 'done';
+}
+
+function push(overlay: Overlay, { queue, messages }: StepOf<'push'>): StepOutcome {
+  const { queues, index, time: createdAt } = overlay;
+  const known = messages.map(({ id, json }) => queues.compare({ queue, id }, json));
+  if (known.includes('other')) return 'mismatch';
+  const added = messages.filter((_, at) => known[at] === 'new');
+  if (added.length === 0) return 'done'; // M4
+  const bytes = added.reduce((sum, message) => sum + bytesOf(message), 0);
+  const exceeds = (size: QueueSize, max: QueueSize): boolean =>
+    size.messages + added.length > max.messages || size.bytes + bytes > max.bytes;
+  if (exceeds(queues.size(queue), queueLimits.queueMax)) return 'queueFull'; // M1
+  if (exceeds(queues.totalSize, queueLimits.totalMax)) return 'clusterFull';
+  if (queues.size(queue).messages === 0 && queues.queueCount >= queueLimits.queuesMax) return 'clusterFull';
+  for (const { delaySeconds, ...message } of added) {
+    const status = readyAfter(overlay, delaySeconds);
+    queues.add({ ...message, kind: 'Message', queue, index, createdAt, attempts: 0, status });
+  }
+  return 'done';
+}
+
+function take(overlay: Overlay, step: StepOf<'take'>): StepOutcome {
+  const { queues } = overlay;
+  if (queues.delivered(step.receipt) !== undefined) return 'done';
+  const row = queues.first(step.queue);
+  if (row === undefined) return 'skipped';
+  queues.update({ ...row, attempts: row.attempts + 1, status: hidden(overlay, step) });
+  return 'done';
+}
+
+/** M2. */
+function appliesTo(step: MessageStep, row: MessageRow): boolean {
+  if ('receipt' in step) return receiptOf(row) === step.receipt;
+  if (step.kind === 'expire') return timerOf(row)?.index === step.started;
+  return step.kind === 'delete' || row.status.state === 'dead';
+}
+
+/** The message after `step`; undefined if the step deletes it. */
+function changed(overlay: Overlay, row: MessageRow, step: MessageStep): MessageRow | undefined {
+  switch (step.kind) {
+    case 'untake':
+      return { ...row, attempts: row.attempts - 1, status: ready };
+    case 'extend':
+      return { ...row, status: hidden(overlay, step) };
+    case 'release':
+      return failed(row, step.reason, readyAfter(overlay, step.delaySeconds));
+    case 'expire':
+      if (row.status.state === 'delayed') return { ...row, status: ready };
+      return failed(row, 'the visibility timeout expired');
+    case 'requeue':
+      return { ...row, attempts: 0, status: ready };
+    case 'delete':
+    case 'discard':
+      return undefined;
+    default:
+      return unreachable(step);
+  }
+}
+
+/** M3. */
+export function failed(row: MessageRow, reason: string, retry: MessageStatus = ready): MessageRow {
+  return { ...row, reason, status: row.attempts > row.retries ? { state: 'dead' } : retry };
+}
+
+const ready: MessageStatus = { state: 'ready' };
+
+export function readyAfter({ index }: Overlay, seconds: number): MessageStatus {
+  return seconds === 0 ? ready : { state: 'delayed', timer: { index, seconds } };
+}
+
+function hidden({ index }: Overlay, { receipt, hideSeconds }: StepOf<'take' | 'extend'>): MessageStatus {
+  return { state: 'hidden', receipt, timer: { index, seconds: hideSeconds } };
+}

@@ -1,0 +1,197 @@
+// Revisions: every version of what a service runs, with who asked for it and what became of it.
+//
+// R1. `status.revision` and the newest row of a service rise together, in one entry, with condition Progressing: from then
+//     on it speaks of the new revision. Replicas of older ones are replaced by the rollout.
+// R2. The last `limits.revisionsMax` rows of a service are kept, and go with it.
+// R3. A rollout that is complete stays complete, whatever its replicas do later; one that failed may still complete; one
+//     that another revision overtook is superseded.
+// R4. The row of the current revision says how the service was last asked to be in it: labels, placement, replicas, too.
+// R5. From level 2 on, the last complete revision is kept, too, however many failed since: a failed rollout goes back to it.
+// R6. A revision that a failed rollout brought back says so until a user asks for what it is, or changes it.
+// R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
+
+import { limits } from '../../../lib/limits.ts';
+import type { RevisionPin } from '../../../model/services/image-pin.ts';
+import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
+import { workloadOf } from '../../../model/services/replica.ts';
+import { isAsleep } from '../../../model/services/sleep.ts';
+import { withoutStopMark } from '../../../model/services/stop-signal.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { bindRunning } from './binding.ts';
+import { same } from '../same.ts';
+import { recordScaling } from './event.ts';
+import { settleRevision } from './hooks.ts';
+import { provenImageOf } from './image-pin.ts';
+import { workloadNow } from './uses.ts';
+
+/**
+ * Puts `service` as its revision `revision`, which begins here. `repeats`: the earlier one whose workload it runs again. `reverts`: the
+ * one whose rollout failed. `level`: the feature level whose defaults apply. `image`: the pin that it inherits.
+ */
+export function beginRevision(
+  overlay: Overlay,
+  service: Service,
+  {
+    revision,
+    repeats,
+    reverts,
+    level = overlay.level,
+    image,
+    pullsImage,
+  }: {
+    readonly revision: number;
+    readonly repeats?: number;
+    readonly reverts?: number;
+    readonly level?: number;
+    readonly image?: RevisionPin | undefined;
+    readonly pullsImage?: true | undefined;
+  },
+): void {
+  const { metadata } = service;
+  const wakes = revision > 1 && isAsleep(service.spec); // R7
+  const spec = wakes ? { ...service.spec, replicas: 1 } : service.spec;
+  if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
+  const { rollout: _rollout, ...status } = service.status;
+  const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
+  overlay.put('service', { ...service, spec, status: { ...status, revision, conditions } }); // R1
+  bindRunning(overlay, service);
+  forgetOldest(overlay, metadata.name);
+  for (const row of overlay.revisionsOf(metadata.name)) {
+    if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3
+  }
+  overlay.putRevision({
+    kind: 'Revision',
+    service: metadata.name,
+    serviceUid: metadata.uid,
+    revision,
+    index: overlay.index,
+    time: overlay.time,
+    actor: overlay.actor,
+    spec: lasting(spec),
+    labels: metadata.labels,
+    result: 'progressing',
+    ...(repeats !== undefined && { repeats }),
+    ...(reverts !== undefined && { reverts }),
+    ...(level >= 3 && { level }),
+    ...(image !== undefined && { image: { ...image, isInherited: true } }),
+    ...(pullsImage !== undefined && { pullsImage }),
+  });
+}
+
+/** `spec` without what an undo leaves as it is anyway (S1 of stopping.ts). */
+function lasting({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
+  return spec;
+}
+
+/** R2, R5: there is room for one more afterwards. */
+function forgetOldest(overlay: Overlay, service: string): void {
+  const kept = overlay.revisionsOf(service);
+  const spared = overlay.level >= 2 ? kept.findLast(({ result }) => result === 'complete') : undefined;
+  const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
+  for (const row of kept.filter((one) => one !== spared).slice(0, excess)) overlay.deleteRevision(row);
+}
+
+/** The same workload in a revision of its own: every replica is replaced. `pullsImage`: it resolves its tag again, after a pull. */
+export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
+  const row = currentOf(overlay, service);
+  beginRevision(
+    overlay,
+    { ...service, spec: withStopMark(service.spec, row) },
+    {
+      revision: service.status.revision + 1,
+      repeats: originOf(overlay, service),
+      ...(pullsImage === true ? { pullsImage } : { image: provenImageOf(row) }),
+    },
+  );
+}
+
+/** `spec` for a revision of level 3 that repeats `row`. */
+export const withStopMark = (spec: ServiceSpec, row: RevisionRow | undefined): ServiceSpec =>
+  row?.overridesImageSignal === true ? { ...spec, stop: { ...spec.stop, overridesImage: true } } : spec;
+
+/**
+ * `spec` as the current revision of `service` would hold it. One from below level 3 sends SIGTERM in any case, so that the mark of
+ * stop-signal.ts is no change to it. Its row keeps the mark for the revisions that repeat it.
+ */
+export function absorbStopMark(overlay: Overlay, service: Service, spec: ServiceSpec): ServiceSpec {
+  const row = currentOf(overlay, service);
+  if (overlay.level < 3 || spec.image === undefined || row?.level !== undefined) return spec;
+  const unmarked = withoutStopMark(spec);
+  if (!hasSameRevision(service.spec, unmarked)) return spec;
+  if (row === undefined) return unmarked;
+  const { overridesImageSignal, ...rest } = row;
+  if (overridesImageSignal !== spec.stop.overridesImage) {
+    overlay.putRevision(overridesImageSignal === true ? rest : { ...rest, overridesImageSignal: true });
+  }
+  return unmarked;
+}
+
+/** Whether a change from `before` to `after` needs no new revision. */
+export const hasSameRevision = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  before.placement.gpus === after.placement.gpus && same(workloadOf(before), workloadOf(after));
+
+/** The revision that an undo of `service` goes back to; undefined when none is kept. */
+export function revisionBefore(overlay: Overlay, service: Service): RevisionRow | undefined {
+  const origin = originOf(overlay, service);
+  return overlay.revisionsOf(service.metadata.name).findLast(({ revision }) => revision < origin);
+}
+
+/** The revision that first asked for what `service` runs: undone twice, a service stands two versions earlier. */
+function originOf(overlay: Overlay, service: Service): number {
+  return currentOf(overlay, service)?.repeats ?? service.status.revision;
+}
+
+/** R4; `service` as it was put. */
+export function keepAsked(overlay: Overlay, service: Service): void {
+  const row = currentOf(overlay, service);
+  if (row !== undefined)
+    overlay.putRevision({ ...row, spec: lasting(service.spec), labels: service.metadata.labels });
+  acceptRevert(overlay, service);
+}
+
+/** R6; `service` as it was put. */
+export function acceptRevert(overlay: Overlay, service: Service): void {
+  const row = currentOf(overlay, service);
+  if (row?.reverts === undefined) return;
+  const { reverts: _reverts, ...rest } = row;
+  overlay.putRevision(rest);
+  const conditions = withConditions(
+    service.status.conditions,
+    [rollingOut(service.status.revision)],
+    overlay.time,
+  );
+  overlay.put('service', { ...service, status: { ...service.status, conditions } });
+}
+
+/** R3; `service` with its conditions as they were put. */
+export function keepResult(overlay: Overlay, service: Service): void {
+  const row = currentOf(overlay, service);
+  const result = resultOf(service.status.conditions);
+  if (row === undefined || result === undefined || row.result === 'complete') return;
+  const { message: _message, ...rest } = row;
+  const said = service.status.conditions.find(({ type }) => type === progressingType);
+  const message = overlay.level >= 2 && result === 'failed' && said !== undefined && said.message;
+  const after = { ...rest, result, ...(message !== false && { message }) };
+  if (result === row.result) return overlay.putRevision(after);
+  const asking = settleRevision(overlay, service, after);
+  if (asking !== service) overlay.put('service', asking);
+}
+
+/** R2. */
+export function dropRevisions(overlay: Overlay, service: Service): void {
+  for (const row of overlay.revisionsOf(service.metadata.name)) overlay.deleteRevision(row);
+}
+
+/** What replicas of the current revision of `service` run. */
+export function currentWorkload(overlay: Overlay, service: Service): Workload {
+  const level = currentOf(overlay, service)?.level;
+  return { ...workloadNow(overlay, service.spec), ...(level !== undefined && { level }) };
+}
+
+/** Absent in a state that was restored from before revisions were kept. */
+export function currentOf(overlay: Overlay, { metadata, status }: Service): RevisionRow | undefined {
+  return overlay.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
+}

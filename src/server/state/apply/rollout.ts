@@ -1,0 +1,184 @@
+// Rollouts under way: what users ask of them, and how a failed one goes back to what ran before.
+//
+// L1. A revert is a revision of its own, made in one entry. It takes over the replicas that still run exactly what it asks for:
+//     they are neither stopped nor started.
+// L2. Of several such replicas with one index it takes over one, a ready one first (A1 of assignment.ts).
+// L3. A pause and a promotion end with their rollout: the next revision begins without them.
+
+import { unreachable } from '../../../lib/assert.ts';
+import type { CommandResult, RolloutAction } from '../../../model/command.ts';
+import { firstLevel } from '../../../model/level.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
+import { revertOf } from '../../../model/services/progress.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
+import { revertTarget } from '../../../model/services/revert.ts';
+import { rolloutRules } from '../../../model/services/rollout-policy.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+import { changeCare } from './assignment.ts';
+import { settleRevision } from './hooks.ts';
+import { pinFor } from './image-pin.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
+import { withPublished } from './ports.ts';
+import { beginRevision, currentOf, currentWorkload } from './revision.ts';
+import { keepStopped } from './stopping.ts';
+
+export function askOfRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
+  const { name, action } = command;
+  const service = overlay.get('service', name);
+  if (service === undefined) return notFound('Service', name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  const row = currentOf(overlay, service);
+  if (row === undefined || row.result === 'complete') {
+    return refused('CONFLICT', `The service "${name}" has no rollout under way.`);
+  }
+  return action === 'abort' ? abort(overlay, service, row) : hold(overlay, service, action);
+}
+
+function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction, 'abort'>): CommandResult {
+  const { rollout } = service.status;
+  const unchanged: CommandResult = { kind: 'object', created: false, object: service };
+  switch (action) {
+    case 'pause':
+      return rollout?.paused === true ? unchanged : ask(overlay, service, { ...rollout, paused: true });
+    case 'resume': {
+      if (rollout?.paused !== true) return unchanged;
+      const { paused: _paused, ...others } = rollout;
+      return ask(overlay, service, others);
+    }
+    case 'promote': {
+      if (rolloutRules(service.spec, overlay.level).canary === undefined) {
+        const { name } = service.metadata;
+        return refused('CONFLICT', `The service "${name}" has no canary: its rollout goes on by itself.`);
+      }
+      return rollout?.promoted === true ? unchanged : ask(overlay, service, { ...rollout, promoted: true });
+    }
+    default:
+      return unreachable(action);
+  }
+}
+
+function ask(
+  overlay: Overlay,
+  service: Service,
+  rollout: Omit<NonNullable<Service['status']['rollout']>, 'since'>,
+): CommandResult {
+  const asked: Service = {
+    ...service,
+    status: { ...service.status, rollout: { ...rollout, since: overlay.time } },
+  };
+  overlay.put('service', asked);
+  return { kind: 'object', created: false, object: asked };
+}
+
+function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandResult {
+  const { name } = service.metadata;
+  if (row.reverts !== undefined) {
+    return refused('CONFLICT', `The service "${name}" goes back to revision ${row.repeats} already.`);
+  }
+  const target = targetOf(overlay, service);
+  if (typeof target === 'string') {
+    return refused('CONFLICT', `The service "${name}" cannot go back: ${target}.`);
+  }
+  return revert(overlay, service, { target, message: 'it was aborted by a user' });
+}
+
+/** The canary of a rollout was ready for long enough. */
+export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.promote'>): CommandResult {
+  const service = plannedFor(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  return ask(overlay, service, { ...service.status.rollout, promoted: true });
+}
+
+export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): CommandResult {
+  const service = plannedFor(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const target = targetOf(overlay, service);
+  if (typeof target === 'string' || target.revision !== command.target) {
+    return stale(`the revisions of service "${command.service}" have changed`);
+  }
+  return revert(overlay, service, { target, message: command.message });
+}
+
+/** Undefined when the rollout is another one by now, or complete. */
+function plannedFor(
+  overlay: Overlay,
+  command: CommandOf<'rollout.promote'> | CommandOf<'rollout.revert'>,
+): Service | undefined {
+  const service = plannedService(overlay, command);
+  return service !== undefined && currentOf(overlay, service)?.result !== 'complete' ? service : undefined;
+}
+
+function targetOf(overlay: Overlay, service: Service): RevisionRow | string {
+  return revertTarget(service, overlay.revisionsOf(service.metadata.name), (table, name) => {
+    const version = overlay.get(table, name)?.metadata.resourceVersion;
+    return version === undefined ? undefined : Number(version);
+  });
+}
+
+function revert(
+  overlay: Overlay,
+  service: Service,
+  { target, message }: { readonly target: RevisionRow; readonly message: string },
+): CommandResult {
+  const failed = currentOf(overlay, service);
+  const asking =
+    failed === undefined
+      ? service
+      : settleRevision(overlay, service, { ...failed, result: 'failed', message });
+  const reverts = service.status.revision;
+  const revision = reverts + 1;
+  const before: Service = {
+    ...asking,
+    metadata: { ...service.metadata, labels: target.labels },
+    spec: keepStopped(
+      { ...withPublished(overlay, service, target.spec), replicas: service.spec.replicas },
+      service.spec,
+    ),
+  };
+  beginRevision(overlay, before, {
+    revision,
+    repeats: target.repeats ?? target.revision,
+    reverts,
+    level: target.level ?? firstLevel,
+    image: target.image,
+  });
+  const begun = overlay.get('service', service.metadata.name) ?? before;
+  const row = currentOf(overlay, begun);
+  const said = row === undefined ? [] : [revertOf(row, { isComplete: false, why: message })];
+  const conditions = withConditions(begun.status.conditions, said, overlay.time);
+  const reverted: Service = { ...begun, status: { ...begun.status, conditions } };
+  overlay.put('service', reverted);
+  takeOver(overlay, reverted);
+  changeCare(overlay, reverted);
+  return { kind: 'object', created: false, object: reverted };
+}
+
+/** L1, L2. */
+function takeOver(overlay: Overlay, service: Service): void {
+  const { metadata, spec, status } = service;
+  const workload = currentWorkload(overlay, service);
+  const chosen = new Map<number, readonly Assignment[]>();
+  for (const row of overlay.assignmentsOfService(metadata.name)) {
+    const { serviceUid, index } = row.spec;
+    if (serviceUid !== metadata.uid || !isLive(row) || !holdsSlot(row)) continue;
+    if (!same(row.spec.workload, workload) || row.spec.gpus?.length !== spec.placement.gpus) continue;
+    const line = lineOf(overlay, row);
+    const other = chosen.get(index);
+    if (other === undefined || (line.some(isReady) && !other.some(isReady))) chosen.set(index, line);
+  }
+  for (const row of [...chosen.values()].flat()) {
+    const pin = pinFor(currentOf(overlay, service), row.spec.node);
+    overlay.put('assignment', { ...row, spec: { ...row.spec, ...pin, revision: status.revision } });
+  }
+}
+
+/** `last` and the replicas that it replaces on other nodes (U1 of succession.ts): they go on doing so. */
+function lineOf(overlay: Overlay, last: Assignment): readonly Assignment[] {
+  const { replaces } = last.spec;
+  const before = replaces === undefined ? undefined : overlay.get('assignment', replaces);
+  return before === undefined ? [last] : [last, ...lineOf(overlay, before)];
+}

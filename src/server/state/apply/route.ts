@@ -1,0 +1,143 @@
+// Routes: applied with manifests, deleted on their own.
+//
+// T1. One host and path has one route, and a name belongs to the owner that applied it first.
+// T2. What a route names is there when it is made or changed. Its service can go later: then the route answers 503, and applying it
+//     again changes nothing.
+
+import type { Issue } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult, ManifestRoute, ObjectChange } from '../../../model/command.ts';
+import type { Route } from '../../../model/objects.ts';
+import { servicePorts } from '../../../model/network/published-ports.ts';
+import { coversHost, placeOfRoute } from '../../../model/network/route-names.ts';
+import { keepsNoSecrets } from '../../../model/security/security.ts';
+import type { Overlay } from '../overlay.ts';
+import { same } from '../same.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
+import type { Outcome } from './outcome.ts';
+
+type Planned = Outcome['routes'][number];
+
+/** Why the routes of a request cannot be applied; undefined when they can. */
+export function refusedRoutes(overlay: Overlay, outcome: Outcome): CommandResult | undefined {
+  const { routes } = outcome;
+  if (!routes.some(({ path }) => path !== undefined)) return undefined;
+  const conflicts = conflictsIn(overlay, routes);
+  if (conflicts.length > 0) {
+    const message = 'Another route has this name, or this host and path: change or delete one of them.';
+    return refused('CONFLICT', message, conflicts);
+  }
+  if (routes.length > limits.routesMax) {
+    return refused('CONFLICT', `There can be ${limits.routesMax} routes: delete those that nobody needs.`);
+  }
+  const issues = routes.flatMap((route) => missingFor(overlay, outcome, route)).slice(0, limits.issuesMax);
+  if (issues.length === 0) return undefined;
+  return refused('INVALID', 'A route could not be served: mend what is listed.', issues);
+}
+
+/** T1. */
+function conflictsIn(overlay: Overlay, routes: readonly Planned[]): readonly Issue[] {
+  const issues: Issue[] = [];
+  const names = new Set<string>();
+  const places = new Map<string, Planned>();
+  // What is there comes first, so that an issue is about the request.
+  for (const route of [...routes].sort(
+    (a, b) => Number(a.path !== undefined) - Number(b.path !== undefined),
+  )) {
+    const { name, spec, owner, path } = route;
+    const place = placeOfRoute(spec);
+    const other = places.get(place);
+    const existing = overlay.get('route', name);
+    if (path !== undefined && existing !== undefined && existing.metadata.owner !== owner) {
+      const message = `the route "${name}" belongs to "${existing.metadata.owner}", not to "${owner}"`;
+      issues.push({ path, message });
+    } else if (path !== undefined && other !== undefined) {
+      const whose = other.owner === owner ? '' : ` of "${other.owner}"`;
+      issues.push({ path, message: `${place} is served by the route "${other.name}"${whose}` });
+    } else if (names.has(name)) {
+      issues.push({ path: path ?? '', message: `another route is called "${name}": give this one a name` });
+    }
+    names.add(name);
+    places.set(place, route);
+  }
+  return issues.slice(0, limits.issuesMax);
+}
+
+/** T2. */
+function missingFor(
+  overlay: Overlay,
+  { services }: Outcome,
+  { name: route, spec, path }: Planned,
+): readonly Issue[] {
+  const before = overlay.get('route', route)?.spec;
+  if (path === undefined || (before !== undefined && same(before, spec))) return [];
+  const issues: Issue[] = [];
+  const add = (field: string, message: string): void => {
+    issues.push({ path: `${path}.${field}`, message });
+  };
+  const { host, service, port, canary, tls, auth } = spec;
+  for (const [field, name] of [
+    ['service', service],
+    ['canary.service', canary?.service],
+  ] as const) {
+    if (name === undefined) continue;
+    const known = services.find((one) => one.name === name);
+    if (known === undefined) {
+      add(field, `there is no service "${name}": apply it before, or with this route`);
+      continue;
+    }
+    const ports = servicePorts(known.spec).filter(({ protocol }) => protocol === 'tcp');
+    if (ports.length === 0)
+      add(field, `the service "${name}" has no port: add ports: [{ name: http }] to it`);
+    else if (port !== undefined && !ports.some((one) => one.name === port)) {
+      const names = ports.map((one) => one.name).join(', ');
+      add('port', `the service "${name}" has no port of this name: it has ${names}`);
+    }
+  }
+  if (tls === 'off' && auth === undefined) return issues;
+  const { cluster } = overlay.security;
+  if (cluster?.mode !== 'locked') {
+    add(tls === 'off' ? 'auth' : 'tls', keepsNoSecrets(cluster?.mode ?? 'open'));
+    return issues;
+  }
+  if (auth !== undefined && overlay.get('secret', auth) === undefined) {
+    add('auth', `there is no secret "${auth}": set it first, with \`orion secret set ${auth} -f FILE\``);
+  }
+  if (tls === 'off' || tls === 'auto') return issues;
+  const hosts = overlay.get('certificate', tls)?.spec.hosts;
+  if (hosts === undefined)
+    add('tls', `there is no certificate "${tls}": write auto, off, or one that there is`);
+  else if (host !== undefined && !hosts.some((covered) => coversHost(covered, host))) {
+    add('tls', `the certificate "${tls}" is for ${hosts.join(', ')} alone`);
+  }
+  return issues;
+}
+
+export function applyRoute(overlay: Overlay, owner: string, { name, spec }: ManifestRoute): ObjectChange {
+  const existing = overlay.get('route', name);
+  if (existing !== undefined && same(existing.spec, spec))
+    return { kind: 'Route', name, action: 'unchanged' };
+  const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {}, owner });
+  overlay.put('route', { kind: 'Route', metadata, spec, status: {} });
+  return { kind: 'Route', name, action: existing === undefined ? 'created' : 'updated' };
+}
+
+export function deleteRoute(overlay: Overlay, command: CommandOf<'route.delete'>): CommandResult {
+  const existing = overlay.get('route', command.name);
+  if (existing === undefined) return notFound('Route', command.name);
+  const unmet = unmetPrecondition(command, existing);
+  if (unmet !== undefined) return unmet;
+  overlay.delete(existing);
+  return { kind: 'deleted' };
+}
+
+/** Names of routes that need a secret or a certificate, as a refusal to delete it tells them; undefined: none does. */
+export function routesNeeding(overlay: Overlay, needs: (spec: Route['spec']) => boolean): string | undefined {
+  const names = overlay
+    .routes()
+    .filter(({ spec }) => needs(spec))
+    .map(({ metadata }) => `"${metadata.name}"`);
+  if (names.length === 0) return undefined;
+  const more = names.length > 10 ? ` and ${names.length - 10} more` : '';
+  return `the ${names.length === 1 ? 'route' : 'routes'} ${names.slice(0, 10).join(', ')}${more}`;
+}

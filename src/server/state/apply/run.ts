@@ -1,0 +1,215 @@
+// Which family of commands applies what.
+
+import { unreachable } from '../../../lib/assert.ts';
+import type { Command, CommandResult } from '../../../model/command.ts';
+import type { Overlay } from '../overlay.ts';
+import {
+  createAssignment,
+  createAssignments,
+  moveReplica,
+  preemptAssignment,
+  releaseAssignment,
+  reportAssignments,
+  stopAssignment,
+} from './assignment.ts';
+import { unbind } from './binding.ts';
+import {
+  deleteCertificate,
+  forgetCertificate,
+  putCertificate,
+  reportCertificate,
+  wantCertificate,
+} from './certificate.ts';
+import { recordEvents } from './event.ts';
+import { endHook, giveHook, loseHook } from './hooks.ts';
+import { placeAttempt } from './job-attempt.ts';
+import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
+import { deleteJob, tickJob } from './job.ts';
+import { stale } from './validate.ts';
+import { raiseLevel } from './level.ts';
+import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
+import { deletePlugin, reportPlugin } from './plugin.ts';
+import { setProxy } from './proxy.ts';
+import { applyQueueBatch } from './queue.ts';
+import { applyManifests } from './manifest.ts';
+import { deleteNode, registerNode, setNodeState } from './node.ts';
+import { deleteRoute } from './route.ts';
+import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
+import {
+  admitMachine,
+  createInvite,
+  forgetAuthorities,
+  foundSecurity,
+  joinMachines,
+  lockCluster,
+  progressPeer,
+  removeMachine,
+  renewMachine,
+  replaceAuthority,
+  restorePeer,
+} from './security.ts';
+import { autoscaleService } from './scaling.ts';
+import { deleteService, restartService, scaleService, setServiceConditions, undoService } from './service.ts';
+import { endSession } from './session.ts';
+import { startService, stopService } from './stopping.ts';
+import { deleteSetting, putSetting } from './setting.ts';
+import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
+import { createToken, deleteToken } from './token.ts';
+import { consumeMessages, runHook } from './trigger.ts';
+
+/** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
+export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {
+  if ('fence' in command && command.fence.term !== term) {
+    return stale(`it was decided in term ${command.fence.term}, and this is ${term}`);
+  }
+  switch (command.kind) {
+    case 'manifest.apply':
+      return applyManifests(overlay, command);
+    case 'leadership.moved':
+      return { kind: 'done' };
+    case 'service.scale':
+      return scaleService(overlay, command);
+    case 'service.undo':
+      return undoService(overlay, command);
+    case 'service.restart':
+      return restartService(overlay, command);
+    case 'service.stop':
+      return stopService(overlay, command);
+    case 'service.start':
+      return startService(overlay, command);
+    case 'service.rollout':
+      return askOfRollout(overlay, command);
+    case 'service.delete':
+      return deleteService(overlay, command);
+    case 'route.delete':
+      return deleteRoute(overlay, command);
+    case 'service.conditions':
+      return setServiceConditions(overlay, command);
+    case 'service.autoscale':
+      return autoscaleService(overlay, command);
+    case 'rollout.promote':
+      return promoteRollout(overlay, command);
+    case 'rollout.revert':
+      return revertRollout(overlay, command);
+    case 'job.run':
+      return runJob(overlay, command);
+    case 'job.delete':
+      return deleteJob(overlay, command);
+    case 'job.tick':
+      return tickJob(overlay, command);
+    case 'run.cancel':
+      return cancelRun(overlay, command);
+    case 'run.place':
+      return placeAttempt(overlay, command);
+    case 'run.wait':
+      return setRunWaiting(overlay, command);
+    case 'run.expire':
+      return expireRun(overlay, command);
+    case 'setting.put':
+      return putSetting(overlay, command);
+    case 'setting.delete':
+      return deleteSetting(overlay, command);
+    case 'secret.put':
+      return putSecret(overlay, command);
+    case 'secret.delete':
+      return deleteSecret(overlay, command);
+    case 'secret.reseal':
+      return resealSecrets(overlay, command);
+    case 'secret.keep':
+      return keepSecret(overlay, command);
+    case 'certificate.put':
+      return putCertificate(overlay, command);
+    case 'certificate.delete':
+      return deleteCertificate(overlay, command);
+    case 'certificate.want':
+      return wantCertificate(overlay, command);
+    case 'certificate.report':
+      return reportCertificate(overlay, command);
+    case 'certificate.forget':
+      return forgetCertificate(overlay, command);
+    case 'job.hook':
+      return runHook(overlay, command);
+    case 'job.consume':
+      return consumeMessages(overlay, command);
+    case 'queue.batch':
+      return applyQueueBatch(overlay, command);
+    case 'session.end':
+      return endSession(overlay, command);
+    case 'token.create':
+      return createToken(overlay, command);
+    case 'token.delete':
+      return deleteToken(overlay, command);
+    case 'plugin.report':
+      return reportPlugin(overlay, command);
+    case 'plugin.delete':
+      return deletePlugin(overlay, command);
+    case 'event.record':
+      return recordEvents(overlay, command);
+    case 'level.raise':
+      return raiseLevel(overlay, command);
+    case 'node.register':
+      return registerNode(overlay, command);
+    case 'node.state':
+      return setNodeState(overlay, command);
+    case 'node.delete':
+      return deleteNode(overlay, command);
+    case 'node.schedule':
+      return scheduleNode(overlay, command);
+    case 'node.drain':
+      return drainNode(overlay, command);
+    case 'node.label':
+      return labelNode(overlay, command);
+    case 'node.evict':
+      return evictReplicas(overlay, command);
+    case 'node.proxy':
+      return setProxy(overlay, command);
+    case 'node.drained':
+      return setDrained(overlay, command);
+    case 'assignment.create':
+      return createAssignment(overlay, command);
+    case 'assignment.createSome':
+      return createAssignments(overlay, command);
+    case 'assignment.stop':
+      return stopAssignment(overlay, command);
+    case 'service.unbind':
+      return unbind(overlay, command);
+    case 'assignment.release':
+      return releaseAssignment(overlay, command);
+    case 'service.move':
+      return moveReplica(overlay, command);
+    case 'assignment.preempt':
+      return preemptAssignment(overlay, command);
+    case 'assignment.report':
+      return reportAssignments(overlay, command);
+    case 'security.found':
+      return foundSecurity(overlay, command);
+    case 'security.lock':
+      return lockCluster(overlay);
+    case 'security.rotate':
+      return replaceAuthority(overlay, command);
+    case 'security.forget':
+      return forgetAuthorities(overlay);
+    case 'invite.create':
+      return createInvite(overlay, command);
+    case 'machine.join':
+      return joinMachines(overlay, command);
+    case 'machine.admit':
+      return admitMachine(overlay, command);
+    case 'machine.restore':
+      return restorePeer(overlay, command);
+    case 'machine.renew':
+      return renewMachine(overlay, command);
+    case 'machine.progress':
+      return progressPeer(overlay, command);
+    case 'machine.remove':
+      return removeMachine(overlay, command);
+    case 'hook.give':
+      return giveHook(overlay, command);
+    case 'hook.lose':
+      return loseHook(overlay, command);
+    case 'hook.end':
+      return endHook(overlay, command);
+    default:
+      return unreachable(command);
+  }
+}

@@ -1,0 +1,35 @@
+// The number of replicas of services whose load decides it (src/features/autoscaling/autoscaler.ts).
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import { withinScale } from '../../../model/services/scaling.ts';
+import type { Overlay } from '../overlay.ts';
+import { recordScaling } from './event.ts';
+import { type CommandOf, stale } from './validate.ts';
+import { currentOf } from './revision.ts';
+
+/** `wanted` as it is applied to a service that has `replicas` now: a manifest says how many there are only at the beginning. */
+export function keepScale(wanted: ServiceSpec, replicas: number = wanted.replicas): ServiceSpec {
+  return wanted.scale === undefined ? wanted : { ...wanted, replicas: withinScale(wanted.scale, replicas) };
+}
+
+export function autoscaleService(overlay: Overlay, command: CommandOf<'service.autoscale'>): CommandResult {
+  const service = overlay.get('service', command.service);
+  const { scale } = service?.spec ?? {};
+  if (
+    service === undefined ||
+    scale === undefined ||
+    service.metadata.uid !== command.serviceUid ||
+    service.metadata.generation !== command.generation
+  ) {
+    return stale(`service "${command.service}" has changed`);
+  }
+  const replicas = withinScale(scale, command.replicas);
+  if (replicas === service.spec.replicas) return { kind: 'done' };
+  const scaled: Service = { ...service, spec: { ...service.spec, replicas } };
+  overlay.put('service', scaled);
+  const row = currentOf(overlay, scaled);
+  if (row !== undefined) overlay.putRevision({ ...row, spec: scaled.spec });
+  recordScaling(overlay, service, replicas, command.message);
+  return { kind: 'done' };
+}

@@ -1,0 +1,335 @@
+// How the cluster is protected, and which machines belong to it (src/model/security/security.ts).
+//
+// Y1. An invitation is taken in the entry in which a machine joins: of two machines that come with it, one joins.
+// Y2. Each secret is sealed for each peer: a peer that joins while another secret begins has to ask again.
+// Y3. An authority is forgotten once every machine has a certificate of the current one, or on request.
+// Y4. A secret is forgotten on request alone: access tokens that people have were signed with it.
+// Y5. It is kept as long as a secret of a service is sealed with it.
+// Y6. An invitation leads to one other, however often its machines ask: the one that they did not hear of is forgotten. So there are never
+//     more open ones than were made.
+// Y7. From level 3 on, an ordinary rotation ends no token. Forgetting on request ends all that the earlier keys could vouch for.
+
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import {
+  type CredentialRow,
+  type IssuedCertificate,
+  type JoinedMachine,
+  type MachineRole,
+  type NewInvite,
+  recipientOf,
+  type SecurityRow,
+} from '../../../model/security/security.ts';
+import type { Overlay } from '../overlay.ts';
+import { timestamp } from '../timestamp.ts';
+import { type CommandOf, refused, stale } from './validate.ts';
+import { inheritAtLock } from './privileges.ts';
+import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
+
+const done: CommandResult = { kind: 'done' };
+
+/** Rotations that a token outlives. */
+const rotationsMax = limits.clusterSecretsMax - 1;
+
+export function foundSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
+  const { security } = overlay;
+  if (security.cluster !== undefined) {
+    return refused('CONFLICT', 'This cluster has an authority already: `orion cert status` shows it.');
+  }
+  const { mode, domain, authority, authorityKey, secret, recoveryKey, machines, invite } = command;
+  security.put({
+    kind: 'Security',
+    mode,
+    domain,
+    authorities: [authority],
+    authorityKey,
+    crosses: [],
+    secrets: [{ generation: 1, sealed: secret }],
+    recoveryKey,
+  });
+  for (const machine of machines) security.put(credentialOf(overlay, machine));
+  if (invite !== undefined) putInvite(overlay, invite);
+  return done;
+}
+
+export function lockCluster(overlay: Overlay): CommandResult {
+  const { security } = overlay;
+  if (security.cluster === undefined) return isOpen();
+  if (security.cluster.mode !== 'locked') inheritAtLock(overlay);
+  security.put({ ...security.cluster, mode: 'locked' });
+  return done;
+}
+
+export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.create'>): CommandResult {
+  if (overlay.security.cluster === undefined) return isOpen();
+  forgetInvites(overlay);
+  if (overlay.security.invites().length >= limits.invitesMax) {
+    const message = `${limits.invitesMax} invitations are open: use them, or wait until they expire.`;
+    return refused('CONFLICT', message);
+  }
+  putInvite(overlay, invite);
+  return done;
+}
+
+/** Y1, Y2. */
+export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'>): CommandResult {
+  const { security } = overlay;
+  const { cluster } = security;
+  if (cluster === undefined) return isOpen();
+  const { machines, sealed } = command;
+  const invite = security.invite(command.invite);
+  const remedy = 'make another one with `orion cluster invite`';
+  if (invite === undefined) {
+    const message = `This invitation was used, has expired, or is of another cluster: ${remedy}.`;
+    return refused('FORBIDDEN', message);
+  }
+  if (Date.parse(invite.expires) <= overlay.timeMs) {
+    return refused('FORBIDDEN', `This invitation has expired: ${remedy}.`);
+  }
+  const keys = machines.map(({ key }) => key);
+  if (invite.usedBy !== undefined && !keys.every((key) => invite.usedBy?.includes(key))) {
+    return refused('FORBIDDEN', `This invitation was used: ${remedy}.`);
+  }
+  if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent')) {
+    const message = 'This invitation is for an agent alone: `orion cluster invite` makes one for a peer.';
+    return refused('FORBIDDEN', message);
+  }
+  const peers = machines.filter(({ role }) => role === 'peer');
+  const generations = cluster.secrets.map(({ generation }) => generation);
+  if (peers.length > 0 && !generations.every((generation) => sealed[generation] !== undefined)) {
+    return stale('the cluster has another secret');
+  }
+  for (const machine of machines) {
+    const before = security.credential(machine.role, machine.name);
+    if (before !== undefined && before.key !== machine.key && before.key !== machine.replaces) {
+      return stale(`another ${machine.role} "${machine.name}" has joined`);
+    }
+    const isReplaced = before !== undefined && before.key !== machine.key;
+    if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
+    security.put(credentialOf(overlay, machine, before));
+  }
+  sealFor(
+    overlay,
+    peers.map(({ name }) => name),
+    sealed,
+  );
+  const { next } = command;
+  const unheard = next && invite.next !== undefined ? security.invite(invite.next) : undefined;
+  if (unheard !== undefined && unheard.usedBy === undefined) security.delete(unheard); // Y6
+  security.put({ ...invite, usedBy: keys, ...(next !== undefined && { next: next.id }) });
+  forgetInvites(overlay);
+  if (next !== undefined) putInvite(overlay, next);
+  return done;
+}
+
+export function admitMachine(
+  overlay: Overlay,
+  { machine, sealed }: CommandOf<'machine.admit'>,
+): CommandResult {
+  const { cluster } = overlay.security;
+  const { role, name } = machine;
+  if (cluster?.mode !== 'converting') {
+    const message = `This cluster is not being locked: the ${role} "${name}" joins with \`orion cluster join\`.`;
+    return refused('CONFLICT', message);
+  }
+  const before = overlay.security.credential(role, name);
+  if (before !== undefined && before.isWaiting !== true) return stale(`${role} "${name}" has credentials`);
+  const isForAll = cluster.secrets.every(({ generation }) => sealed[generation] !== undefined);
+  if (role === 'peer' && !isForAll) return stale('the cluster has another secret'); // Y2
+  overlay.security.put(credentialOf(overlay, machine));
+  if (role === 'peer') sealFor(overlay, [name], sealed);
+  return done;
+}
+
+export function restorePeer(
+  overlay: Overlay,
+  { machine, sealed }: CommandOf<'machine.restore'>,
+): CommandResult {
+  if (overlay.security.cluster === undefined) return isOpen();
+  // Peers that were about to join are none of the new cluster either: they join again.
+  for (const { joins, ...settled } of overlay.security.credentials()) {
+    if (joins !== undefined) overlay.security.put(settled);
+  }
+  overlay.security.put(credentialOf(overlay, machine));
+  sealFor(overlay, [machine.name], sealed);
+  return done;
+}
+
+/** `sealed`: each secret by its generation. */
+function sealFor(
+  { security }: Overlay,
+  peers: readonly string[],
+  sealed: CommandOf<'machine.join'>['sealed'],
+): void {
+  const { cluster } = security;
+  if (cluster === undefined) return;
+  const secrets = cluster.secrets.map((secret) => {
+    const added = peers.map((name) => [recipientOf(name), sealed[secret.generation] ?? '']);
+    const all = { ...secret.sealed, ...(Object.fromEntries(added) as Record<string, string>) };
+    return { ...secret, sealed: all };
+  });
+  security.put({ ...cluster, secrets });
+}
+
+export function renewMachine(overlay: Overlay, command: CommandOf<'machine.renew'>): CommandResult {
+  const { role, name, key, authority, expires } = command;
+  const before = overlay.security.credential(role, name);
+  if (before?.key !== key) {
+    const message = `The ${role} "${name}" with this key does not belong to the cluster: let it join again with \`orion cluster join\`.`;
+    return refused('FORBIDDEN', message);
+  }
+  const { isWaiting: _done, ...settled } = before;
+  overlay.security.put({ ...settled, authority, expires });
+  maybeForget(overlay);
+  return done;
+}
+
+export function progressPeer(
+  overlay: Overlay,
+  { name, state }: CommandOf<'machine.progress'>,
+): CommandResult {
+  const before = overlay.security.credential('peer', name);
+  if (before?.joins === undefined) return stale(`peer "${name}" does not join any more`);
+  const { joins, ...settled } = before;
+  overlay.security.put(state === 'voter' ? settled : { ...settled, joins: { ...joins, isLearner: true } });
+  return done;
+}
+
+export function removeMachine(overlay: Overlay, { role, name }: CommandOf<'machine.remove'>): CommandResult {
+  if (expelMachine(overlay, role, name)) return done;
+  return refused('NOT_FOUND', `No ${role} "${name}" has credentials.`);
+}
+
+/** False for one that has no credentials. */
+export function expelMachine(overlay: Overlay, role: MachineRole, name: string): boolean {
+  const { security } = overlay;
+  const before = security.credential(role, name);
+  if (before === undefined) return false;
+  security.delete(before);
+  const { cluster } = security;
+  if (role === 'peer' && cluster !== undefined) {
+    const secrets = cluster.secrets.map((secret) => {
+      const { [recipientOf(name)]: _gone, ...others } = secret.sealed;
+      return { ...secret, sealed: others };
+    });
+    security.put({ ...cluster, secrets });
+  }
+  maybeForget(overlay);
+  return true;
+}
+
+export function replaceAuthority(overlay: Overlay, command: CommandOf<'security.rotate'>): CommandResult {
+  const { security } = overlay;
+  const { cluster } = security;
+  if (cluster === undefined) return isOpen();
+  const { generation, authority, authorityKey, cross, sealed } = command;
+  const peers = security.credentials().filter(({ role }) => role === 'peer');
+  const isForAll = peers.every(({ name }) => sealed[recipientOf(name)] !== undefined);
+  if (generation !== generationOf(cluster) + 1 || !isForAll) {
+    return stale('the peers or the secret of the cluster have changed'); // Y2
+  }
+  if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
+  const refusal = refusalForOldTokens(overlay, cluster);
+  if (refusal !== undefined) return refusal;
+  const secret = { generation, sealed, ...(overlay.level >= 3 && { index: overlay.index }) };
+  const crossesMax = overlay.level >= 3 ? rotationsMax : limits.crossCertificatesMax;
+  security.put({
+    ...cluster,
+    authorities: [...cluster.authorities, authority],
+    authorityKey,
+    crosses: [...cluster.crosses, cross].slice(-crossesMax),
+    secrets: [...cluster.secrets, secret].slice(-limits.clusterSecretsMax),
+  });
+  return done;
+}
+
+/** Y7. Refuses a rotation that would drop a secret with which a valid token is signed. */
+function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): CommandResult | undefined {
+  if (secrets.length < limits.clusterSecretsMax) return undefined;
+  const names = tokensBefore(overlay, secrets[1])
+    .filter(({ spec }) => spec.expiresAt === undefined || Date.parse(spec.expiresAt) > overlay.timeMs)
+    .map(({ metadata }) => metadata.name);
+  if (names.length === 0) return undefined;
+  return refused(
+    'CONFLICT',
+    `A token outlives at most ${rotationsMax} rotations. Replace and revoke these first, or end all earlier tokens with \`orion cert rotate --finish\`: ${names.join(', ')}.`,
+  );
+}
+
+/** Y3, Y4, Y7. */
+export function forgetAuthorities(overlay: Overlay): CommandResult {
+  const { security } = overlay;
+  if (security.cluster === undefined) return isOpen();
+  const { formerAuthorities: _former, ...cluster } = security.cluster;
+  if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
+  if (overlay.level >= 3 && cluster.secrets.length > 1) {
+    for (const invite of security.invites()) security.delete(invite);
+    for (const token of tokensBefore(overlay, cluster.secrets.at(-1))) {
+      // The API signs the caller's token again.
+      if (token.metadata.name !== overlay.actor) revokeToken(overlay, token);
+    }
+  }
+  security.put({
+    ...cluster,
+    authorities: cluster.authorities.slice(-1),
+    secrets: cluster.secrets.slice(-1),
+  });
+  return done;
+}
+
+/** Y5. */
+const areSealedWithCurrent = ({ security }: Overlay, cluster: SecurityRow): boolean =>
+  security.secrets().every(({ generation }) => generation === generationOf(cluster));
+
+const earlierSecrets = (): CommandResult => stale('a secret was set meanwhile');
+
+/** Y3. */
+function maybeForget(overlay: Overlay): void {
+  const { cluster } = overlay.security;
+  if (cluster === undefined || cluster.authorities.length === 1) return;
+  const current = cluster.authorities.at(-1)?.fingerprint;
+  if (!overlay.security.credentials().every(({ authority }) => authority === current)) return;
+  const retired = cluster.authorities.slice(0, -1).map(({ certificate }) => certificate);
+  const formerAuthorities = [...(cluster.formerAuthorities ?? []), ...retired].slice(-rotationsMax);
+  overlay.security.put({
+    ...cluster,
+    authorities: cluster.authorities.slice(-1),
+    ...(overlay.level >= 3 && { formerAuthorities }), // Y7
+  });
+}
+
+const generationOf = ({ secrets }: SecurityRow): number => secrets.at(-1)?.generation ?? 0;
+
+const isOpen = (): CommandResult =>
+  refused('CONFLICT', 'This cluster is open, and has no certificates: `orion cluster lock` protects it.');
+
+function credentialOf(
+  overlay: Overlay,
+  { role, name, key, box, joins, isWaiting, authority, expires }: JoinedMachine,
+  before?: CredentialRow,
+): CredentialRow {
+  const since = before?.key === key ? before.since : overlay.time;
+  const issued: IssuedCertificate = { authority, expires };
+  return {
+    kind: 'Credential',
+    role,
+    name,
+    key,
+    box,
+    since,
+    ...issued,
+    ...(joins !== undefined && { joins }),
+    ...(isWaiting === true && { isWaiting }),
+  };
+}
+
+function putInvite(overlay: Overlay, { id, role, seconds }: NewInvite): void {
+  const expires = timestamp(overlay.timeMs + seconds * 1_000);
+  overlay.security.put({ kind: 'Invite', id, role, expires });
+}
+
+function forgetInvites({ security, timeMs }: Overlay): void {
+  for (const invite of security.invites()) {
+    if (Date.parse(invite.expires) <= timeMs) security.delete(invite);
+  }
+}

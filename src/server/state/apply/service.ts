@@ -1,0 +1,149 @@
+// Services, beyond what a manifest does to them: scale, undo, restart, delete, and what the controllers have to say.
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { askToStop } from './assignment.ts';
+import { leaveData } from './binding.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
+import { outcomeWith } from './outcome.ts';
+import { portIssues, withPublished } from './ports.ts';
+import {
+  beginRevision,
+  dropRevisions,
+  keepAsked,
+  keepResult,
+  repeatRevision,
+  revisionBefore,
+  withStopMark,
+} from './revision.ts';
+import { keepScale } from './scaling.ts';
+import { keepStopped } from './stopping.ts';
+import { useIssues } from './uses.ts';
+
+export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): CommandResult {
+  const service = overlay.get('service', command.name);
+  if (service === undefined) return notFound('Service', command.name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  if (service.spec.scale !== undefined) {
+    const message = `The load decides how many replicas the service "${command.name}" has: change min and max of its \`scale\`, or remove that.`;
+    return refused('CONFLICT', message);
+  }
+  if (service.spec.everyNode === true) {
+    const message = `The service "${command.name}" runs once on every node: to scale it, replace everyNode by replicas in its manifest.`;
+    return refused('CONFLICT', message);
+  }
+  const scaled: Service = { ...service, spec: { ...service.spec, replicas: command.replicas } };
+  overlay.put('service', scaled);
+  keepAsked(overlay, scaled);
+  return { kind: 'object', created: false, object: scaled };
+}
+
+/** A new revision that runs what an earlier one ran; how many replicas there are is left as it is. */
+export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>): CommandResult {
+  const service = overlay.get('service', command.name);
+  if (service === undefined) return notFound('Service', command.name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  const target =
+    command.revision === undefined
+      ? revisionBefore(overlay, service)
+      : overlay.revisionsOf(command.name).find(({ revision }) => revision === command.revision);
+  if (target === undefined) return noSuchRevision(overlay, command);
+  const { revision } = service.status;
+  if (target.revision === revision) {
+    return refused(
+      'CONFLICT',
+      `The service "${command.name}" is at revision ${revision}: restart it instead.`,
+    );
+  }
+  const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
+  const { everyNode, scale } = service.spec;
+  // Nothing would wake a sleeping service that goes back to a revision without `scale`.
+  const replicas = Math.max(
+    service.spec.replicas,
+    scale !== undefined && earlier.scale === undefined ? 1 : 0,
+  );
+  const kept = keepScale({ ...earlier, replicas, ...(everyNode !== undefined && { everyNode }) });
+  const spec = withStopMark(keepStopped(kept, service.spec), target);
+  const issues = useIssues(overlay)(spec);
+  if (issues.length > 0) {
+    const message = `Revision ${target.revision} could not run with the settings that there are now.`;
+    return refused('INVALID', message, issues);
+  }
+  const closed = portIssues(outcomeWith(overlay, service.metadata.name, spec));
+  if (closed.length > 0) {
+    const message = `Revision ${target.revision} has a port on which every node listens by now.`;
+    return refused('INVALID', message, closed);
+  }
+  const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
+  const repeats = target.repeats ?? target.revision;
+  beginRevision(overlay, undone, { revision: revision + 1, repeats, image: target.image });
+  return { kind: 'object', created: false, object: undone };
+}
+
+function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): CommandResult {
+  if (revision === undefined) {
+    return refused('CONFLICT', `No earlier revision of the service "${name}" is kept.`);
+  }
+  const kept = overlay.revisionsOf(name).map((row: RevisionRow) => row.revision);
+  const which = kept.length === 0 ? 'none' : kept.join(', ');
+  return refused('NOT_FOUND', `There is no revision ${revision} of the service "${name}": kept is ${which}.`);
+}
+
+/** The same spec in a new revision: every replica is replaced, as in any rollout. */
+export function restartService(overlay: Overlay, command: CommandOf<'service.restart'>): CommandResult {
+  const service = overlay.get('service', command.name);
+  if (service === undefined) return notFound('Service', command.name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  if (service.spec.stopped === true) {
+    return refused('CONFLICT', `The service "${command.name}" is stopped: start it instead.`);
+  }
+  if (command.pull === true && service.spec.image === undefined) {
+    return refused(
+      'CONFLICT',
+      `The service "${command.name}" has no image to pull: restart it without --pull.`,
+    );
+  }
+  repeatRevision(overlay, service, command.pull);
+  return { kind: 'object', created: false, object: service };
+}
+
+export function deleteService(overlay: Overlay, command: CommandOf<'service.delete'>): CommandResult {
+  const service = overlay.get('service', command.name);
+  if (service === undefined) return notFound('Service', command.name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  removeService(overlay, service);
+  return { kind: 'deleted' };
+}
+
+/** The service is gone at once; its replicas are asked to stop in the same entry, and go as their ends are reported. */
+export function removeService(overlay: Overlay, service: Service): void {
+  for (const assignment of overlay.assignmentsOfService(service.metadata.name))
+    askToStop(overlay, assignment);
+  leaveData(overlay, service);
+  overlay.delete(service);
+  dropRevisions(overlay, service);
+}
+
+/** Sets `observedGeneration`, too: who speaks of a generation has seen it. */
+export function setServiceConditions(
+  overlay: Overlay,
+  command: CommandOf<'service.conditions'>,
+): CommandResult {
+  const service = plannedService(overlay, command);
+  if (service === undefined) return stale(`service "${command.service}" has changed`);
+  const conditions = withConditions(service.status.conditions, command.conditions, overlay.time);
+  const observed: Service = {
+    ...service,
+    status: { ...service.status, conditions, observedGeneration: command.generation },
+  };
+  overlay.put('service', observed);
+  keepResult(overlay, observed);
+  return { kind: 'done' };
+}

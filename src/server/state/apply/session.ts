@@ -1,0 +1,22 @@
+// Ends a session of the dashboard, or uses up a login link (src/model/security/sessions.ts). Of two requests with one link, one succeeds.
+
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import { hasEnded } from '../../../model/security/sessions.ts';
+import type { Overlay } from '../overlay.ts';
+import { type CommandOf, refused } from './validate.ts';
+
+export function endSession(overlay: Overlay, { token, session }: CommandOf<'session.end'>): CommandResult {
+  const { security, timeMs } = overlay;
+  const before = security.endedSessions(token);
+  if (overlay.get('token', token) === undefined || session.endsMs <= timeMs || hasEnded(session, before)) {
+    return refused('CONFLICT', 'This session has ended already.');
+  }
+  const sessions = [...(before?.sessions ?? []), session]
+    .filter(({ endsMs }) => endsMs > timeMs)
+    .toSorted((a, b) => a.startedMs - b.startedMs);
+  const dropped = sessions.length > limits.endedSessionsMax ? sessions.shift() : undefined;
+  const startedUpToMs = dropped?.startedMs ?? before?.startedUpToMs ?? 0;
+  security.put({ kind: 'EndedSessions', token, sessions, startedUpToMs });
+  return { kind: 'done' };
+}

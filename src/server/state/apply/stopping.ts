@@ -1,0 +1,45 @@
+// Services that users stop and start again. Their number of replicas stays as it is.
+//
+// S1. Only these two commands change `spec.stopped`: an apply, an undo and a revert leave it as it is. So no revision holds it.
+// S2. A rollout that was under way goes on when the service is started; its deadline counts from then.
+
+import type { CommandResult } from '../../../model/command.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
+import { currentOf } from './revision.ts';
+
+/** S1: `wanted`, as it is applied to a service that asks for `before`. */
+export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
+  return before?.stopped === true ? { ...wanted, stopped: true } : wanted;
+}
+
+export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): CommandResult {
+  return change(overlay, command, (service) =>
+    service.spec.stopped === true ? service : { ...service, spec: { ...service.spec, stopped: true } },
+  );
+}
+
+export function startService(overlay: Overlay, command: CommandOf<'service.start'>): CommandResult {
+  return change(overlay, command, (service) => {
+    if (service.spec.stopped !== true) return service;
+    const { stopped: _stopped, ...spec } = service.spec;
+    const isRolledOut = currentOf(overlay, service)?.result === 'complete';
+    const rollout = isRolledOut ? {} : { rollout: { ...service.status.rollout, since: overlay.time } }; // S2
+    return { ...service, spec, status: { ...service.status, ...rollout } };
+  });
+}
+
+function change(
+  overlay: Overlay,
+  command: CommandOf<'service.stop' | 'service.start'>,
+  changed: (service: Service) => Service,
+): CommandResult {
+  const service = overlay.get('service', command.name);
+  if (service === undefined) return notFound('Service', command.name);
+  const unmet = unmetPrecondition(command, service);
+  if (unmet !== undefined) return unmet;
+  const object = changed(service);
+  if (object !== service) overlay.put('service', object);
+  return { kind: 'object', created: false, object };
+}

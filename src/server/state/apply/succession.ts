@@ -1,0 +1,38 @@
+// Succession: a replica that is replaced beside its successor, which has taken its slot.
+//
+// U1. An assignment names its `successor`, and that one names it in `replaces`. A successor can have a successor in turn: of such a
+//     line the last one holds the slot.
+// U2. An assignment that stops or is lost leaves the line, and its neighbours close up. So a replica whose successor is gone holds its slot again.
+
+import type { Assignment } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+
+/** U1. `successor` is new, and has the slot of the assignment that it names in `replaces`. */
+export function succeed(overlay: Overlay, successor: Assignment): void {
+  const { replaces } = successor.spec;
+  if (replaces !== undefined) link(overlay, replaces, { successor: successor.metadata.name });
+}
+
+/** U2. `assignment` without its neighbours; its row is for the caller to write. */
+export function withdrawn(overlay: Overlay, { metadata, ...known }: Assignment): Assignment {
+  const assignment = overlay.get('assignment', metadata.name) ?? { metadata, ...known }; // a neighbour may have left in this entry
+  const { replaces, successor, ...spec } = assignment.spec;
+  if (replaces === undefined && successor === undefined) return assignment;
+  if (replaces !== undefined) link(overlay, replaces, { successor });
+  if (successor !== undefined) link(overlay, successor, { replaces });
+  return { ...assignment, spec };
+}
+
+type Neighbour = { readonly [Side in 'replaces' | 'successor']?: string | undefined };
+
+function link(overlay: Overlay, name: string, neighbour: Neighbour): void {
+  const assignment = overlay.get('assignment', name);
+  if (assignment === undefined) return;
+  const { replaces, successor, ...rest } = { ...assignment.spec, ...neighbour };
+  const spec = {
+    ...rest,
+    ...(replaces !== undefined && { replaces }),
+    ...(successor !== undefined && { successor }),
+  };
+  overlay.put('assignment', { ...assignment, spec });
+}

@@ -1,0 +1,98 @@
+// Access tokens: what remains of one in the state, so that it can be listed and revoked. The token itself is never stored.
+
+import { limits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import { machineLabel, tokensOfMachine } from '../../../model/security/machine-tokens.ts';
+import type { Token } from '../../../model/objects.ts';
+import type { MemberNames } from '../../../model/records.ts';
+import type { SecretRecord } from '../../../model/security/security.ts';
+import type { Overlay } from '../overlay.ts';
+import { timestamp } from '../timestamp.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
+
+export function createToken(overlay: Overlay, command: CommandOf<'token.create'>): CommandResult {
+  const { name, role, ttlSeconds, machine } = command;
+  if (overlay.get('token', name) !== undefined) {
+    return refused('CONFLICT', `There is a token "${name}": choose another name, or revoke that one first.`);
+  }
+  if (overlay.sizeBefore('token') >= limits.tokensMax) {
+    const message = `There are ${limits.tokensMax} tokens: revoke those that nobody needs (orion token revoke).`;
+    return refused('CONFLICT', message);
+  }
+  const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : {};
+  const token: Token = {
+    kind: 'Token',
+    metadata: overlay.metadata({ name, labels }),
+    spec: {
+      role,
+      ...(ttlSeconds !== undefined && { expiresAt: timestamp(overlay.timeMs + ttlSeconds * 1_000) }),
+    },
+    status: {},
+  };
+  overlay.put('token', token);
+  return { kind: 'object', created: true, object: token };
+}
+
+export function deleteToken(overlay: Overlay, command: CommandOf<'token.delete'>): CommandResult {
+  const existing = overlay.get('token', command.name);
+  if (existing === undefined) return notFound('Token', command.name);
+  const unmet = unmetPrecondition(command, existing);
+  if (unmet !== undefined) return unmet;
+  revokeToken(overlay, existing);
+  return { kind: 'deleted' };
+}
+
+export function revokeToken(overlay: Overlay, token: Token): void {
+  overlay.delete(token);
+  const ended = overlay.security.endedSessions(token.metadata.name);
+  if (ended !== undefined) overlay.security.delete(ended);
+}
+
+/** Tokens that are older than `secret`. None are known for a secret from before level 3. */
+export const tokensBefore = (overlay: Overlay, secret: SecretRecord | undefined): readonly Token[] =>
+  overlay.tokens().filter(({ metadata }) => Number(metadata.resourceVersion) < (secret?.index ?? 0));
+
+export function revokeMachineTokens(overlay: Overlay, machine: string): void {
+  for (const token of tokensOfMachine(overlay.tokens(), machine)) revokeToken(overlay, token);
+}
+
+/**
+ * Runs in the entry of a change of members that a caller asked for. Why not when a peer's credentials end: that also happens to all
+ * lost peers after a restore or recovery, when their tokens may be the only ones that the administrator has.
+ */
+export function revokeTokensOfRemoved(
+  overlay: Overlay,
+  { before, after }: { readonly before: MemberNames; readonly after: MemberNames },
+): void {
+  const remaining = new Set([...after.voters, ...after.learners]);
+  for (const name of [...before.voters, ...before.learners]) {
+    if (!remaining.has(name)) revokeMachineTokens(overlay, name);
+  }
+}
+
+/** When level 3 begins: labels the machine tokens of earlier levels, which did not record their machine. */
+export function labelMachineTokens(overlay: Overlay): void {
+  const peers = overlay.security
+    .credentials()
+    .flatMap(({ role, name }) => (role === 'peer' ? [name] : []))
+    .toSorted((a, b) => b.length - a.length); // root-pi-1 belongs to pi-1, not to 1
+  for (const token of overlay.tokens()) {
+    const { metadata, spec } = token;
+    // A machine creates its token under that token's own name. If the audit has forgotten the creation, the name alone decides.
+    const creator = overlay.operationAt(Number(metadata.resourceVersion))?.actor ?? metadata.name;
+    if (spec.role !== 'admin' || spec.expiresAt !== undefined || creator !== metadata.name) continue;
+    const machine = peers.find((peer) => isNamedAfter(metadata.name, peer));
+    if (machine === undefined) continue;
+    overlay.put('token', { ...token, metadata: { ...metadata, labels: { [machineLabel]: machine } } });
+  }
+}
+
+/** Machines named their tokens USER-MACHINE, cut to 58 characters, plus four hex digits if that name was taken. */
+function isNamedAfter(token: string, machine: string): boolean {
+  const parts = token.split('-');
+  const users = parts.slice(1).map((_, count) => parts.slice(0, count + 1).join('-'));
+  return users.some((user) => {
+    const name = `${user}-${machine}`.slice(0, 58);
+    return token === name.replace(/-$/, '') || token.replace(/-[0-9a-f]{4}$/, '') === name;
+  });
+}

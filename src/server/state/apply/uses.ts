@@ -1,0 +1,55 @@
+// What a command must know of the settings and secrets that services use. Each setting is measured once for a command.
+
+import type { Issue } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import { serviceSpecOf } from '../../../model/jobs/jobs.ts';
+import type { Job, Service, ServiceSpec, Workload } from '../../../model/objects.ts';
+import {
+  factsOf,
+  type SettingFacts,
+  settingIssues,
+  workloadWith,
+} from '../../../model/services/references.ts';
+import { type SecretFacts, secretIssues } from '../../../model/security/secret-references.ts';
+import type { Overlay } from '../overlay.ts';
+
+/** Facts of a setting as the command leaves it; undefined when there is none of that name. */
+function settingFacts(overlay: Overlay): (setting: string) => SettingFacts | undefined {
+  const known = new Map<string, SettingFacts | undefined>();
+  return (name) => {
+    if (!known.has(name)) {
+      const data = overlay.get('setting', name)?.spec.data;
+      known.set(name, data === undefined ? undefined : factsOf(data));
+    }
+    return known.get(name);
+  };
+}
+
+const secretFacts =
+  (overlay: Overlay): SecretFacts =>
+  (name) =>
+    overlay.get('secret', name)?.spec;
+
+/** Why replicas of a service could not run with the settings and secrets that there are. Paths start at the service. */
+export function useIssues(overlay: Overlay): (spec: ServiceSpec) => readonly Issue[] {
+  const facts = settingFacts(overlay);
+  return (spec) => [...settingIssues(spec, facts), ...secretIssues(spec, secretFacts(overlay))];
+}
+
+/** Why `users` of a setting or secret could not run with the data that it has now. */
+export function userIssues(overlay: Overlay, users: readonly (Service | Job)[]): readonly Issue[] {
+  const issuesOf = useIssues(overlay);
+  const issues: Issue[] = [];
+  for (const { kind, metadata, spec } of users) {
+    for (const { path, message } of issuesOf(kind === 'Job' ? serviceSpecOf(spec) : spec)) {
+      const where = path === '' ? '' : `, ${path}`;
+      issues.push({ path: 'data', message: `${kind.toLowerCase()} "${metadata.name}"${where}: ${message}` });
+    }
+    if (issues.length >= limits.issuesMax) break;
+  }
+  return issues.slice(0, limits.issuesMax);
+}
+
+/** What a replica of `spec` runs, as of this entry. */
+export const workloadNow = (overlay: Overlay, spec: ServiceSpec): Workload =>
+  workloadWith(spec, (name) => overlay.get('setting', name)?.spec.data, overlay.level, secretFacts(overlay));

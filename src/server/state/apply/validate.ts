@@ -1,0 +1,50 @@
+// What every family of commands shares: how one is refused, and the preconditions of HTTP.
+
+import type { ErrorCode, Issue } from '../../../lib/errors.ts';
+import type { CommandBody, CommandResult, PlannedOn, Preconditions } from '../../../model/command.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { Overlay } from '../overlay.ts';
+import type { ObjectRow } from '../row.ts';
+
+export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
+
+/** Nothing that the command wrote is kept. */
+export function refused(code: ErrorCode, message: string, issues: readonly Issue[] = []): CommandResult {
+  return { kind: 'refused', code, message, issues };
+}
+
+/** The state has moved past what the command was planned on: plan again. */
+export function stale(message: string): CommandResult {
+  return refused('STALE', `${message}: plan again`);
+}
+
+/** The service that a controller planned for; undefined if it has changed since. */
+export function plannedService(overlay: Overlay, planned: PlannedOn): Service | undefined {
+  const service = overlay.get('service', planned.service);
+  const isSame =
+    service?.metadata.uid === planned.serviceUid &&
+    service.metadata.generation === planned.generation &&
+    service.status.revision === planned.revision;
+  return isSame ? service : undefined;
+}
+
+export function notFound(kind: ObjectRow['kind'], name: string): CommandResult {
+  return refused('NOT_FOUND', `There is no ${kind} "${name}".`);
+}
+
+/** Undefined when `command` may go on with `existing`. An absent object meets `If-None-Match: *` alone. */
+export function unmetPrecondition(
+  command: Preconditions,
+  existing: ObjectRow | undefined,
+): CommandResult | undefined {
+  if (command.ifNoneMatch === true && existing !== undefined) {
+    return refused('PRECONDITION_FAILED', 'It exists already, and If-None-Match asks that it does not.');
+  }
+  if (command.ifMatch === undefined) return undefined;
+  if (existing === undefined) {
+    return refused('PRECONDITION_FAILED', 'It does not exist, and If-Match asks that it does.');
+  }
+  const { resourceVersion } = existing.metadata;
+  if (command.ifMatch === '*' || command.ifMatch === resourceVersion) return undefined;
+  return refused('PRECONDITION_FAILED', `Its resourceVersion is ${resourceVersion}, not ${command.ifMatch}.`);
+}

@@ -1,0 +1,124 @@
+// Keeps the role `developer` away from privileged services and jobs (src/model/security/privileges.ts), in a secure cluster from level 3 on.
+//
+// Apply decides, and not the API, because the state may change between a check there and the entry. It looks at what a command changed
+// rather than at its kind, so that every way to write is covered.
+
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { Job, Service } from '../../model/objects.ts';
+import {
+  containerMounts,
+  covers,
+  inheritanceOf,
+  isAdminSetting,
+  mountsSetting,
+  permittedDirectories,
+  privilegeOf,
+  type Program,
+} from '../../model/security/privileges.ts';
+import { settingsOf } from '../../model/services/references.ts';
+import { secretsOf } from '../../model/security/secret-references.ts';
+import { refused } from './apply/validate.ts';
+import { same } from './same.ts';
+import type { RowChange, View } from './view.ts';
+
+type Owner = Service | Job;
+
+const isEnforced = (view: View): boolean => view.level >= 3 && view.security.cluster?.mode === 'locked';
+
+/** Refuses the command of a developer, which would make `changes` to `view`, if it needs `admin`. */
+export function refusalForDeveloper(
+  view: View,
+  command: CommandBody,
+  changes: readonly RowChange[],
+): CommandResult | undefined {
+  if (!isEnforced(view)) return undefined;
+  const reasons = [
+    reasonForCommand(view, command),
+    ...changes.map((change) => reasonForChange(view, change)),
+  ];
+  const reason = reasons.find((one) => one !== undefined);
+  return reason === undefined ? undefined : refused('FORBIDDEN', reason);
+}
+
+/** Why a developer may neither change nor enter `owner`; undefined if they may. */
+export function protectionOf(view: View, owner: Owner | undefined): string | undefined {
+  if (owner === undefined || !isEnforced(view)) return undefined;
+  const { kind, metadata, spec } = owner;
+  const permitted = { directories: directoriesIn(view), inherited: inheritanceOf(metadata)?.mounts ?? [] };
+  // Hooks and `exec` reach replicas of older revisions, and a failed rollout goes back to the last complete one.
+  const replicas = view.assignmentsOfService(kind === 'Job' ? serviceNameOf(metadata.name) : metadata.name);
+  const fallback =
+    kind === 'Job'
+      ? undefined
+      : view.revisionsOf(metadata.name).findLast(({ result }) => result === 'complete');
+  const programs: readonly Program[] = [
+    spec,
+    fallback?.spec ?? spec,
+    ...replicas.map((one) => one.spec.workload),
+  ];
+  const privilege = programs
+    .map((program) => privilegeOf(program, permitted))
+    .find((one) => one !== undefined);
+  return privilege && needsAdmin(owner, privilege);
+}
+
+/** For commands that act on an object without changing its spec. */
+function reasonForCommand(view: View, command: CommandBody): string | undefined {
+  if (command.kind === 'job.run') {
+    const hasOverrides = Object.keys(command.env ?? {}).length + (command.args?.length ?? 0) > 0;
+    return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
+  }
+  if (!('name' in command)) return undefined;
+  if (command.kind.startsWith('service.')) {
+    const job = jobNameOf(command.name);
+    return protectionOf(
+      view,
+      job === undefined ? view.services.get(command.name) : view.table('job').get(job),
+    );
+  }
+  const isReserved =
+    command.kind.startsWith('setting.') && isAdminSetting(command.name, view.settings.get(command.name));
+  return isReserved
+    ? `The setting "${command.name}" configures the cluster. This needs the role admin.`
+    : undefined;
+}
+
+function reasonForChange(view: View, { before, after }: RowChange): string | undefined {
+  const row = after ?? before;
+  if (row?.kind === 'Setting' || row?.kind === 'Secret') {
+    // Services get a new revision from it, and so are among the changes.
+    const users = [...view.table('job').values()].filter((job) => uses(job, row.kind, row.metadata.name));
+    return users.map((job) => protectionOf(view, job)).find((one) => one !== undefined);
+  }
+  if (row?.kind !== 'Service' && row?.kind !== 'Job') return undefined;
+  const [old, next] = [before, after] as readonly (Owner | undefined)[];
+  if (old !== undefined && next !== undefined && same(askedOf(old), askedOf(next))) return undefined;
+  return protectionOf(view, old) ?? (next && reasonForSpec(view, next, old));
+}
+
+const askedOf = (owner: Owner): object => [
+  owner.spec,
+  owner.metadata.labels,
+  owner.kind === 'Service' && owner.status.revision,
+];
+
+/** An inherited mount that was taken out cannot be put back. */
+function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string | undefined {
+  const held = old === undefined ? [] : containerMounts(old.spec);
+  const inherited = held.filter((mount) =>
+    inheritanceOf(next.metadata)?.mounts.some((one) => covers(one, mount)),
+  );
+  const privilege = privilegeOf(next.spec, { directories: directoriesIn(view), inherited });
+  return privilege && needsAdmin(next, privilege);
+}
+
+const uses = ({ spec }: Job, kind: string, name: string): boolean =>
+  (kind === 'Setting' ? settingsOf(spec) : secretsOf(spec)).has(name) ||
+  (spec.triggers ?? []).some(({ secret }) => secret === name);
+
+const directoriesIn = (view: View): readonly string[] =>
+  permittedDirectories(view.settings.get(mountsSetting)?.spec.data);
+
+const needsAdmin = ({ kind, metadata }: Owner, privilege: string): string =>
+  `The ${kind.toLowerCase()} "${metadata.name}" ${privilege}, which can lead to root on its node. This needs the role admin. Developers may mount from /srv, /mnt, /media and the directories in the setting ${mountsSetting}.`;

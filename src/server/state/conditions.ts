@@ -1,0 +1,30 @@
+// Conditions of an object: sorted by type, each with the moment at which its status last turned.
+
+import type { Condition } from '../../model/objects.ts';
+import { byCodeUnits } from './row.ts';
+
+export type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
+
+/** `conditions` with `updates` replaced or added by type; a status that stays keeps its `lastTransitionTime`. */
+export function withConditions(
+  conditions: Condition[],
+  updates: readonly ConditionUpdate[],
+  time: string,
+): Condition[] {
+  // Versions of an object share what has not changed: the window keeps thousands of them.
+  if (updates.every((update) => conditions.some((one) => says(one, update)))) return conditions;
+  const byType = new Map(conditions.map((condition) => [condition.type, condition]));
+  for (const { type, status, reason, message } of updates) {
+    const before = byType.get(type);
+    const lastTransitionTime = before?.status === status ? before.lastTransitionTime : time;
+    // Not a spread with a further key: V8 would make a hidden class for each condition.
+    byType.set(type, { type, status, reason, message, lastTransitionTime });
+  }
+  return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
+}
+
+const says = (condition: Condition, { type, status, reason, message }: ConditionUpdate): boolean =>
+  condition.type === type &&
+  condition.status === status &&
+  condition.reason === reason &&
+  condition.message === message;

@@ -1,0 +1,59 @@
+// What is remembered of a user's write, as the record of a bundle: its index, its id, and the columns below; where there is
+// more, behind them an object with the rest. What is the same as in the record before stands as 0: a client that writes
+// much writes from the same place in the same way.
+
+import type { OperationRow } from '../../model/records.ts';
+import { bundleText, canonicalText, decodeBundle } from './row-codec.ts';
+import type { BundleRow } from './row.ts';
+
+const columns = ['time', 'actor', 'method', 'path', 'from', 'agent', 'code', 'status'] as const;
+
+type More = Omit<OperationRow, 'kind' | 'index' | 'id' | (typeof columns)[number]>;
+
+/** `before`: the one before it in the same bundle. Fields are named one by one, which is twice as fast as a loop over their keys. */
+export function recordOf(row: OperationRow, before: OperationRow | undefined): string {
+  const record: unknown[] = [
+    row.index,
+    row.id,
+    told(row.time, before?.time),
+    told(row.actor, before?.actor),
+    told(row.method, before?.method),
+    told(row.path, before?.path),
+    told(row.from, before?.from),
+    told(row.agent, before?.agent),
+    told(row.code, before?.code),
+    told(row.status, before?.status),
+  ];
+  const { bodyDigest, changes, leader, members, message, object } = row;
+  const more = { bodyDigest, changes, leader, members, message, object } satisfies Record<
+    keyof More,
+    unknown
+  >;
+  if ((object ?? bodyDigest ?? changes ?? leader ?? members ?? message) !== undefined) record.push(more);
+  return canonicalText(record);
+}
+
+const told = <Value>(value: Value, before: Value | undefined): Value | 0 => (value === before ? 0 : value);
+
+/** A bundle with `row` alone. */
+export function operationBundle(row: OperationRow): BundleRow {
+  const head = { kind: 'Operations', first: row.index, count: 1 } as const;
+  return { ...head, text: bundleText(head, recordOf(row, undefined)) };
+}
+
+/** The log index and the id of each operation in a bundle, oldest first. */
+export const idsIn = (bundle: BundleRow): readonly (readonly [index: number, id: string])[] =>
+  decodeBundle(bundle) as readonly [number, string][];
+
+/** The operations in a bundle, oldest first. */
+export function operationsIn(bundle: BundleRow): readonly OperationRow[] {
+  const rows: OperationRow[] = [];
+  for (const record of decodeBundle(bundle) as readonly (readonly unknown[])[]) {
+    const [index, id, ...values] = record;
+    const row: Record<string, unknown> = { kind: 'Operation', index, id };
+    const before: Readonly<Record<string, unknown>> = { ...rows.at(-1) };
+    for (const [i, column] of columns.entries()) row[column] = values[i] === 0 ? before[column] : values[i];
+    rows.push(Object.assign(row, values[columns.length]) as unknown as OperationRow);
+  }
+  return rows;
+}

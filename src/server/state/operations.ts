@@ -1,0 +1,130 @@
+// The operations: what became of users' writes, so that one that comes again is answered and not done again, and so that it
+// can be asked for. They are the audit, too.
+// Owns: their records and their bounds. Does not own: what is written there, and when (apply/operation.ts, State), rows (Bundles).
+//
+// Q1. One record for each user's write that was applied or refused: at least the last `operationsMax`, and less than a bundle
+//     more; or fewer, where they would take more than `operationsBytesMax`. The oldest go first, a bundle at a time. All of it
+//     follows from the rows: the same on every peer.
+// Q2. Every operation with an index above `start` is there. (Once some were forgotten there is never room for as many again,
+//     so that it need not be remembered that there were some.)
+// Q3. Of bundles that are full memory holds their texts, and hashes of the ids in them: most are never asked for.
+
+import { assert } from '../../lib/assert.ts';
+import { limits } from '../../lib/limits.ts';
+import type { OperationRow } from '../../model/records.ts';
+import { type BundleBounds, Bundles, defaultBundle } from './bundles.ts';
+import { IdIndex } from './id-index.ts';
+import { idsIn, operationsIn, recordOf } from './operation-codec.ts';
+import type { BundleRow } from './row.ts';
+
+export interface OperationBounds {
+  readonly operationsMax: number;
+  readonly operationsBytesMax: number;
+  readonly bundle?: BundleBounds;
+}
+
+export class Operations {
+  readonly #bounds: OperationBounds;
+  readonly bundles: Bundles;
+  readonly #ids = new IdIndex();
+  /** Of the last bundle, while it has room. */
+  #open: OperationRow[] = [];
+  /** The bundle that was looked into last. */
+  #read: { readonly row: BundleRow; readonly rows: readonly OperationRow[] } | undefined;
+
+  constructor(bounds: OperationBounds = limits) {
+    this.#bounds = bounds;
+    this.bundles = new Bundles('Operations', bounds.bundle);
+  }
+
+  /** `rows` in the order of their records, a bundle a step; it is empty before, and whole after the last step. */
+  *load(rows: readonly BundleRow[]): Generator<undefined, void> {
+    assert(this.size === 0, 'what is loaded comes first');
+    for (const [position, row] of rows.entries()) {
+      this.bundles.load(row);
+      for (const [index, id] of idsIn(row)) this.#ids.push(id, index);
+      if (position === rows.length - 1 && !this.bundles.isLastFull) this.#open = [...operationsIn(row)];
+      yield;
+    }
+  }
+
+  get size(): number {
+    return this.bundles.count;
+  }
+
+  /** Operations up to here may be forgotten; 0 while none can be. */
+  get start(): number {
+    const { operationsMax, operationsBytesMax, bundle = defaultBundle } = this.#bounds;
+    const room = bundle.bytesMax + recordBytesMax;
+    const isFull = this.size >= operationsMax || this.bundles.bytes > operationsBytesMax - room; // Q2
+    return isFull ? this.bundles.oldest.first - 1 : 0;
+  }
+
+  get(id: string): OperationRow | undefined {
+    return this.#ids.find(id, this.#lookAt);
+  }
+
+  readonly #lookAt = (index: number, id: string): OperationRow | undefined =>
+    this.#at(this.bundles.positionFrom(index + 1) - 1).find((row) => row.id === id);
+
+  /** At most `count` with an index below `index`, newest first. */
+  before(index: number, count: number): readonly OperationRow[] {
+    const found: OperationRow[] = [];
+    for (let at = this.bundles.positionFrom(index) - 1; at >= 0 && found.length < count; at -= 1) {
+      const rows = this.#at(at).filter((row) => row.index < index);
+      found.push(...rows.toReversed().slice(0, count - found.length));
+    }
+    return found;
+  }
+
+  /** How many have an index below `index`. */
+  countBefore(index: number): number {
+    const position = this.bundles.positionFrom(index);
+    if (position === 0) return 0;
+    const inside = this.#at(position - 1).filter((row) => row.index < index);
+    return this.bundles.countBefore(position - 1) + inside.length;
+  }
+
+  /** One more, the newest; `get` knows none of its id. */
+  push(row: OperationRow): void {
+    assert(this.get(row.id) === undefined, 'an operation is written once');
+    this.bundles.push(row.index, recordOf(row, this.#open.at(-1)));
+    this.#ids.push(row.id, row.index);
+    if (this.bundles.isLastFull) this.#open = []; // Q3
+    else this.#open.push(row);
+    while (this.#isTooLarge()) this.#dropOldest();
+  }
+
+  /** Q1. */
+  #isTooLarge(): boolean {
+    const { length, count, bytes, oldest } = this.bundles;
+    const { operationsMax, operationsBytesMax } = this.#bounds;
+    return length > 1 && (count - oldest.count >= operationsMax || bytes > operationsBytesMax);
+  }
+
+  #dropOldest(): void {
+    this.#ids.dropOldest(this.bundles.oldest.count);
+    this.bundles.dropOldest();
+  }
+
+  /** Those of the bundle at that position, oldest first. */
+  #at(position: number): readonly OperationRow[] {
+    if (position === this.bundles.length - 1 && this.#open.length > 0) return this.#open;
+    const row = this.bundles.row(position);
+    if (this.#read?.row.first !== row.first) this.#read = { row, rows: operationsIn(row) };
+    return this.#read.rows;
+  }
+}
+
+/** What the names of all peers take, as they were and as they are, at most, in characters. */
+const memberCharsMax = 8_192;
+
+/** The most that one record may take: one with as many changes as a request may ask for. Three bytes at most are a character. */
+const recordBytesMax =
+  3 *
+  (1_024 +
+    memberCharsMax +
+    limits.operationPathCharsMax +
+    limits.operationAgentCharsMax +
+    limits.operationMessageCharsMax +
+    limits.operationChangesMax * 128);

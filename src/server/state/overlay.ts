@@ -1,0 +1,365 @@
+// The overlay on which one command runs: it reads through to the tables, and keeps what it writes to itself.
+// Why: a command is all or nothing; one that is refused, or meets a bug half-way, is forgotten with its overlay.
+// Owns: the writes of one entry, and the metadata that follows from it. Does not own: the tables.
+//
+// O1. The tables are never written here; `seal` says what to write.
+// O2. A row that ends up as it was is no change: its resourceVersion stays.
+// O3. A changed row has the entry's index as its resourceVersion, and its generation rises with its spec alone.
+// O4. Derived status agrees with the rows it is derived from, in every entry (status.ts).
+
+import { assert } from '../../lib/assert.ts';
+import { firstWhere } from '../../lib/first-where.ts';
+import type {
+  Assignment,
+  Event,
+  Job,
+  Metadata,
+  Node,
+  Route,
+  Run,
+  Service,
+  Setting,
+  Token,
+} from '../../model/objects.ts';
+import type { OperationRow, RevisionRow } from '../../model/records.ts';
+import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
+import { byRunNumber } from '../../model/jobs/jobs.ts';
+import { settingsOf } from '../../model/services/references.ts';
+import { secretsOf } from '../../model/security/secret-references.ts';
+import type { Contents } from './contents.ts';
+import { QueueOverlay } from './queue-overlay.ts';
+import { byCodeUnits, type ObjectRow } from './row.ts';
+import { same } from './same.ts';
+import { SecurityRecords } from './security-records.ts';
+import { isSameForServices, withNodeStatus, withServiceStatus } from './status.ts';
+import type { Tables } from './table.ts';
+import { timestamp } from './timestamp.ts';
+import type { RowChange } from './view.ts';
+
+/** The entry whose command runs. */
+interface RunningEntry {
+  readonly index: number;
+  /** Milliseconds since 1970, stamped by the leader. */
+  readonly time: number;
+}
+
+/** Of the cluster in which it runs, and who asked for it. */
+interface Origin {
+  readonly clusterId: string;
+  readonly actor: string;
+}
+
+/** What an entry changes. */
+export interface Sealed {
+  readonly changes: readonly RowChange[];
+  /** Active from the next entry on; undefined: as before. */
+  readonly level: number | undefined;
+  /** Revisions to put, and to delete. */
+  readonly revisions: readonly { readonly row: RevisionRow; readonly isGone: boolean }[];
+  /** Takes the place of what there is; undefined: it stays. */
+  readonly security: SecurityRecords | undefined;
+  readonly messages: ReturnType<QueueOverlay['writes']>;
+}
+
+/** By table and name; undefined for a row that is deleted. Most entries write to one table: there are maps only of those. */
+type Writes = { [Name in TableName]?: Map<string, RowOf[Name] | undefined> };
+
+/** Each entry has so many numbers for the fences of its replicas. Rows depend on it: a change needs a new level. */
+const fencesAnEntry = 100;
+
+export class Overlay {
+  readonly index: number;
+  /** The entry's time as RFC 3339. */
+  readonly time: string;
+  /** The same in milliseconds since 1970. */
+  readonly timeMs: number;
+  /** Who asked for this entry. */
+  readonly actor: string;
+  /** The active level: what this entry may write, and how apply behaves, follows from it (src/model/level.ts, L3). */
+  readonly level: number;
+  #raisedLevel: number | undefined;
+  readonly #clusterId: string;
+  readonly #tables: Tables;
+  readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues' | 'operations'>;
+  readonly #writes: Writes = {};
+  /** Its keys. */
+  readonly #written: TableName[] = [];
+  /** Of each service whose revisions this entry writes, all that it leaves; oldest first. */
+  #revisions: Map<string, readonly RevisionRow[]> | undefined;
+  /** Names whose status is derived anew when sealing (O4). */
+  #touched: { readonly services: Set<string>; readonly nodes: Set<string> } | undefined;
+  /** A copy, made when it is asked for. */
+  #security: SecurityRecords | undefined;
+  #queues: QueueOverlay | undefined;
+  #created = 0;
+  #placed = 0;
+
+  constructor(
+    base: Pick<Contents, 'tables' | 'revisions' | 'level' | 'security' | 'queues' | 'operations'>,
+    entry: RunningEntry,
+    origin: Origin,
+  ) {
+    this.#base = base;
+    this.#tables = base.tables;
+    this.#clusterId = origin.clusterId;
+    this.index = entry.index;
+    this.time = timestamp(entry.time);
+    this.timeMs = entry.time;
+    this.actor = origin.actor;
+    this.level = base.level?.level ?? 1;
+  }
+
+  get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined {
+    const writes: ReadonlyMap<string, RowOf[Name] | undefined> | undefined = this.#writes[table];
+    if (writes?.has(name) === true) return writes.get(name);
+    return this.#tables[table].get(name) as RowOf[Name] | undefined;
+  }
+
+  /** Whether this entry has put or deleted the row. */
+  writes(table: TableName, name: string): boolean {
+    return this.#writes[table]?.has(name) === true;
+  }
+
+  /** How many rows the table has without what this entry writes. */
+  sizeBefore(table: TableName): number {
+    return this.#tables[table].size;
+  }
+
+  services(): readonly Service[] {
+    return merged(this.#tables.service.values(), this.#writes.service, () => true);
+  }
+
+  nodes(): readonly Node[] {
+    return merged(this.#tables.node.values(), this.#writes.node, () => true);
+  }
+
+  routes(): readonly Route[] {
+    return merged(this.#tables.route.values(), this.#writes.route, () => true);
+  }
+
+  jobs(): readonly Job[] {
+    return merged(this.#tables.job.values(), this.#writes.job, () => true);
+  }
+
+  settings(): readonly Setting[] {
+    return merged(this.#tables.setting.values(), this.#writes.setting, () => true);
+  }
+
+  tokens(): readonly Token[] {
+    return merged(this.#tables.token.values(), this.#writes.token, () => true);
+  }
+
+  /** The audit record of an earlier entry, while it is kept. */
+  operationAt(index: number): OperationRow | undefined {
+    return this.#base.operations.before(index + 1, 1).find((row) => row.index === index);
+  }
+
+  /** Oldest first. */
+  runsOf(job: string): readonly Run[] {
+    return merged(this.#tables.run.ofJob(job), this.#writes.run, ({ spec }) => spec.job === job).toSorted(
+      byRunNumber,
+    );
+  }
+
+  /** Services whose spec names the setting. */
+  servicesUsing(setting: string): readonly Service[] {
+    const base = this.#tables.service.using(setting);
+    return merged(base, this.#writes.service, ({ spec }) => settingsOf(spec).has(setting));
+  }
+
+  servicesWithSecret(secret: string): readonly Service[] {
+    return this.services().filter(({ spec }) => secretsOf(spec).has(secret));
+  }
+
+  events(): readonly Event[] {
+    return merged(this.#tables.event.values(), this.#writes.event, () => true);
+  }
+
+  assignmentsOfService(name: string): readonly Assignment[] {
+    const base = this.#tables.assignment.ofService(name);
+    return merged(base, this.#writes.assignment, (row) => row.spec.service === name);
+  }
+
+  assignmentsOfNode(name: string): readonly Assignment[] {
+    const base = this.#tables.assignment.ofNode(name);
+    return merged(base, this.#writes.assignment, (row) => row.spec.node === name);
+  }
+
+  /** Metadata of a row that this entry creates. Its uid says where it was born, and so is never used twice. */
+  metadata({ name, labels, owner }: Pick<Metadata, 'name' | 'labels' | 'owner'>): Metadata {
+    assert(this.#clusterId !== '', 'no command stands before genesis');
+    this.#created += 1;
+    return {
+      annotations: {},
+      createdAt: this.time,
+      generation: 1,
+      labels,
+      name,
+      ...(owner !== undefined && { owner }),
+      resourceVersion: String(this.index),
+      uid: `${this.#clusterId.slice(0, 16)}-${this.index.toString(36)}-${this.#created}`,
+      updatedAt: this.time,
+    };
+  }
+
+  /** Of a replica that this entry places: higher than all before it. */
+  nextFence(): number {
+    assert(this.#placed < fencesAnEntry, 'an entry places few replicas');
+    this.#placed += 1;
+    return this.index * fencesAnEntry + this.#placed - 1;
+  }
+
+  put<Name extends TableName>(table: Name, row: RowOf[Name]): void {
+    this.#write(table, row.metadata.name, row);
+    this.#touch(row);
+  }
+
+  delete(row: ObjectRow): void {
+    this.#write(tableOf(row), row.metadata.name, undefined);
+    this.#touch(row);
+  }
+
+  /** Oldest first. */
+  revisionsOf(service: string): readonly RevisionRow[] {
+    return this.#revisions?.get(service) ?? this.#base.revisions.of(service);
+  }
+
+  /** It takes the place of the row of the same service and revision, if there is one. */
+  putRevision(row: RevisionRow): void {
+    const rows = [...this.#otherRevisions(row), row].sort((a, b) => a.revision - b.revision);
+    (this.#revisions ??= new Map()).set(row.service, rows);
+  }
+
+  /** `row`: one of `revisionsOf`. */
+  deleteRevision(row: RevisionRow): void {
+    (this.#revisions ??= new Map()).set(row.service, this.#otherRevisions(row));
+  }
+
+  #otherRevisions({ service, revision }: RevisionRow): readonly RevisionRow[] {
+    return this.revisionsOf(service).filter((other) => other.revision !== revision);
+  }
+
+  /** To be read and written. */
+  get security(): SecurityRecords {
+    this.#security ??= new SecurityRecords(this.#base.security.values());
+    return this.#security;
+  }
+
+  get queues(): QueueOverlay {
+    this.#queues ??= new QueueOverlay(this.#base.queues);
+    return this.#queues;
+  }
+
+  raiseLevel(level: number): void {
+    this.#raisedLevel = level;
+  }
+
+  /** What this entry changes. Nothing is written after it. */
+  seal(): Sealed {
+    if (this.#touched !== undefined) {
+      for (const name of this.#touched.services) this.#deriveService(name);
+      for (const name of this.#touched.nodes) this.#deriveNode(name);
+    }
+    const changes: RowChange[] = [];
+    for (const table of this.#written.length > 1 ? tableNames : this.#written) {
+      const writes = this.#writes[table];
+      if (writes === undefined) continue;
+      for (const [name, after] of writes) {
+        const before = this.#tables[table].get(name);
+        if (!same(before, after)) changes.push({ before, after: after && this.#stamped(after, before) });
+      }
+    }
+    return {
+      changes: changes.slice(), // without spare capacity: the window keeps it
+      level: this.#raisedLevel,
+      revisions: this.#changedRevisions(),
+      security: this.#security,
+      messages: this.#queues?.writes() ?? [],
+    };
+  }
+
+  /** O2. */
+  #changedRevisions(): Sealed['revisions'] {
+    if (this.#revisions === undefined) return [];
+    return [...this.#revisions].flatMap(([service, rows]) => {
+      const before = new Map(this.#base.revisions.of(service).map((row) => [row.revision, row]));
+      const left = new Set(rows.map(({ revision }) => revision));
+      const gone = [...before.values()].filter(({ revision }) => !left.has(revision));
+      const put = rows.filter((row) => !same(before.get(row.revision), row));
+      return gone.map((row) => ({ row, isGone: true })).concat(put.map((row) => ({ row, isGone: false })));
+    });
+  }
+
+  #write<Name extends TableName>(table: Name, name: string, row: RowOf[Name] | undefined): void {
+    const writes: Map<string, RowOf[Name] | undefined> = this.#writes[table] ?? new Map();
+    if (writes.size === 0) this.#written.push(table);
+    writes.set(name, row);
+    this.#writes[table] = writes as Writes[Name];
+  }
+
+  #touch(row: ObjectRow): void {
+    if (row.kind !== 'Service' && row.kind !== 'Assignment' && row.kind !== 'Node') return;
+    const { services, nodes } = (this.#touched ??= { services: new Set(), nodes: new Set() });
+    if (row.kind === 'Service') services.add(row.metadata.name);
+    if (row.kind === 'Assignment') {
+      services.add(row.spec.service);
+      nodes.add(row.spec.node);
+    }
+    if (row.kind === 'Node') {
+      const { name } = row.metadata;
+      nodes.add(name);
+      // Every agent registers with each new leader, and mostly nothing has changed for the services.
+      if (this.level >= 2 && isSameForServices(this.#tables.node.get(name), this.get('node', name))) return;
+      for (const assignment of this.assignmentsOfNode(name)) services.add(assignment.spec.service);
+      for (const { metadata, spec } of this.services())
+        if (spec.everyNode === true) services.add(metadata.name);
+    }
+  }
+
+  #deriveService(name: string): void {
+    const service = this.get('service', name);
+    if (service === undefined) return;
+    const derived = withServiceStatus(service, {
+      assignments: this.assignmentsOfService(name),
+      nodes: () => this.nodes(),
+      isNodeReady: (node) => this.get('node', node)?.status.state === 'ready',
+      time: this.time,
+      level: this.level,
+    });
+    this.#write('service', name, derived);
+  }
+
+  #deriveNode(name: string): void {
+    const node = this.get('node', name);
+    if (node !== undefined) this.#write('node', name, withNodeStatus(node, this.assignmentsOfNode(name)));
+  }
+
+  /** O3. */
+  #stamped(after: ObjectRow, before: ObjectRow | undefined): ObjectRow {
+    if (before === undefined) return after;
+    const generation = before.metadata.generation + (same(before.spec, after.spec) ? 0 : 1);
+    const resourceVersion = String(this.index);
+    return { ...after, metadata: { ...after.metadata, generation, resourceVersion, updatedAt: this.time } };
+  }
+}
+
+/** `base` as `writes` leave it, in the order of names. */
+function merged<T extends ObjectRow>(
+  base: readonly T[],
+  writes: ReadonlyMap<string, T | undefined> | undefined,
+  belongs: (row: T) => boolean,
+): readonly T[] {
+  if (writes === undefined) return base;
+  if (writes.size === 1) {
+    // As most entries do: no other row has to be read.
+    const [[name, row]] = [...writes] as [[string, T | undefined]];
+    const at = firstWhere(base, ({ metadata }) => metadata.name >= name);
+    const replaced = base[at]?.metadata.name === name ? 1 : 0;
+    return row !== undefined && belongs(row)
+      ? base.toSpliced(at, replaced, row)
+      : base.toSpliced(at, replaced);
+  }
+  const rows = base.filter((row) => !writes.has(row.metadata.name));
+  for (const row of writes.values()) if (row !== undefined && belongs(row)) rows.push(row);
+  return rows.sort((a, b) => byCodeUnits(a.metadata.name, b.metadata.name));
+}

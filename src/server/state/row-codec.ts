@@ -1,0 +1,122 @@
+// Rows as text, in one form alone: JSON without spaces, the keys of every object in the order of their code units, and
+// none whose value is undefined. On disk, on the way to another peer and in the state hash a row is this text.
+//
+// Why one form: peers compare their states by hash, so a row must be the same text on all of them, whoever built its objects in
+// which order. Why JSON: it gives back every string as it was, lone surrogates too, and people can read it.
+//
+// A bundle is `["KIND",FIRST,COUNT,[RECORD,…]]`, and stays this text in memory: most of them are never looked into.
+
+import { assert } from '../../lib/assert.ts';
+import { type BundleRow, byCodeUnits, type Row } from './row.ts';
+
+/** The same row gives the same text on every peer. */
+export function encodeRow(row: Row): string {
+  return isBundle(row) ? row.text : canonicalText(row);
+}
+
+/** Of text that `encodeRow` made. Throws `SyntaxError` on what is no JSON. */
+export function decodeRow(text: string): Row {
+  const head = bundleHead.exec(text);
+  if (head === null) return JSON.parse(text) as Row;
+  const [, kind, first, count] = head;
+  return { kind: kind as BundleRow['kind'], first: Number(first), count: Number(count), text };
+}
+
+const bundleHead = /^\["(Changes|Operations)",(\d+),(\d+),\[/;
+
+const isBundle = (row: Row): row is BundleRow => row.kind === 'Changes' || row.kind === 'Operations';
+
+/** `records`: their texts, parted by commas. */
+export function bundleText({ kind, first, count }: Omit<BundleRow, 'text'>, records: string): string {
+  return [`["${kind}",${first},${count},[`, records, ']]'].join(''); // in one piece: each flush would copy a concatenation
+}
+
+/** The texts of its records, parted by commas. */
+export function recordsIn({ text }: BundleRow): string {
+  const head = bundleHead.exec(text);
+  assert(head !== null, 'a bundle has the form of one');
+  return text.slice(head[0].length, -2);
+}
+
+/** Its records. */
+export function decodeBundle({ text }: BundleRow): readonly unknown[] {
+  return (JSON.parse(text) as readonly [string, number, number, readonly unknown[]])[3];
+}
+
+/** Of any plain value. */
+export function canonicalText(value: unknown): string {
+  // What comes from a disk is in order, as is what those make who write most: twice as fast, for the same text.
+  const ordered = isInOrder(value, true) ? value : orderedCopy(value);
+  return ordered === unorderable ? orderedText(value) : JSON.stringify(ordered);
+}
+
+/**
+ * Whether the keys of every object in it stand in the order of their code units, and none is undefined. `mayLack`: a key may be
+ * undefined, since the encoder leaves it out.
+ */
+export function isInOrder(value: unknown, mayLack = false): boolean {
+  if (typeof value !== 'object' || value === null) return value !== undefined;
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isInOrder(item, mayLack)) return false;
+    return true;
+  }
+  const members = value as Readonly<Record<string, unknown>>;
+  let last = '';
+  for (const key in members) {
+    const member = members[key];
+    if (key < last) return false;
+    if (typeof member === 'object' ? !isInOrder(member, mayLack) : member === undefined && !mayLack)
+      return false;
+    last = key;
+  }
+  return true;
+}
+
+/** Stands for a value with a key that a copy may not keep in its place. */
+const unorderable = Symbol('unorderable');
+
+/** A copy with its keys in order. It and its text take a third of the memory of a text that is put together piece by piece. */
+function orderedCopy(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) {
+    const items = value.map(orderedCopy);
+    return items.includes(unorderable) ? unorderable : items;
+  }
+  const members = value as Readonly<Record<string, unknown>>;
+  const copy: Record<string, unknown> = {};
+  for (const key of sortedKeys(members)) {
+    const member = orderedCopy(members[key]);
+    if (member === unorderable || !keepsItsPlace(key)) return unorderable;
+    copy[key] = member;
+  }
+  return copy;
+}
+
+/** Objects move keys that are whole numbers to the front, and an assignment to `__proto__` makes no key. */
+const keepsItsPlace = (key: string): boolean => key.charCodeAt(0) > '9'.charCodeAt(0) && key !== '__proto__';
+
+function orderedText(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(orderedText).join(',')}]`;
+  const members = value as Readonly<Record<string, unknown>>;
+  let text = '';
+  for (const key of sortedKeys(members)) {
+    const member = members[key];
+    if (member !== undefined)
+      text += `${text === '' ? '' : ','}${JSON.stringify(key)}:${orderedText(member)}`;
+  }
+  return `{${text}}`;
+}
+
+/** Most objects have few keys, and V8 allocates a kilobyte for each call of `sort`. */
+function sortedKeys(members: object): readonly string[] {
+  const keys = Object.keys(members);
+  if (keys.length > 32) return keys.sort(byCodeUnits);
+  for (let next = 1; next < keys.length; next += 1) {
+    const key = keys[next] as string;
+    let at = next;
+    for (; at > 0 && (keys[at - 1] as string) > key; at -= 1) keys[at] = keys[at - 1] as string;
+    keys[at] = key;
+  }
+  return keys;
+}

@@ -1,0 +1,115 @@
+// A row: one thing that the state holds, as it keeps it in memory and as the state store writes it. An object is what the
+// API serves; a record is what the cluster remembers beside them.
+// Keys sort by table, then by name, in UTF-16 code units: the same order on every machine, whatever its locale.
+
+import type { Brand } from '../../lib/brand.ts';
+import { type TableName, tableOf } from '../../model/kinds.ts';
+import type { Assignment, OrionObject, Service } from '../../model/objects.ts';
+import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
+import type { LevelRow, RevisionRow } from '../../model/records.ts';
+import type { SecurityRecord } from '../../model/security/security.ts';
+
+/** `table/name`. */
+export type RowKey = Brand<string, 'RowKey'>;
+
+/** Any object of the state; which one, its `kind` says. */
+export type ObjectRow = OrionObject;
+
+/** Records in the order of their entries, many in one row (bundles.ts). It is kept as the text that it is stored as. */
+export interface BundleRow {
+  /** Changes: of the window (window.ts). Operations: what became of users' writes (operations.ts). */
+  readonly kind: 'Changes' | 'Operations';
+  /** Log index of the first of them. */
+  readonly first: number;
+  readonly count: number;
+  /** row-codec.ts. */
+  readonly text: string;
+}
+
+/** A service or an assignment without its spec, which is large and stands in a row of its own (stored.ts). */
+export interface HeadRow {
+  readonly kind: 'Head';
+  readonly object: Omit<Service, 'spec'> | Omit<Assignment, 'spec'>;
+}
+
+export interface SpecRow {
+  readonly kind: 'Spec';
+  /** Kind and name of its object. */
+  readonly of: 'Service' | 'Assignment';
+  readonly name: string;
+  readonly spec: Service['spec'] | Assignment['spec'];
+}
+
+/** Anything beside the objects. */
+type RecordRow = BundleRow | RevisionRow | LevelRow | SecurityRecord | MessageRow;
+
+export type Row = ObjectRow | HeadRow | SpecRow | RecordRow;
+
+/** One row as an entry left it; `before` or `after` is absent when it was created or deleted. */
+export interface RowWrite {
+  readonly key: RowKey;
+  readonly before: Row | undefined;
+  readonly after: Row | undefined;
+}
+
+type RecordTable =
+  | 'spec'
+  | 'changes'
+  | 'operations'
+  | 'revision'
+  | 'level'
+  | 'security'
+  | 'credential'
+  | 'invite'
+  | 'sessions'
+  | 'message'
+  | 'sealed';
+
+export const rowKey = (table: TableName | RecordTable, name: string): RowKey => `${table}/${name}` as RowKey;
+
+/** Of the row that holds the spec of a large object. */
+export const specKey = (kind: SpecRow['of'], name: string): RowKey =>
+  rowKey('spec', `${tableOf({ kind })}/${name}`);
+
+/** Of the one row that holds the active level; there is none at level 1. */
+export const levelKey = rowKey('level', 'active');
+
+/** Of the one row that says how the cluster is protected; an open cluster has none. */
+export const securityKey = rowKey('security', 'cluster');
+
+export const messageKey = ({ queue, id }: MessageKey): RowKey => rowKey('message', `${queue}/${id}`);
+
+/** Under which a row is stored, and digested. */
+export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'first'>): RowKey {
+  switch (row.kind) {
+    case 'Head':
+      return rowKey(tableOf(row.object), row.object.metadata.name);
+    case 'Spec':
+      return specKey(row.of, row.name);
+    case 'Changes':
+      return rowKey('changes', String(row.first).padStart(16, '0'));
+    case 'Operations':
+      return rowKey('operations', String(row.first).padStart(16, '0'));
+    case 'Revision':
+      return rowKey('revision', `${row.service}.${String(row.revision).padStart(6, '0')}`);
+    case 'Level':
+      return levelKey;
+    case 'Security':
+      return securityKey;
+    case 'Credential':
+      return rowKey('credential', `${row.role}/${row.name}`);
+    case 'EndedSessions':
+      return rowKey('sessions', row.token);
+    case 'Invite':
+      return rowKey('invite', row.id);
+    case 'Message':
+      return messageKey(row);
+    case 'SealedSecret':
+      return rowKey('sealed', row.name);
+    default:
+      return rowKey(tableOf(row), row.metadata.name);
+  }
+}
+
+/** `a < b` by code units: never `localeCompare` in what is replicated. */
+export const byCodeUnits = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -1,0 +1,75 @@
+// How an object stands in rows. At level 1 it is one row. From level 2 on an object with a large spec is two: its spec, which
+// seldom changes, and its head with all the rest. So a status report costs the status, however much a replica runs with: the head
+// alone is put into text, digested and written.
+//
+// B1. Which objects are split follows from their specs and the level alone: the same on every peer.
+// B2. The head stands at the key of the object, its spec at a key of its own.
+
+import { recordLimits } from '../../lib/limits.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
+import { specBytesOf } from '../../model/services/references.ts';
+import { keyOf, type HeadRow, type ObjectRow, type Row, type RowWrite, type SpecRow } from './row.ts';
+
+/** From this level on large specs stand apart. */
+const splitLevel = 2;
+
+/** The rows of `object` at `level`. */
+export function rowsOfObject(object: ObjectRow, level: number): readonly Row[] {
+  return level >= splitLevel && isLarge(object) ? [headOf(object), specOf(object)] : [object];
+}
+
+/** What a change of an object writes at `level`; nothing for a spec that stays. */
+export function writesOf(
+  { before, after }: { readonly before: ObjectRow | undefined; readonly after: ObjectRow | undefined },
+  level: number,
+): readonly RowWrite[] {
+  const object = after ?? before;
+  const isOneRow = object !== undefined && object.kind !== 'Service' && object.kind !== 'Assignment';
+  if (isOneRow) return [{ key: keyOf(object), before, after }];
+  return writesBetween(
+    before === undefined ? [] : rowsOfObject(before, level),
+    after === undefined ? [] : rowsOfObject(after, level),
+  );
+}
+
+/** What a higher level changes of how `object` stands in rows. */
+export function writesOfRaise(
+  object: ObjectRow,
+  { from, to }: { readonly from: number; readonly to: number },
+): readonly RowWrite[] {
+  if (from >= splitLevel || to < splitLevel || !isLarge(object)) return [];
+  return writesBetween(rowsOfObject(object, from), rowsOfObject(object, to));
+}
+
+/** The object that `head` and `spec` are the rows of. */
+export function joined({ object }: HeadRow, { spec }: SpecRow): ObjectRow {
+  return Object.assign({}, object, { spec }) as Service | Assignment;
+}
+
+function writesBetween(before: readonly Row[], after: readonly Row[]): RowWrite[] {
+  const was = new Map(before.map((row) => [keyOf(row), row]));
+  const writes: RowWrite[] = [];
+  for (const row of after) {
+    const key = keyOf(row);
+    const old = was.get(key);
+    was.delete(key);
+    const isSame = row.kind === 'Spec' && old?.kind === 'Spec' && old.spec === row.spec;
+    if (!isSame) writes.push({ key, before: old, after: row });
+  }
+  for (const [key, row] of was) writes.push({ key, before: row, after: undefined });
+  return writes;
+}
+
+function isLarge(object: ObjectRow): object is Service | Assignment {
+  if (object.kind === 'Service') return specBytesOf(object.spec) >= recordLimits.splitSpecBytesMin;
+  return object.kind === 'Assignment' && specBytesOf(object.spec.workload) >= recordLimits.splitSpecBytesMin;
+}
+
+function headOf(object: Service | Assignment): HeadRow {
+  const { spec: _spec, ...rest } = object;
+  return { kind: 'Head', object: rest };
+}
+
+function specOf(object: Service | Assignment): SpecRow {
+  return { kind: 'Spec', of: object.kind, name: object.metadata.name, spec: object.spec };
+}

@@ -1,0 +1,107 @@
+// The read-only view of the state: all that controllers, the gateway and the API ever see of it.
+// What it answers is as of `appliedIndex`; rows are never changed in place, so that a row once read stays as it was.
+
+import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
+import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../../model/jobs/queue-records.ts';
+import type { OperationRow, RevisionRow } from '../../model/records.ts';
+import type { RowOf, TableName } from '../../model/kinds.ts';
+import type {
+  CredentialRow,
+  InviteRow,
+  MachineRole,
+  SealedSecretRow,
+  SecurityRow,
+} from '../../model/security/security.ts';
+import type { EndedSessionsRow } from '../../model/security/sessions.ts';
+import type { ObjectRow } from './row.ts';
+
+/** One table, readable. Iteration is in the order of names by code units. */
+export interface TableView<T extends ObjectRow> {
+  readonly size: number;
+  get(name: string): T | undefined;
+  values(): Iterable<T>;
+}
+
+/** How the cluster is protected. */
+export interface SecurityView {
+  /** Undefined in an open cluster. */
+  readonly cluster: SecurityRow | undefined;
+  /** Of a machine that belongs to the cluster. */
+  credential(role: MachineRole, name: string): CredentialRow | undefined;
+  credentials(): readonly CredentialRow[];
+  /** `id`: SHA-256 of its secret, in hex. */
+  invite(id: string): InviteRow | undefined;
+  endedSessions(token: string): EndedSessionsRow | undefined;
+  /** What a secret of a service says. */
+  secret(name: string): SealedSecretRow | undefined;
+  secrets(): readonly SealedSecretRow[];
+}
+
+/** The messages of all queues. A queue that was never used is empty. */
+export interface QueuesView {
+  /** Of the queues that have messages, sorted. */
+  names(): readonly string[];
+  counts(queue: string): QueueCounts;
+  /** In the order of delivery. The list is valid until the next entry is applied. */
+  messages(queue: string, state: MessageState): readonly MessageRow[];
+  get(key: MessageKey): MessageRow | undefined;
+  /** The hidden message with this receipt. */
+  delivered(receipt: string): MessageRow | undefined;
+  /** The messages that have a timer, in no order. */
+  timed(): Iterable<MessageRow>;
+}
+
+export interface View {
+  /** Log index up to which everything is applied. */
+  readonly appliedIndex: number;
+  /** Empty before genesis was applied. */
+  readonly clusterId: string;
+  /** The active level of the cluster (src/model/level.ts). */
+  readonly level: number;
+  /** Another object after each change of it. */
+  readonly security: SecurityView;
+  readonly queues: QueuesView;
+  readonly services: TableView<Service>;
+  readonly nodes: TableView<Node>;
+  readonly assignments: TableView<Assignment>;
+  readonly settings: TableView<Setting>;
+  readonly events: TableView<Event>;
+  /** Any of them, and those that have no name here. */
+  table<Name extends TableName>(name: Name): TableView<RowOf[Name]>;
+  /** Assignments of a service (by name, over all its uids and revisions), in order of their names. */
+  assignmentsOfService(name: string): readonly Assignment[];
+  assignmentsOfNode(name: string): readonly Assignment[];
+  /** Oldest first. */
+  runsOf(job: string): readonly Run[];
+
+  /** Every change of objects with an index above this one is known, with what was before (window.ts). */
+  readonly windowStart: number;
+  /** The changes with an index above `index`, oldest first. `index` is at least `windowStart`. */
+  changesSince(index: number): Iterable<Change>;
+  /** An object as it was at `index`, which is from `windowStart` to `appliedIndex`. */
+  objectAt(table: TableName, name: string, index: number): ObjectRow | undefined;
+  /** A table as it was at `index`, which is from `windowStart` to `appliedIndex`; in the order of names. */
+  valuesAt(table: TableName, index: number): Iterable<ObjectRow>;
+
+  operation(id: string): OperationRow | undefined;
+  /** At most `count` operations with an index below `index`, newest first. */
+  operationsBefore(index: number, count: number): readonly OperationRow[];
+  /** How many there are. */
+  operationCountBefore(index: number): number;
+  /** Of a service, oldest first. */
+  revisionsOf(service: string): readonly RevisionRow[];
+}
+
+/** One object that an entry changed; `before` or `after` is absent when it was created or deleted. */
+export interface RowChange {
+  readonly before: ObjectRow | undefined;
+  readonly after: ObjectRow | undefined;
+}
+
+/** What one entry changed. */
+export interface Change {
+  readonly index: number;
+  /** Of the entry, as RFC 3339. */
+  readonly time: string;
+  readonly changes: readonly RowChange[];
+}

@@ -1,0 +1,79 @@
+// What protects the connections between peers: TLS where both sides have credentials.
+//
+// N1. In a locked cluster nothing is read from a caller without the certificate of a peer, and a peer speaks for itself alone.
+// N2. While the cluster is converted, peers without credentials speak plain text. So a peer with credentials that dials tries TLS
+//     first, and plain text once when the other side does not understand it.
+// N3. Of two peers with credentials none is content with plain text: a peer that dialled so by mistake is refused, and tries TLS again.
+
+import type { LookupFunction, Socket } from 'node:net';
+import type { PeerId } from '../../../raft/types.ts';
+import type { Address } from '../../lib/address.ts';
+import { openSocket } from '../../platform/net/sockets.ts';
+import { Entrance, type PortSecurity } from '../../platform/pki/entrance.ts';
+import { judgementOf } from '../../platform/pki/tls.ts';
+
+export class Encryption {
+  readonly #security: PortSecurity;
+  readonly #entrance: Entrance;
+  /** Those that did not understand TLS the last time (N2). */
+  readonly #plain = new Set<PeerId>();
+
+  constructor(security: PortSecurity) {
+    this.#security = security;
+    this.#entrance = new Entrance(security);
+  }
+
+  /** This side could speak TLS. */
+  get isReady(): boolean {
+    return this.#security.credentials.current !== undefined;
+  }
+
+  accept(socket: Socket, take: (socket: Socket) => void): void {
+    this.#entrance.accept(socket, take);
+  }
+
+  close(): void {
+    this.#entrance.close();
+  }
+
+  /** Opens as many connections as one try has. */
+  dial(peerId: PeerId, address: Address, lookup: LookupFunction): () => Socket {
+    const security = this.#plain.delete(peerId) ? undefined : this.#security.credentials.current;
+    return () => {
+      const socket = openSocket({ target: address, security }, lookup);
+      if (security !== undefined && this.#security.isConverting()) this.#watch(socket, peerId);
+      return socket;
+    };
+  }
+
+  /** Why nothing is to be read from an accepted connection, or undefined (N1). */
+  refusalOf(socket: Socket): string | undefined {
+    if (!isEncrypted(socket)) return this.#entrance.refusalOf(socket)?.message;
+    const judgement = judgementOf(socket);
+    if (judgement === undefined) return 'it presented no certificate';
+    if (judgement.kind === 'refused') return judgement.reason;
+    const { role, name } = judgement.identity;
+    return role === 'peer' ? undefined : `its certificate is that of the agent of ${name}, not of a peer`;
+  }
+
+  /** Why the other side is not the peer that it says it is, or undefined. `canEncrypt`: it has credentials. */
+  mismatch(socket: Socket, peerId: PeerId, canEncrypt: boolean): string | undefined {
+    const judgement = judgementOf(socket);
+    if (judgement?.kind !== 'trusted') {
+      return canEncrypt && this.isReady ? 'both sides have credentials: speak TLS' : undefined; // N3
+    }
+    const { name } = judgement.identity;
+    return name === peerId ? undefined : `it says that it is ${peerId}, with the certificate of ${name}`;
+  }
+
+  // N2
+  #watch(socket: Socket, peerId: PeerId): void {
+    let isReached = false;
+    socket.once('connect', () => (isReached = true));
+    socket.once('close', () => {
+      if (isReached && judgementOf(socket) === undefined) this.#plain.add(peerId);
+    });
+  }
+}
+
+export const isEncrypted = (socket: Socket): boolean => 'encrypted' in socket;

@@ -1,0 +1,181 @@
+// A link: the connections to one peer, one for each purpose, from the moment all stand until one ends.
+// Owns: what travels on which connection, and the pings that find out a silent peer.
+// L1. Control carries small messages only; appends keep their order among themselves, as all go on data, and so do the
+//     messages of a transfer, as all go on snapshot.
+// L2. `onEnd` is called exactly once, with every connection closed; no message is handed over after it.
+// L3. Silence is counted in own pings, not in time: a process that was paused itself reads before it judges.
+// L4. A Raft message is handed over only if its sender and its receiver are the two ends of the link.
+
+import type { StoreId } from '../../../raft/types.ts';
+import { unreachable } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { limits } from '../../lib/limits.ts';
+import type { PeerIdentity, PeerMessage } from '../peer/ports.ts';
+import { compactFrame, parseCompact } from './compact.ts';
+import type { Connection, EndedBy } from './connection.ts';
+import { Detours } from './detours.ts';
+import { encodeFrame } from './frames.ts';
+import { hasCompactMessages, hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
+import { asFields } from './shapes.ts';
+import { inProtocol, parsePeerMessage } from './wire.ts';
+
+export interface LinkOptions {
+  readonly clock: Clock;
+  /** The store of this side. */
+  readonly self: StoreId;
+  /** What the other side said of itself. */
+  readonly identity: PeerIdentity;
+  readonly attempt: number;
+  /** The version that both sides speak. */
+  readonly protocol: number;
+  readonly connections: Readonly<Record<Purpose, Connection>>;
+  readonly onMessage: (message: PeerMessage) => void;
+  readonly onEnd: (reason: string, by: EndedBy) => void;
+}
+
+const ping = encodeFrame({ kind: 'ping' });
+
+export class Link {
+  readonly identity: PeerIdentity;
+  readonly attempt: number;
+  /** Monotonic milliseconds. */
+  readonly sinceMs: number;
+  readonly #options: LinkOptions;
+  readonly #silentPings: Record<Purpose, number> = { control: 0, data: 0, snapshot: 0 };
+  /** Undefined with an older peer. */
+  readonly #detours: Detours | undefined;
+  #cancelPing: () => void = () => {};
+  #ended = false;
+
+  constructor(options: LinkOptions) {
+    this.identity = options.identity;
+    this.attempt = options.attempt;
+    this.sinceMs = options.clock.monotonicMs();
+    this.#options = options;
+    if (!hasDetours(options.protocol)) return;
+    this.#detours = new Detours({
+      clock: options.clock,
+      send: (via, frame) => void options.connections[via].send(frame, limits.detourKeptBytesMax),
+      deliver: (value) => this.#onFrame(value),
+      onInvalid: () => this.close('sent an invalid copy of a message'),
+    });
+  }
+
+  get isEncrypted(): boolean {
+    return this.#options.connections.control.isEncrypted;
+  }
+
+  /** Begins to hand over messages, those first that came since the handshake. */
+  start(): void {
+    if (this.#ended) return;
+    const { connections } = this.#options;
+    this.#pingLater();
+    for (const purpose of purposes) {
+      connections[purpose].establish({
+        onFrame: (value) =>
+          this.#detours === undefined ? this.#onFrame(value) : this.#detours.onFrame(purpose, value),
+        onEnd: (reason, by) => this.#close(reason, by),
+      });
+    }
+  }
+
+  /** Queued, or dropped and false. */
+  send(message: PeerMessage): boolean {
+    const purpose = purposeOf(message);
+    const frame = this.#compact(message) ?? encodeFrame(inProtocol(message, this.#options.protocol));
+    const isUrgent = message.kind === 'raft'; // the core makes batches of its own, and applies entries next
+    const isQueued = this.#options.connections[purpose].send(frame, queueBytesMax[purpose], isUrgent);
+    if (isQueued) this.#detours?.onSent(purpose, frame);
+    return isQueued;
+  }
+
+  close(reason: string): void {
+    this.#close(reason, 'us');
+  }
+
+  #compact(message: PeerMessage): Uint8Array | undefined {
+    if (message.kind !== 'raft' || !hasCompactMessages(this.#options.protocol)) return undefined;
+    const { from, to } = message.message;
+    return from === this.#options.self && to === this.identity.storeId
+      ? compactFrame(message.message)
+      : undefined;
+  }
+
+  #close(reason: string, by: EndedBy): void {
+    if (this.#ended) return;
+    this.#ended = true;
+    this.#cancelPing();
+    this.#detours?.stop();
+    for (const purpose of purposes) this.#options.connections[purpose].close(reason);
+    this.#options.onEnd(reason, by);
+  }
+
+  #onFrame(value: unknown): void {
+    if (asFields(value)?.['kind'] === 'ping') return;
+    const message = value instanceof Uint8Array ? this.#expanded(value) : parsePeerMessage(value);
+    if (message === undefined) return this.close('sent something that is no message');
+    if (message === 'unknown') return; // of a later version
+    if (message.kind === 'raft') {
+      const { from, to } = message.message;
+      if (from !== this.identity.storeId || to !== this.#options.self) {
+        return this.close('sent a message of or for somebody else');
+      }
+    }
+    this.#options.onMessage(message);
+  }
+
+  #expanded(bytes: Uint8Array): PeerMessage | undefined {
+    const message = parseCompact(bytes, this.identity.storeId, this.#options.self);
+    return message && { kind: 'raft', message };
+  }
+
+  #pingLater(): void {
+    this.#cancelPing = this.#options.clock.after(limits.linkPingMs, () => this.#ping(), 'periodic');
+  }
+
+  #ping(): void {
+    for (const purpose of purposes) {
+      const connection = this.#options.connections[purpose];
+      this.#silentPings[purpose] = connection.takeHeard() ? 0 : this.#silentPings[purpose] + 1;
+    }
+    if (this.#isSilent()) return this.close('silent for too long');
+    const frame = this.#detours?.ping() ?? ping;
+    for (const purpose of purposes) this.#options.connections[purpose].send(frame, queueBytesMax[purpose]);
+    this.#pingLater();
+  }
+
+  /** Under packet loss a new link takes many tries, so a link that still has a detour is kept for longer. */
+  #isSilent(): boolean {
+    const counts = Object.values(this.#silentPings);
+    const hasDetour = this.#detours !== undefined && Math.min(...counts) < limits.linkSilentPingsMax;
+    return Math.max(...counts) >= (hasDetour ? limits.detourSilentPingsMax : limits.linkSilentPingsMax);
+  }
+}
+
+/** L1 */
+function purposeOf(message: PeerMessage): Purpose {
+  switch (message.kind) {
+    case 'raft':
+      return message.message.kind === 'appendRequest' ? 'data' : 'control';
+    case 'forward':
+    case 'forwardAnswer':
+    case 'call':
+    case 'callAnswer':
+      return 'data';
+    case 'stateHash':
+    case 'alarms':
+    case 'figures':
+      return 'control';
+    case 'snapshotOffer':
+    case 'snapshotAccept':
+    case 'snapshotChunk':
+    case 'snapshotChunkTaken':
+    case 'snapshotEnd':
+    case 'snapshotTaken':
+    case 'snapshotFailed':
+    case 'snapshotCancelled':
+      return 'snapshot';
+    default:
+      return unreachable(message);
+  }
+}

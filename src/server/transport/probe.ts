@@ -1,0 +1,51 @@
+// A probe: finds out whether a process that ended its connections is dead, by whether anybody still listens where it did.
+// Owns: its tries. Does not own: what follows from a death.
+// P1. Only a refusal proves a death: silence, an unreachable host and an open door prove nothing. Of a host with several addresses
+//     every one that this machine has a route to must refuse.
+// P2. A few tries with short pauses, for the door of a dying process may be the last thing that it loses.
+
+import type { LookupFunction } from 'node:net';
+import type { Clock } from '../../lib/clock.ts';
+import type { RaftEndpoint } from '../../lib/endpoint.ts';
+import { limits } from '../../lib/limits.ts';
+import { openSocket } from '../../platform/net/sockets.ts';
+
+/** Calls `onDead` at most once, soon or never. The answer gives up. */
+export function probe(options: {
+  readonly endpoint: RaftEndpoint;
+  readonly clock: Clock;
+  readonly lookup: LookupFunction;
+  readonly onDead: () => void;
+}): () => void {
+  const { endpoint, clock, lookup, onDead } = options;
+  let cancel: (() => void) | undefined;
+  const attempt = (triesLeft: number): void => {
+    const socket = openSocket(endpoint, lookup);
+    const settle = (refused: boolean): void => {
+      cancel?.();
+      if (refused) onDead();
+      else if (triesLeft > 1) cancel = clock.after(limits.probePauseMs, () => attempt(triesLeft - 1));
+    };
+    const cancelTimer = clock.after(limits.probeMs, () => settle(false));
+    cancel = () => {
+      cancelTimer();
+      socket.removeAllListeners();
+      socket.on('error', () => undefined); // of no interest any more, but not unhandled
+      socket.destroy();
+    };
+    socket.once('connect', () => settle(false));
+    socket.once('error', (error: NodeJS.ErrnoException) => settle(isRefusal(error)));
+  };
+  attempt(limits.probesMax);
+  return () => cancel?.();
+}
+
+/** Codes of addresses that nothing reaches from here, as `::1` where there is no IPv6. */
+const unroutable = new Set<string | undefined>(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'ENETUNREACH']);
+
+function isRefusal(error: NodeJS.ErrnoException): boolean {
+  const errors =
+    error instanceof AggregateError ? (error.errors as readonly NodeJS.ErrnoException[]) : [error];
+  const reached = errors.filter(({ code }) => !unroutable.has(code));
+  return reached.length > 0 && reached.every(({ code }) => code === 'ECONNREFUSED');
+}

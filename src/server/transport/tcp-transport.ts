@@ -1,0 +1,371 @@
+// The transport between peers over TCP: listens, dials, and routes messages by store id.
+// Of two peers the one with the smaller id dials, so that there is one pair of connections and no race about it. A peer
+// that may not know the other yet is dialled whatever the ids, and takes such a connection only while it does not know it.
+// If the smaller one does not come, the other dials as well. It is refused, but has said where it is now, and is dialled there.
+// T1. `onDown` follows each `onUp` exactly once, also on `stop`; no event comes after `stop` has resolved.
+// T2. Whoever connects is nobody until the handshake says who it is, and at most `limits.linkConnectionsMax` may.
+// T3. One store id has at most one link, whatever peer id claims it.
+// T4. Who came through the handshake is judged once more when its link comes up: of two copies of a disk that shook hands at
+//     the same moment, the one whose link is up first is remembered, and the other refused.
+
+import { createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
+import { asPeerId, type PeerId, type StoreId } from '../../../raft/types.ts';
+import { isDialable, parseAddress, type Address } from '../../lib/address.ts';
+import { assert, present } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { RaftEndpoint } from '../../lib/endpoint.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import { noSecurity, type PortSecurity } from '../../platform/pki/entrance.ts';
+import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
+import { Connection } from './connection.ts';
+import { Encryption, isEncrypted } from './encryption.ts';
+import { encodeFrame } from './frames.ts';
+import { type HandshakeFrame, purposes } from './handshake.ts';
+import type { Link } from './link.ts';
+import { probe } from './probe.ts';
+import { Opening, type Dial } from './opening.ts';
+import { Refusals } from './refusals.ts';
+import { Remote } from './remote.ts';
+
+export interface TcpTransportOptions {
+  /** `host:port` to listen on. */
+  readonly listen: string;
+  readonly peerId: string;
+  readonly clock: Clock;
+  /** A number in `[0, 1)`, for jitter. */
+  readonly random: () => number;
+  /** Finds the addresses of other peers, without a thread that files need. */
+  readonly lookup: LookupFunction;
+  /** Default: it speaks plain text. */
+  readonly security?: PortSecurity;
+  readonly log?: (fields: Readonly<Record<string, unknown>>, message: string) => void;
+}
+
+/** Counters since the start, unless it says otherwise. */
+interface TransportStats {
+  /** Handshakes that this or the other side refused. */
+  readonly refusals: number;
+  /** Messages dropped for want of a link or of room. */
+  readonly drops: number;
+  /** Of the links that stand now, those over TLS. */
+  readonly encrypted: number;
+}
+
+export interface TcpTransport extends Transport {
+  /** Listens at one more address, `host:port`. */
+  listenAt(address: string): Promise<void>;
+  /** A listed peer may be at that address, `host:port`: it is tried, and the handshake decides who is there. */
+  hint(peerId: PeerId, raft: string): void;
+  stats(): TransportStats;
+  /** Ends the connections in plain text: the next ones are encrypted, if both sides can. */
+  endPlain(): void;
+  /** The peers that are linked, and whether over TLS. */
+  links(): ReadonlyMap<string, boolean>;
+  /** Ends the link to a peer; another one follows within moments. */
+  renewLink(peerId: string): void;
+}
+
+type StartOptions = Parameters<Transport['start']>[0];
+
+/**
+ * A transport that is not started yet. `start` throws `CONFIG_INVALID` when the address cannot be listened on. After
+ * `stop` it cannot be started again.
+ */
+export function createTcpTransport(options: TcpTransportOptions): TcpTransport {
+  return new TcpPeerTransport(options);
+}
+
+class TcpPeerTransport implements TcpTransport {
+  readonly #options: TcpTransportOptions;
+  readonly #peerId: PeerId;
+  readonly #servers: Server[] = [];
+  /** Accepted, whatever they speak. */
+  readonly #accepted = new Set<Socket>();
+  readonly #sockets = new Set<Socket>();
+  readonly #encryption: Encryption;
+  readonly #forgetCredentials: () => void;
+  readonly #inbound = new Set<Opening>();
+  /** The peers that are listed, and strangers that were let in. */
+  readonly #remotes = new Map<PeerId, Remote>();
+  #listed: ReadonlySet<PeerId> = new Set();
+  readonly #links = new Map<StoreId, Link>();
+  readonly #refusals = new Refusals();
+  readonly #failures = new Refusals();
+  #started: StartOptions | undefined;
+  #stopped = false;
+  #attempts = 0;
+  #drops = 0;
+
+  constructor(options: TcpTransportOptions) {
+    this.#options = options;
+    this.#peerId = asPeerId(options.peerId);
+    const { security = noSecurity } = options;
+    this.#encryption = new Encryption(security);
+    let isReady = this.#encryption.isReady;
+    this.#forgetCredentials = security.credentials.onChange(() => {
+      if (!isReady && !security.isConverting()) this.endPlain(); // otherwise one after the other: renewLink
+      isReady = true;
+    });
+  }
+
+  async start(options: StartOptions): Promise<void> {
+    assert(this.#started === undefined, 'a transport is started once');
+    this.#started = options;
+    await this.listenAt(this.#options.listen);
+    this.setPeers(options.peers);
+  }
+
+  setPeers(peers: readonly PeerAddress[]): void {
+    if (this.#stopped) return;
+    const others = peers.filter(({ peerId }) => peerId !== this.#peerId);
+    this.#listed = new Set(others.map(({ peerId }) => peerId));
+    for (const peerId of this.#listed) {
+      const places = others.filter((peer) => peer.peerId === peerId);
+      const isPatient = !dials(this.#peerId, peerId) && places.every(({ isNew }) => isNew !== true);
+      const addresses = places.map(({ raft }) => addressOf(raft));
+      this.#remote(peerId).reach(addresses, isPatient);
+    }
+    for (const [peerId, remote] of this.#remotes) {
+      if (this.#listed.has(peerId)) continue;
+      remote.reach([]);
+      this.#maybeForget(remote);
+    }
+  }
+
+  send(to: StoreId, message: PeerMessage): boolean {
+    const sent = this.#links.get(to)?.send(message) ?? false;
+    if (!sent) this.#drops += 1;
+    return sent;
+  }
+
+  hint(peerId: PeerId, raft: string): void {
+    const address = parseAddress(raft);
+    if (address === undefined || !isDialable(address)) return;
+    if (!this.#stopped && this.#listed.has(peerId)) this.#remotes.get(peerId)?.hint(address);
+  }
+
+  reconnect(): void {
+    for (const opening of this.#inbound) opening.connection.close('reconnecting');
+    for (const remote of this.#remotes.values()) remote.reconnect();
+  }
+
+  endPlain(): void {
+    for (const socket of this.#sockets) if (!isEncrypted(socket)) socket.destroy();
+  }
+
+  links(): ReadonlyMap<string, boolean> {
+    return new Map([...this.#links.values()].map((link) => [link.identity.peerId, link.isEncrypted]));
+  }
+
+  renewLink(peerId: string): void {
+    this.#remotes.get(asPeerId(peerId))?.reconnect();
+  }
+
+  stats(): TransportStats {
+    const encrypted = [...this.#links.values()].filter((link) => link.isEncrypted).length;
+    return { refusals: this.#refusals.count, drops: this.#drops, encrypted };
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#forgetCredentials();
+    this.#encryption.close();
+    const closed = this.#servers.map(
+      (server) => new Promise<void>((resolve) => void server.close(() => resolve())), // not listening is fine, too
+    );
+    for (const opening of this.#inbound) opening.connection.close('stopping');
+    for (const remote of this.#remotes.values()) remote.stop('stopping');
+    for (const socket of [...this.#sockets, ...this.#accepted]) socket.destroy();
+    await Promise.all(closed);
+  }
+
+  async listenAt(listen: string): Promise<void> {
+    const { host, port } = addressOf(listen);
+    const server = createServer((socket) => this.#accept(socket));
+    server.maxConnections = limits.linkConnectionsMax;
+    this.#servers.push(server);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', (error) => {
+        const remedy = 'end what listens there, or give this peer another raft address';
+        const message = `cannot listen on ${listen}: ${error.message}; ${remedy}`;
+        reject(new OrionError('CONFIG_INVALID', message, { cause: error }));
+      });
+      server.listen({ host, port }, resolve);
+    });
+    server.removeAllListeners('error');
+    server.on('error', (error) => this.#log({ reason: messageOf(error) }, 'peer listener failed'));
+  }
+
+  /** The remote of that name, made if there is none. */
+  #remote(peerId: PeerId): Remote {
+    const known = this.#remotes.get(peerId);
+    if (known !== undefined) return known;
+    const { self, events } = present(this.#started, 'peers come after the start');
+    const { clock, random, lookup } = this.#options;
+    const remote: Remote = new Remote(peerId, {
+      clock,
+      random,
+      self,
+      open: (address, onEnd) => this.#open(remote, address, onEnd),
+      onUp: (link) => this.#onUp(link),
+      onDown: (link, reason) => {
+        this.#onDown(link, reason);
+        this.#maybeForget(remote);
+      },
+      probe: ({ raft }, onDead) => {
+        const address = parseAddress(raft);
+        return address === undefined
+          ? () => undefined
+          : probe({ endpoint: endpointOf(address), clock, lookup, onDead });
+      },
+      onLost: ({ storeId, incarnation }) => events.onLost({ peerId, storeId, incarnation }),
+      onMessage: (from, message) => events.onMessage(from, message),
+      onFailed: (reason) => {
+        if (this.#failures.add(peerId, reason)) this.#log({ peerId, reason }, 'peer not reached');
+      },
+    });
+    this.#remotes.set(peerId, remote);
+    return remote;
+  }
+
+  /** A stranger without a connection leaves no trace. */
+  #maybeForget(remote: Remote): void {
+    if (!this.#listed.has(remote.peerId) && remote.isIdle) this.#remotes.delete(remote.peerId);
+  }
+
+  #open(remote: Remote, address: Address, onEnd: (reason: string) => void): readonly Opening[] {
+    this.#attempts += 1;
+    const attempt = this.#attempts;
+    const { peerId } = remote;
+    const dial = this.#encryption.dial(peerId, address, this.#options.lookup);
+    return purposes.map((purpose) => this.#opening(dial(), { peerId, purpose, attempt }, onEnd));
+  }
+
+  #accept(socket: Socket): void {
+    if (this.#stopped) return void socket.destroy();
+    this.#accepted.add(socket);
+    socket.once('close', () => this.#accepted.delete(socket));
+    return this.#encryption.accept(socket, (open) => this.#takeIn(open));
+  }
+
+  #takeIn(socket: Socket): void {
+    const refusal = this.#encryption.refusalOf(socket);
+    if (refusal !== undefined) return this.#turnAway(socket, refusal);
+    this.#inbound.add(
+      this.#opening(socket, undefined, (reason) => {
+        if (this.#failures.add(undefined, reason)) this.#log({ reason }, 'inbound connection ended early');
+      }),
+    );
+  }
+
+  /** Tells nothing of this peer, and hears nothing. */
+  #turnAway(socket: Socket, reason: string): void {
+    this.#onRefused(undefined, reason);
+    const connection = new Connection(socket, this.#options.clock, { onFrame: ignore, onEnd: ignore });
+    connection.closeWith(encodeFrame({ kind: 'refused', reason } satisfies HandshakeFrame), reason);
+  }
+
+  #opening(socket: Socket, dial: Dial | undefined, onEnd: (reason: string) => void): Opening {
+    const { self } = present(this.#started, 'connections come after the start');
+    this.#sockets.add(socket);
+    socket.once('close', () => {
+      this.#sockets.delete(socket);
+      this.#inbound.delete(opening);
+    });
+    const opening: Opening = new Opening({
+      socket,
+      clock: this.#options.clock,
+      dial,
+      self,
+      canEncrypt: this.#encryption.isReady,
+      mismatch: ({ identity, canEncrypt }) => this.#encryption.mismatch(socket, identity.peerId, canEncrypt),
+      onHello: ({ clusterName, peerId, raft }) => {
+        if (clusterName === self().clusterName) this.hint(peerId, raft);
+      },
+      admit: (identity) => this.#admit(identity, dial === undefined),
+      onJoined: (joined) => this.#remote(joined.identity.peerId).offer(joined),
+      onRefused: (...refusal) => this.#onRefused(...refusal),
+      onEnd: (reason) => {
+        for (const remote of this.#remotes.values()) {
+          remote.onOpeningEnd(opening);
+          this.#maybeForget(remote);
+        }
+        onEnd(reason);
+      },
+    });
+    return opening;
+  }
+
+  /** A reason to refuse whoever says this of itself, or undefined. */
+  #admit(identity: PeerIdentity, inbound: boolean): string | undefined {
+    const { self, refuse, isWelcome } = present(this.#started, 'handshakes come after the start');
+    const { peerId, storeId, clusterName } = identity;
+    const own = self();
+    if (clusterName !== own.clusterName) {
+      return `cluster ${clusterName} is not cluster ${own.clusterName}: check [cluster] name in cluster.toml`;
+    }
+    if (peerId === this.#peerId) return `${peerId} met itself: check ids and raft addresses in cluster.toml`;
+    const isListed = this.#listed.has(peerId);
+    if (!isListed && isWelcome?.(identity) !== true) {
+      return `${peerId} is not in the configuration of ${this.#peerId}`;
+    }
+    if (inbound && isListed && dials(this.#peerId, peerId)) {
+      return `${this.#peerId} dials ${peerId}, not the reverse`;
+    }
+    const holder = storeId === own.storeId ? this.#peerId : this.#links.get(storeId)?.identity.peerId;
+    if (holder !== undefined && holder !== peerId) {
+      return `${peerId} has the store of ${holder}: one data directory is a copy of the other`;
+    }
+    return refuse(identity) ?? this.#remotes.get(peerId)?.refuse(identity);
+  }
+
+  #onRefused(peerId: PeerId | undefined, reason: string, identity?: PeerIdentity): void {
+    if (!this.#refusals.add(peerId, reason)) return;
+    present(this.#started, 'handshakes come after the start').events.onRefused(peerId, reason, identity);
+  }
+
+  #onUp(link: Link): void {
+    const { peerId, storeId } = link.identity;
+    // T3: both came through the handshake at the same moment; the next handshake refuses the later one.
+    if (this.#links.has(storeId)) return link.close('another peer has the same store');
+    const { refuse, events } = present(this.#started, 'links come after the start');
+    const refusal = refuse(link.identity); // T4
+    if (refusal !== undefined) return link.close(refusal);
+    this.#links.set(storeId, link);
+    this.#refusals.forget(peerId);
+    this.#failures.forget(peerId);
+    this.#log({ peerId }, 'peer link up');
+    this.#prepareProbe(link.identity);
+    events.onUp(link.identity);
+  }
+
+  /** A probe must be quick, and the peer that dialled this one was never looked up here. */
+  #prepareProbe({ raft }: PeerIdentity): void {
+    const address = parseAddress(raft);
+    if (address === undefined || isIP(address.host) !== 0) return;
+    this.#options.lookup(address.host, { all: true }, () => undefined);
+  }
+
+  #onDown(link: Link, reason: string): void {
+    const { peerId, storeId, incarnation } = link.identity;
+    if (this.#links.get(storeId) !== link) return; // T3: it never was up
+    this.#links.delete(storeId);
+    this.#log({ peerId, reason }, 'peer link down');
+    present(this.#started, 'links come after the start').events.onDown({ peerId, storeId, incarnation });
+  }
+
+  #log(fields: Readonly<Record<string, unknown>>, message: string): void {
+    this.#options.log?.(fields, message);
+  }
+}
+
+const ignore = (): void => undefined;
+
+/** True when `a` is the one that dials `b`. Ids are compared by code units. */
+const dials = (a: PeerId, b: PeerId): boolean => a < b;
+
+const endpointOf = (address: Address): RaftEndpoint => ({ target: address });
+
+const addressOf = (text: string): Address =>
+  present(parseAddress(text), 'the configuration holds addresses of the form host:port');

@@ -1,0 +1,17 @@
+// Writes down which build this is, as a step of `npm run build`: a digest of the program's files, so that two builds of one
+// version differ (src/platform/build.ts).
+
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stampFile } from '../platform/build.ts';
+
+const root = join(import.meta.dirname, '../..');
+const hash = createHash('sha256');
+for (const folder of ['agent', 'raft', 'src', 'tui']) {
+  const names = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' });
+  for (const name of names.filter((one) => /\.c?js$/.test(one)).toSorted()) {
+    hash.update(`${folder}/${name}\n`).update(readFileSync(join(root, folder, name)));
+  }
+}
+writeFileSync(stampFile, hash.digest('hex').slice(0, 8));

@@ -1,0 +1,109 @@
+// Jobs and runs in words, the same in the command line, the terminal UI and the dashboard.
+
+import type { Attempt, MissedTick } from '../../model/jobs/job-schema.ts';
+import { isActive, jobDefaults, missedWords, overlapOf } from '../../model/jobs/jobs.ts';
+import type { Job, Run } from '../../model/objects.ts';
+
+export interface Statement {
+  readonly title: string;
+  /** May have several lines, or be empty. */
+  readonly text: string;
+}
+
+/** The causes of runs: `0 3 * * *; after import`. */
+export function causesText({ spec: { schedule = [], after, triggers = [] } }: Job): string {
+  const causes = [
+    ...schedule,
+    ...(after === undefined ? [] : [`after ${after.join(' and ')}`]),
+    ...triggers.map(({ hook, queue }) => (hook === undefined ? `queue ${queue}` : `hook ${hook}`)),
+  ];
+  return causes.join('; ') || 'on demand';
+}
+
+export const timeZoneOf = ({ spec }: Job): string => spec.timeZone ?? jobDefaults.timeZone;
+
+/** `schedule`, `user ann`, `after import-3`. */
+export const starterText = ({ spec: { startedBy } }: Run): string =>
+  [startedBy.kind, startedBy.name].filter(Boolean).join(' ');
+
+export const shownRunState = (run: Run): Run['status']['state'] | 'cancelling' =>
+  isActive(run) && run.spec.cancelledBy !== undefined ? 'cancelling' : run.status.state;
+
+export const nodesText = ({ status }: Run): string =>
+  [...new Set(status.history.map(({ node }) => node))].join(',');
+
+/** Why a run waits, or did not succeed. */
+export const runReason = ({ status }: Run): string =>
+  status.state === 'succeeded' ? '' : (status.message ?? '');
+
+/** Of an active run, the time so far. */
+export function runSeconds(run: Run, nowMs: number): number | undefined {
+  const { durationSeconds, startedAt } = run.status;
+  if (!isActive(run) || startedAt === undefined) return durationSeconds;
+  return Math.max(0, Math.floor((nowMs - Date.parse(startedAt)) / 1_000));
+}
+
+/** `0.4s`, `3m12s`, `2h5m`. */
+export function secondsText(seconds: number | undefined): string {
+  if (seconds === undefined) return '';
+  if (seconds < 60) return `${Number(seconds.toFixed(1))}s`;
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60
+    ? `${minutes}m${Math.floor(seconds % 60)}s`
+    : `${Math.floor(minutes / 60)}h${minutes % 60}m`;
+}
+
+const missedShown = 5;
+
+export function jobStatements(job: Job): readonly Statement[] {
+  const { spec, status } = job;
+  const missed = [
+    `${status.missedCount}, most recently:`,
+    ...status.missed.slice(-missedShown).map(missedText),
+  ];
+  return [
+    { title: 'Starts', text: causesText(job) },
+    { title: 'Time zone', text: spec.schedule === undefined ? '' : timeZoneOf(job) },
+    { title: 'Next tick', text: status.nextTick ?? '' },
+    { title: 'Start within', text: secondsText(spec.startWithinSeconds) },
+    { title: 'Missed ticks', text: status.missedCount === 0 ? '' : missed.join('\n') },
+    { title: 'Overlap', text: overlapOf(spec) },
+    { title: 'Parallel', text: String(spec.parallel ?? '') },
+    { title: 'Retries', text: String(spec.retries ?? '') },
+    { title: 'Timeout', text: secondsText(spec.timeoutSeconds) },
+    {
+      title: 'History',
+      text: `${status.runs} run(s), ${status.active} active; keeps the last ${spec.keep ?? jobDefaults.keep}`,
+    },
+  ];
+}
+
+const missedText = ({ tick, since, reason }: MissedTick): string =>
+  `${since === undefined ? '' : `${since} to `}${tick}: ${missedWords[reason]}`;
+
+export function runStatements(run: Run, nowMs: number): readonly Statement[] {
+  const { spec, status } = run;
+  return [
+    { title: 'Reason', text: runReason(run) },
+    { title: 'Exit code', text: String(status.exitCode ?? '') },
+    { title: 'Job', text: spec.job },
+    { title: 'Started by', text: starterText(run) },
+    { title: 'Cancelled by', text: spec.cancelledBy ?? '' },
+    { title: 'Tick', text: spec.tick ?? '' },
+    { title: 'Started', text: status.startedAt ?? '' },
+    { title: 'Duration', text: secondsText(runSeconds(run, nowMs)) },
+    { title: 'Arguments', text: spec.args?.join(' ') ?? '' },
+    { title: 'Variables', text: Object.keys(spec.env ?? {}).join(', ') },
+    { title: 'Attempts', text: status.history.map((one) => attemptText(one, spec.tasks)).join('\n') },
+    { title: 'Last output', text: status.lastLines?.join('\n') ?? '' },
+  ];
+}
+
+function attemptText({ task, number, node, state, message }: Attempt, tasks: number): string {
+  const why = message === undefined || state === 'succeeded' ? '' : `: ${message}`;
+  return `${tasks > 1 ? `task ${task} ` : ''}#${number} ${state} on ${node}${why}`;
+}
+
+/** The order of runs in lists, oldest first. */
+export const byCreation = (a: Run, b: Run): number =>
+  Date.parse(a.metadata.createdAt) - Date.parse(b.metadata.createdAt) || a.spec.number - b.spec.number;

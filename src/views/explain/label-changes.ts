@@ -1,0 +1,19 @@
+// Changes of labels as people type them, on the command line and in the terminal UI.
+
+import { OrionError } from '../../lib/errors.ts';
+
+/** `key=value` sets a label, `key-` removes it (null). Throws USAGE, also for a key given twice. */
+export function parseLabelChanges(words: readonly string[]): Record<string, string | null> {
+  const changes = new Map<string, string | null>();
+  for (const word of words) {
+    const [, key = '', value] = /^([^=]+?)(?:=(.*)|-)$/.exec(word) ?? [];
+    if (key === '' || changes.has(key)) {
+      throw new OrionError(
+        'USAGE',
+        `labels are set by key=value and removed by key-, each key once, not "${word}"`,
+      );
+    }
+    changes.set(key, value ?? null);
+  }
+  return Object.fromEntries(changes);
+}

@@ -1,0 +1,22 @@
+// How the move of one replica goes, read from the assignments.
+
+import { OrionError } from '../../lib/errors.ts';
+import type { Assignment } from '../../model/objects.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import { hasFailed } from '../../model/services/rollout.ts';
+
+export const isReplacement = (
+  { service, index, to, assignment }: PlannedMove,
+  { metadata, spec }: Assignment,
+): boolean =>
+  spec.service === service && spec.index === index && spec.node === to && metadata.name !== assignment;
+
+/** Throws CONFLICT if `replacement`, which has been there, does not run. */
+export function assertReplacement(
+  { assignment, to }: PlannedMove,
+  replacement: Assignment | undefined,
+): void {
+  if (replacement !== undefined && !hasFailed(replacement)) return;
+  const why = replacement?.status.reason ?? 'it was stopped';
+  throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} does not run: ${why}.`);
+}

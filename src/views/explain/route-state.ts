@@ -1,0 +1,42 @@
+// What a route leads to right now, for people. The command line and the terminal UI use the same functions, so that they agree.
+
+import type { Route, Service } from '../../model/objects.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
+import { isAsleep } from '../../model/services/sleep.ts';
+
+/** Finds a service by its name. */
+export type ServiceOf = (name: string) => Pick<Service, 'spec' | 'status'> | undefined;
+
+/** `web`, `web:admin`, `-> https://example.org`. */
+export function targetOfRoute({ service, port, redirect }: Route['spec']): string {
+  if (service === undefined) return `-> ${redirect ?? ''}`;
+  return port === undefined ? service : `${service}:${port}`;
+}
+
+/** Ready replicas behind it; undefined for a redirect. */
+export function readyBehind({ service }: Route['spec'], serviceOf: ServiceOf): number | undefined {
+  return service === undefined ? undefined : (serviceOf(service)?.status.ready ?? 0);
+}
+
+/** Undefined while a replica is ready, or a request would start one. */
+export function unreadyText(
+  name: string,
+  { spec, status }: Pick<Service, 'spec' | 'status'>,
+): string | undefined {
+  if (status.ready > 0 || isAsleep(spec)) return undefined;
+  return spec.stopped === true ? `the service "${name}" is stopped` : `no replica of "${name}" is ready`;
+}
+
+/** Why clients get 503 instead of an answer; undefined when they do not, as far as services tell. */
+export function routeProblem(spec: Route['spec'], serviceOf: ServiceOf): string | undefined {
+  const { service: name, port, maintenance } = spec;
+  if (maintenance === true) return 'maintenance';
+  if (name === undefined) return undefined;
+  const service = serviceOf(name);
+  if (service === undefined) return `there is no service "${name}"`;
+  const ports = servicePorts(service.spec).filter(({ protocol }) => protocol === 'tcp');
+  if (ports.length === 0 || (port !== undefined && !ports.some((one) => one.name === port))) {
+    return `the service "${name}" has no port${port === undefined ? '' : ` "${port}"`}`;
+  }
+  return unreadyText(name, service);
+}

@@ -1,0 +1,99 @@
+// The explanation of a URL that answers with an error, or not at all: what it leads to, and what is wrong on the way.
+// Pure, from objects of the API, as why.ts.
+
+import { proxyType } from '../../model/scheduling/node.ts';
+import type { Certificate, Node, Route, Service } from '../../model/objects.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
+import { routeFor } from '../../model/network/route-choice.ts';
+import { coversHost } from '../../model/network/route-names.ts';
+import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
+import { isAsleep, sleepText } from '../../model/services/sleep.ts';
+
+export interface WhyUrl {
+  /** What answers, in one sentence. */
+  readonly answer: string;
+  /** The service behind it. */
+  readonly service?: string | undefined;
+  /** What is wrong, one sentence for each; empty when nothing is. */
+  readonly problems: readonly string[];
+}
+
+export interface UrlObjects {
+  readonly routes: readonly Route[];
+  readonly services: readonly Service[];
+  readonly certificates: readonly Certificate[];
+  readonly nodes: readonly Node[];
+}
+
+export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
+  const isSecure = url.protocol === 'https:';
+  const port = Number(url.port || (isSecure ? 443 : 80));
+  const published = publishedAt(port, objects.services);
+  if (published !== undefined) {
+    const { name } = published.metadata;
+    const unready = unreadyText(name, published);
+    return {
+      answer: `service ${name}, which publishes port ${port}${sleepNote(published)}`,
+      service: name,
+      problems: [
+        ...(unready === undefined ? [] : [unready]),
+        ...proxyProblems(objects.nodes, `service ${name} `),
+      ],
+    };
+  }
+  const host = url.hostname.toLowerCase();
+  const route = routeFor(host, url.pathname, objects.routes);
+  if (route === undefined) {
+    const hosts = [...new Set(objects.routes.map(({ spec }) => spec.host ?? 'every host'))].toSorted();
+    const known = hosts.length === 0 ? 'there are no routes' : `there are routes for ${hosts.join(', ')}`;
+    return { answer: 'nothing', problems: [`no route fits ${host}${url.pathname}: ${known}`] };
+  }
+  const { metadata, spec } = route;
+  const serviceOf = (name: string): Service | undefined =>
+    objects.services.find((one) => one.metadata.name === name);
+  const problem = routeProblem(spec, serviceOf);
+  return {
+    answer: `route ${metadata.name}, which leads to ${targetOfRoute(spec).replace(/^-> /, '')}${sleepNote(serviceOf(spec.service ?? ''))}`,
+    service: spec.service,
+    problems: [
+      ...(problem === undefined ? [] : [problem]),
+      ...(isSecure ? certificateProblems(spec, host, objects.certificates) : []),
+      ...proxyProblems(objects.nodes, ''),
+    ],
+  };
+}
+
+const sleepNote = (service: Service | undefined): string =>
+  service !== undefined && isAsleep(service.spec) ? `; ${sleepText(service.spec)}` : '';
+
+const publishedAt = (port: number, services: readonly Service[]): Service | undefined =>
+  services.find(({ spec }) =>
+    servicePorts(spec).some((one) => one.publish === port && one.protocol === 'tcp'),
+  );
+
+/** Why clients do not accept the connection. */
+function certificateProblems(
+  { tls }: Route['spec'],
+  host: string,
+  certificates: readonly Certificate[],
+): readonly string[] {
+  if (tls === 'off') return ['the route has no certificate: it says `tls: off`'];
+  const certificate = certificates.find(({ metadata, spec }) =>
+    tls === 'auto' ? spec.hosts.some((covered) => coversHost(covered, host)) : metadata.name === tls,
+  );
+  if (certificate === undefined) return [`there is no certificate for ${host} yet`];
+  const ready = certificate.status.conditions.find(({ type }) => type === 'Ready');
+  return ready === undefined || ready.status === 'True'
+    ? []
+    : [`certificate ${certificate.metadata.name}: ${ready.message}`];
+}
+
+/** What the proxies of nodes cannot serve; `beginning`: of what counts. */
+const proxyProblems = (nodes: readonly Node[], beginning: string): readonly string[] =>
+  nodes
+    .filter(({ status }) => status.conditions.some(({ type }) => type === proxyType))
+    .flatMap(({ metadata, status }) =>
+      (status.proxy?.problems ?? [])
+        .filter((problem) => problem.startsWith(beginning))
+        .map((problem) => `node ${metadata.name}: ${problem}`),
+    );

@@ -1,0 +1,240 @@
+// The explanation of a service or replica: conditions, failures, events, and the result of each scheduling filter on each node.
+// Pure: it is computed from objects of the API, so that CLI and terminal UI need no route of their own.
+//
+// W1. The filters are those of the scheduler (fit.ts). Two facts are missing, since only the leader knows them: whether a ready node has
+//     a session at this moment, and which commands are planned but not applied yet.
+
+import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
+import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
+import { indexesOf } from '../../model/scheduling/every-node.ts';
+import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';
+import type { Assignment, Condition, Event, Node, Service } from '../../model/objects.ts';
+import { proxyType } from '../../model/scheduling/node.ts';
+import {
+  holdsSlot,
+  isReady,
+  messageOfReplica,
+  shownState,
+  type ShownState,
+} from '../../model/services/replica.ts';
+
+/** Of the event of a peer that lacks files of services. */
+export const filesMissingReason = 'FilesMissing';
+
+/** What one node says to one more replica. */
+export interface NodeVerdict {
+  readonly node: string;
+  readonly fits: boolean;
+  readonly filters: readonly FitVerdict[];
+}
+
+/** One replica, and how it fares. */
+export interface ReplicaState {
+  readonly assignment: string;
+  readonly index: number;
+  readonly revision: number;
+  readonly node: string;
+  readonly desired: Assignment['spec']['desired'];
+  readonly state: ShownState;
+  /** Whether it serves. */
+  readonly ready: boolean;
+  readonly restarts: number;
+  readonly exitCode: number | null;
+  readonly reason: string;
+  /** What failed, and the last lines it wrote. */
+  readonly message: string;
+}
+
+export interface Why {
+  readonly kind: 'Service' | 'Assignment';
+  readonly name: string;
+  /** Of the service. */
+  readonly conditions: readonly Condition[];
+  /** Indexes that no live assignment of the current revision holds; of a service alone. */
+  readonly missing: readonly number[];
+  /** One line for each replica that is bound to a node by its data. */
+  readonly bindings: readonly string[];
+  /** In the order of indexes. */
+  readonly replicas: readonly ReplicaState[];
+  /** What each node says to one more replica; of an assignment, what its node and the others would say to it anew. */
+  readonly nodes: readonly NodeVerdict[];
+  /** About the service, its assignments and their nodes; the one last seen first. */
+  readonly events: readonly Event[];
+}
+
+/** The objects that an answer is read from. */
+export interface WhyObjects {
+  /** Milliseconds since 1970. */
+  readonly wallMs: number;
+  readonly services: readonly Service[];
+  readonly nodes: readonly Node[];
+  readonly assignments: readonly Assignment[];
+  readonly events: readonly Event[];
+}
+
+/** The answer for the service called `name`, else for the assignment of that name; undefined when there is neither. */
+export function whyOf(name: string, objects: WhyObjects): Why | undefined {
+  const service = objects.services.find((one) => one.metadata.name === name);
+  if (service !== undefined) return whyService(service, objects);
+  const assignment = objects.assignments.find((one) => one.metadata.name === name);
+  return assignment === undefined ? undefined : whyAssignment(assignment, objects);
+}
+
+function whyService(service: Service, objects: WhyObjects): Why {
+  const { assignments, events } = objects;
+  const { name } = service.metadata;
+  const own = assignments.filter((one) => one.spec.service === name);
+  return {
+    kind: 'Service',
+    name,
+    conditions: [...service.status.conditions, ...unserved(name, objects.nodes)],
+    missing: missingReplicas(service, assignments),
+    bindings: bindingLines(service),
+    replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
+    nodes: judgePlaces(service, objects),
+    events: eventsOn([service, ...own], events, service.spec.source !== undefined),
+  };
+}
+
+/** Ports of a service that proxies cannot listen on: one condition, if there are any. */
+function unserved(service: string, nodes: readonly Node[]): readonly Condition[] {
+  const found = nodes.flatMap(({ metadata: { name }, status }) => {
+    const message = status.proxy?.problems?.find((problem) => problem.startsWith(`service ${service} `));
+    const condition = status.conditions.find(({ type }) => type === proxyType);
+    return message === undefined || condition === undefined ? [] : [{ name, message, condition }];
+  });
+  const [first] = found;
+  if (first === undefined) return [];
+  const message = `on ${found.map(({ name }) => name).join(', ')}: ${first.message}`;
+  return [{ ...first.condition, type: 'Published', message }];
+}
+
+function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {
+  const { services, nodes, events } = objects;
+  const { spec, metadata } = assignment;
+  const service = services.find((one) => one.metadata.uid === spec.serviceUid);
+  const node = nodes.filter((one) => one.metadata.name === spec.node);
+  return {
+    kind: 'Assignment',
+    name: metadata.name,
+    conditions: service?.status.conditions ?? [],
+    missing: [],
+    bindings: service === undefined ? [] : bindingLines(service),
+    replicas: [stateOf(assignment)],
+    nodes: service === undefined ? [] : judgePlaces(service, objects, assignment),
+    events: eventsOn([assignment, ...node], events),
+  };
+}
+
+function stateOf(assignment: Assignment): ReplicaState {
+  const { metadata, spec, status } = assignment;
+  return {
+    assignment: metadata.name,
+    index: spec.index,
+    revision: spec.revision,
+    node: spec.node,
+    desired: spec.desired,
+    state: shownState(assignment),
+    ready: isReady(assignment),
+    restarts: status.restarts,
+    exitCode: status.exitCode ?? null,
+    reason: status.reason ?? '',
+    message: messageOfReplica(assignment),
+  };
+}
+
+/** `hasFiles`: also those of peers that lack files of services. */
+function eventsOn(
+  objects: readonly (Service | Assignment | Node)[],
+  events: readonly Event[],
+  hasFiles = false,
+): Event[] {
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid));
+  return events
+    .filter(({ spec }) => uids.has(spec.regarding.uid) || (hasFiles && spec.reason === filesMissingReason))
+    .toSorted((a, b) => (a.status.lastSeen < b.status.lastSeen ? 1 : -1));
+}
+
+/**
+ * What each of `nodes` says to one more replica of `service`, in the order of names. `assignments` are all that there are;
+ * `freed` is one that the replica would take the place of.
+ */
+export function judgeNodes(
+  service: Asking,
+  nodes: Iterable<Node>,
+  assignments: readonly Assignment[],
+  freed?: Assignment,
+): NodeVerdict[] {
+  const ofNode = new Map<string, Assignment[]>();
+  for (const one of assignments) {
+    const others = ofNode.get(one.spec.node);
+    if (others === undefined) ofNode.set(one.spec.node, [one]);
+    else others.push(one);
+  }
+  return [...nodes]
+    .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+    .map((node) => {
+      const { name } = node.metadata;
+      const all = roomOf(node, ofNode.get(name) ?? []);
+      const room = freed?.spec.node === name ? roomWithout(all, freed) : all;
+      const filters = judgeFit(service, node, room);
+      return { node: name, fits: filters.every(({ passed }) => passed), filters };
+    });
+}
+
+/**
+ * As {@link judgeNodes}, with one verdict more where a replica of `service` could not start for a reason of a node: what failed
+ * there, and until when the node is avoided.
+ */
+export function judgePlaces(
+  service: Service,
+  { nodes, assignments, wallMs }: Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'>,
+  freed?: Assignment,
+): NodeVerdict[] {
+  const index = freed?.spec.index ?? missingReplicas(service, assignments)[0] ?? indexesOf(service)[0];
+  const verdicts = withBinding(judgeNodes(service, nodes, assignments, freed), { service, index, nodes });
+  const avoided = avoidedNodes(service, wallMs);
+  const failing = failuresOfNodes(service, assignments);
+  if (avoided.size + failing.size === 0) return verdicts;
+  return verdicts.map(({ node, fits, filters }) => {
+    const record = avoided.get(node);
+    const until = record && `; avoided until ${new Date(record.untilMs).toISOString()}`;
+    const failure = failing.get(node) ?? record?.failure;
+    const passed = failure === undefined;
+    const detail = passed ? 'nothing failed' : `${failure}${until ?? ''}`;
+    return { node, fits: fits && passed, filters: [...filters, { filter: 'start', passed, detail }] };
+  });
+}
+
+/** Adds a verdict to each node if replica `index` is bound. */
+export function withBinding(
+  verdicts: NodeVerdict[],
+  {
+    service,
+    index,
+    nodes,
+  }: { readonly service: Service; readonly index: number | undefined; readonly nodes: readonly Node[] },
+): NodeVerdict[] {
+  const bound = index === undefined ? undefined : boundNode(service, index);
+  if (bound === undefined) return verdicts;
+  const own = nodes.find(({ metadata }) => metadata.name === bound);
+  const remedy = `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service)}`;
+  return verdicts.map(({ node, fits, filters }) => {
+    const passed = node === bound;
+    const verdict = passed
+      ? { filter: 'data', passed, detail: 'has its data' }
+      : { filter: 'data', passed, detail: `is on ${bound}`, remedy };
+    return { node, fits: fits && passed, filters: [...filters, verdict] };
+  });
+}
+
+/** Indexes that `service` asks for and that no assignment of its current revision holds. */
+export function missingReplicas(service: Service, assignments: readonly Assignment[]): number[] {
+  const held = new Set(
+    assignments
+      .filter((one) => holdsSlot(one) && one.spec.serviceUid === service.metadata.uid)
+      .filter((one) => one.spec.revision === service.status.revision)
+      .map((one) => one.spec.index),
+  );
+  return indexesOf(service).filter((index) => !held.has(index));
+}

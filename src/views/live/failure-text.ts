@@ -1,0 +1,43 @@
+// What a failure says on the screen: what happened, and what to do about it there. A peer speaks to programs, of requests and
+// routes; one of a later version may know codes that are not known here, and keeps its own words.
+
+import { ProblemError } from '../../protocol/api/problem.ts';
+import { type ErrorCode, messageOf } from '../../lib/errors.ts';
+import { errorMeanings } from '../../protocol/api/error-meanings.ts';
+
+type Screen = 'terminal' | 'page';
+type Advice = Readonly<Record<Screen, string>>;
+
+const again: Advice = { terminal: 'Do it again in a moment.', page: 'Try again in a moment.' };
+const whoIsThere: Advice = { terminal: 'Who is there: :raft.', page: 'The Cluster page shows the peers.' };
+const changed: Advice = {
+  terminal: 'Look at it again, and decide anew: d.',
+  page: 'Check its current state first.',
+};
+const perhapsDone: Advice = {
+  terminal: 'It may have been done: look (d) before you do it again.',
+  page: 'It may have been applied: check before you try again.',
+};
+
+/** Without an entry what happened says it all. */
+const ways: Readonly<Partial<Record<ErrorCode, Advice>>> = {
+  TIMEOUT: again,
+  BUSY: again,
+  RATE_LIMITED: again,
+  STALE: changed,
+  PRECONDITION_FAILED: changed,
+  IDEMPOTENCY_EXPIRED: perhapsDone,
+  OUTCOME_UNKNOWN: perhapsDone,
+  NO_LEADER: whoIsThere,
+  NO_QUORUM: whoIsThere,
+};
+
+const nothingApplied = 'Nothing was applied.';
+
+export function failureText(error: unknown, screen: Screen = 'terminal'): string {
+  if (!(error instanceof ProblemError) || !Object.hasOwn(errorMeanings, error.code)) return messageOf(error);
+  const { code, detail, help } = error;
+  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', ways[code]?.[screen] ?? ''];
+  const told = parts.filter((part) => part !== '');
+  return told.map((part, i) => (i < told.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');
+}

@@ -1,0 +1,308 @@
+// What the cluster tells, as inputs of the model: objects and figures by one watch, logs by one stream, revisions when
+// somebody looks at them.
+//
+// F1. Nothing polls but usage, while it is shown. What comes is what a peer sends; only while it sends no news of a leader, it is
+//     asked what it knows itself.
+// F2. A peer that has itself lost the leader is left for another one, from the last version on: what is on the screen stays.
+// F3. Nothing here throws: what fails becomes an input, and is seen.
+
+import type { OrionClient } from '../../client/client.ts';
+import { unreachable } from '../../lib/assert.ts';
+import { isOrionError } from '../../lib/errors.ts';
+import type { ObjectKind } from '../../model/kinds.ts';
+import type { LossAnswer } from '../../protocol/api/api.ts';
+import type { LogLine } from '../../protocol/agent/logs.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { Stats } from '../../protocol/api/watch.ts';
+import type { Answer } from '../model/response.ts';
+import type { Effect, Input, Write } from '../model/messages.ts';
+import { shownKinds } from '../model/view-ids.ts';
+import { describeWrite } from '../model/writes.ts';
+import { failureText } from './failure-text.ts';
+import { UsageFeed } from './usage-feed.ts';
+
+/** Of a peer without news of a leader, before another one is tried, in milliseconds. */
+const patienceMs = 5_000;
+/** Without a leader's figures for this long, what the peer itself knows is asked for, in milliseconds. */
+const lookMs = 3_000;
+/** Lines of logs are handed on together, this often, in milliseconds. */
+const logBatchMs = 50;
+
+export interface FeedOptions {
+  /** URLs of peers. */
+  readonly peers: readonly string[];
+  /** The client that asks these peers of the cluster. */
+  readonly openClient: (peers: readonly string[]) => OrionClient;
+  readonly onInput: (input: Input) => void;
+  /** The kinds to watch. Default: those that the terminal UI shows. */
+  readonly kinds?: readonly ObjectKind[];
+}
+
+export class Feed {
+  readonly #onInput: (input: Input) => void;
+  readonly #openClient: FeedOptions['openClient'];
+  readonly usage: UsageFeed;
+  readonly #logs = new Map<number, AbortController>();
+  readonly #stop = new AbortController();
+  #peers: readonly string[];
+  #client: OrionClient;
+  #watch = new AbortController();
+  #peer: string | undefined;
+  #version: string | undefined;
+  /** The cluster that the version is of. */
+  #clusterId: string | undefined;
+  /** Since when the peer has had no news of a leader, by the monotonic clock. */
+  #lostSinceMs: number | undefined;
+  /** When a leader's figures came last. */
+  #freshMs = performance.now();
+  #isLooking = false;
+  /** Undefined: those that every peer knows. */
+  #kinds: readonly ObjectKind[] | undefined;
+
+  constructor(options: FeedOptions) {
+    this.#onInput = options.onInput;
+    this.#openClient = options.openClient;
+    this.#peers = options.peers;
+    this.#kinds = options.kinds ?? shownKinds;
+    this.#client = this.#openClient(this.#peers);
+    this.usage = new UsageFeed(() => this.#client, this.#onInput);
+  }
+
+  /** Resolves once {@link stop} was called. */
+  async run(): Promise<void> {
+    const looking = setInterval(() => this.#look(), 1_000);
+    this.#stop.signal.addEventListener('abort', () => clearInterval(looking), { once: true });
+    while (!this.#stop.signal.aborted) {
+      this.#watch = new AbortController();
+      try {
+        await this.#follow(AbortSignal.any([this.#stop.signal, this.#watch.signal]));
+      } catch (error) {
+        if (this.#kinds !== undefined && isOrionError(error, 'MALFORMED', 'NOT_FOUND')) {
+          this.#kinds = undefined; // a peer of the first release
+          continue;
+        }
+        this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error) }); // F3
+        this.#version = undefined;
+        await pause(1_000, this.#stop.signal);
+      }
+    }
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.usage.stop();
+    for (const stream of this.#logs.values()) stream.abort();
+  }
+
+  async #follow(signal: AbortSignal): Promise<void> {
+    const updates = this.#client.watch({
+      from: this.#version,
+      cluster: this.#clusterId,
+      stats: true,
+      kinds: this.#kinds,
+      signal,
+      onPeer: (event) => {
+        if (event.kind === 'open') {
+          this.#peer = event.peer;
+          this.#clusterId = this.#client.clusterId ?? undefined;
+        }
+        this.#onInput({ kind: 'peer', event });
+      },
+    });
+    for await (const update of updates) {
+      if (signal.aborted) return; // a list that was under way
+      switch (update.type) {
+        case 'RESET':
+          this.#version = update.resourceVersion;
+          this.#onInput({ kind: 'reset', items: update.items, resourceVersion: update.resourceVersion });
+          break;
+        case 'CHANGE':
+          this.#version = update.resourceVersion;
+          this.#onInput({
+            kind: 'changes',
+            changes: update.changes,
+            resourceVersion: update.resourceVersion,
+          });
+          break;
+        case 'STATS':
+          this.#onInput({ kind: 'stats', stats: update.stats });
+          this.#judge(update.stats);
+          break;
+        case 'BOOKMARK':
+          this.#version = update.resourceVersion;
+          break;
+        default:
+          unreachable(update);
+      }
+    }
+  }
+
+  /** F2. */
+  #judge({ cluster, ageMs }: Stats): void {
+    const nowMs = performance.now();
+    const isLost = cluster.leader === null || ageMs > lookMs;
+    if (!isLost) this.#freshMs = nowMs;
+    if (!isLost) this.#lostSinceMs = undefined;
+    else this.#lostSinceMs ??= nowMs;
+    if (this.#lostSinceMs === undefined || nowMs - this.#lostSinceMs < patienceMs) return;
+    this.#lostSinceMs = nowMs;
+    const others = new Set([...this.#peers, ...cluster.peers.map((peer) => peer.api)]);
+    const urls = [...others].map((url) => url.replace(/\/+$/, '')).filter((url) => url !== this.#peer);
+    if (urls.length === 0) return;
+    this.#peers = [...urls, ...(this.#peer === undefined ? [] : [this.#peer])];
+    this.#client = this.#openClient(this.#peers);
+    const reason = `${this.#peer} has no news of a leader`;
+    this.#onInput({ kind: 'peer', event: { kind: 'trying', peer: urls[0] ?? '', reason } });
+    this.#watch.abort();
+  }
+
+  /** F1. */
+  #look(): void {
+    if (this.#isLooking || performance.now() - this.#freshMs < lookMs) return;
+    this.#isLooking = true;
+    this.#client.cluster().then(
+      (cluster) => {
+        this.#isLooking = false;
+        if (cluster.leader === null) this.#onInput({ kind: 'view', cluster });
+      },
+      () => (this.#isLooking = false), // the watch tells that nobody answers
+    );
+  }
+
+  openLogs({ stream, service, replica, follow, tail }: Extract<Effect, { kind: 'logs.open' }>): void {
+    const stop = new AbortController();
+    this.#logs.set(stream, stop);
+    const lines = this.#client.logs(service, { follow, tail, replica, signal: stop.signal });
+    void this.#passLines(stream, lines).then((error) => {
+      this.#logs.delete(stream);
+      if (!stop.signal.aborted) this.#onInput({ kind: 'log.end', stream, error });
+    });
+  }
+
+  closeLogs(stream: number): void {
+    this.#logs.get(stream)?.abort();
+    this.#logs.delete(stream);
+  }
+
+  /** Resolves with the error that ended the lines. */
+  async #passLines(stream: number, lines: AsyncIterable<LogLine>): Promise<string | undefined> {
+    let batch: LogLine[] = [];
+    const flush = (): void => {
+      if (batch.length > 0) this.#onInput({ kind: 'log.lines', stream, lines: batch });
+      batch = [];
+    };
+    const timer = setInterval(flush, logBatchMs);
+    try {
+      for await (const line of lines) batch.push(line);
+      return undefined;
+    } catch (error) {
+      return failureText(error);
+    } finally {
+      clearInterval(timer);
+      flush();
+    }
+  }
+
+  askRevisions(service: string): void {
+    this.#client.revisions(service).then(
+      ({ items }) => this.#onInput({ kind: 'revisions', service, items }),
+      (error: unknown) =>
+        this.#onInput({ kind: 'failed', what: `revisions of ${service}`, error: failureText(error) }),
+    );
+  }
+
+  askLoss(node: string): void {
+    const tell = (answer: Answer<LossAnswer['placement']>): void =>
+      this.#onInput({ kind: 'loss', node, answer });
+    this.#client.planLoss(node).then(
+      ({ placement }) => tell({ value: placement }),
+      (error: unknown) => tell({ error: failureText(error) }),
+    );
+  }
+
+  askMoves(): void {
+    const tell = (answer: Answer<readonly PlannedMove[]>): void => this.#onInput({ kind: 'moves', answer });
+    this.#client.planRebalance().then(
+      ({ moves }) => tell({ value: moves }),
+      (error: unknown) => tell({ error: failureText(error) }),
+    );
+  }
+
+  write(write: Write): void {
+    this.#send(write).then(
+      (outcome) => this.#onInput({ kind: 'written', write, outcome }),
+      (error: unknown) =>
+        this.#onInput({ kind: 'failed', what: describeWrite(write), error: failureText(error), write }),
+    );
+  }
+
+  /** Resolves with what came of it. */
+  async #send(write: Write): Promise<string> {
+    const client = this.#client;
+    switch (write.kind) {
+      case 'scale':
+        await client.scale(write.service, write.replicas);
+        return 'accepted';
+      case 'restart':
+        return `revision ${(await client.restart(write.service)).status.revision}`;
+      case 'stop':
+      case 'start':
+        await client[write.kind](write.service);
+        return 'accepted';
+      case 'undo': {
+        const service = await client.undo(
+          write.service,
+          write.revision === undefined ? {} : { revision: write.revision },
+        );
+        return `revision ${service.status.revision}`;
+      }
+      case 'rollout':
+        return `revision ${(await client.rollout(write.service, write.action)).status.revision}`;
+      case 'delete':
+        await client.delete(write.collection, write.name);
+        return 'done';
+      case 'run':
+        return `run/${(await client.runJob(write.job)).metadata.name} created`;
+      case 'cancel':
+        await client.cancelRun(write.run);
+        return 'accepted';
+      case 'cordon':
+      case 'uncordon':
+        await client[write.kind](write.node);
+        return 'accepted';
+      case 'drain':
+        await client.drain(write.node, { deadlineSeconds: write.deadlineSeconds });
+        return 'begun';
+      case 'move':
+        await client.move(write.move.service, write.move.index, write.move.to);
+        return 'begun';
+      case 'label':
+        await client.label(write.node, write.labels);
+        return 'done';
+      case 'transfer':
+        return `${(await client.transferLeadership(write.to)).leader} leads`;
+      case 'promote': {
+        const { tolerance } = await client.promotePeer(write.peer);
+        return `done, can lose ${tolerance.after}`;
+      }
+      case 'remove': {
+        const { tolerance } = await client.removePeer(write.peer);
+        return `done, can lose ${tolerance.after}; stop it now`;
+      }
+      default:
+        return unreachable(write);
+    }
+  }
+}
+
+function pause(delayMs: number, stop: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const settle = (): void => {
+      clearTimeout(timer);
+      stop.removeEventListener('abort', settle);
+      resolve();
+    };
+    const timer = setTimeout(settle, delayMs);
+    stop.addEventListener('abort', settle);
+  });
+}

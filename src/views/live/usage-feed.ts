@@ -1,0 +1,76 @@
+// Usage, asked for as long as the screen shows it.
+//
+// U1. The next question waits for the answer to the last one, and for new figures.
+// U2. Nothing here throws: a failure is an answer, too.
+
+import type { OrionClient } from '../../client/client.ts';
+import { failureText } from './failure-text.ts';
+import type { Input } from '../model/messages.ts';
+import type { UsageWish } from '../model/usage.ts';
+
+/** How often there are new figures of what is used now, and new values in a history, in milliseconds. */
+const freshMs = { now: 5_000, history: 10_000 };
+/** While somebody moves through a list, the wish changes with each row: it is asked for once it stays, in milliseconds. */
+const settleMs = 150;
+
+const failed = (error: unknown): { readonly error: string } => ({ error: failureText(error) });
+
+export class UsageFeed {
+  readonly #client: () => OrionClient;
+  readonly #onInput: (input: Input) => void;
+  #wishes = new AbortController();
+
+  constructor(client: () => OrionClient, onInput: (input: Input) => void) {
+    this.#client = client;
+    this.#onInput = onInput;
+  }
+
+  /** In place of the wish before. */
+  wish({ now, history }: UsageWish): void {
+    this.stop();
+    this.#wishes = new AbortController();
+    if (now) this.#repeat(() => this.#askNow(), freshMs.now);
+    if (history !== undefined) this.#repeat(() => this.#askHistory(history), freshMs.history);
+  }
+
+  stop(): void {
+    this.#wishes.abort();
+  }
+
+  /** U1. */
+  #repeat(ask: () => Promise<Input>, everyMs: number): void {
+    const { signal } = this.#wishes;
+    let timer: NodeJS.Timeout | undefined;
+    const next = async (): Promise<void> => {
+      const input = await ask();
+      if (signal.aborted) return;
+      this.#onInput(input);
+      timer = setTimeout(() => void next(), everyMs);
+    };
+    timer = setTimeout(() => void next(), settleMs);
+    signal.addEventListener('abort', () => clearTimeout(timer), { once: true });
+  }
+
+  #askNow(): Promise<Input> {
+    return this.#client()
+      .usage()
+      .then(
+        (value): Input => ({ kind: 'usage.now', answer: { value } }),
+        (error: unknown): Input => ({ kind: 'usage.now', answer: failed(error) }),
+      );
+  }
+
+  #askHistory({ kind, name }: NonNullable<UsageWish['history']>): Promise<Input> {
+    const client = this.#client();
+    if (kind === 'Service') {
+      return client.serviceUsage(name).then(
+        (value): Input => ({ kind: 'usage.service', name, answer: { value } }),
+        (error: unknown): Input => ({ kind: 'usage.service', name, answer: failed(error) }),
+      );
+    }
+    return client.nodeUsage(name).then(
+      (value): Input => ({ kind: 'usage.node', name, answer: { value } }),
+      (error: unknown): Input => ({ kind: 'usage.node', name, answer: failed(error) }),
+    );
+  }
+}

@@ -1,0 +1,28 @@
+// The drain of a node in words: what is left on it, what blocks that, and when it is stopped.
+
+import { untilText } from '../text.ts';
+import { drainedType, partsOfDrain } from '../../model/scheduling/node.ts';
+import type { Node } from '../../model/objects.ts';
+
+interface DrainText {
+  /** `2 replicas are left` */
+  readonly left: string;
+  /** `web 0: no other node takes it` */
+  readonly obstacles: readonly string[];
+  /** `remaining replicas stop in 8m`; empty without a deadline. */
+  readonly deadline: string;
+}
+
+/** Undefined while `node` is not drained. */
+export function drainText({ spec, status }: Node, wallMs: number): DrainText | undefined {
+  if (spec.drain === undefined) return undefined;
+  const { deadline } = spec.drain;
+  const drained = status.conditions.find(({ type }) => type === drainedType);
+  const [left = 'it begins', ...obstacles] = drained === undefined ? [] : partsOfDrain(drained.message);
+  const isOver = drained?.status === 'True' || deadline === undefined;
+  return {
+    left,
+    obstacles,
+    deadline: isOver ? '' : `remaining replicas stop ${untilText(deadline, wallMs)}`,
+  };
+}

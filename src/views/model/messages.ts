@@ -1,0 +1,106 @@
+// What the model takes and what it asks for: the whole of its dealings with the outside.
+
+import type { ClusterView, LossAnswer, RevisionView } from '../../protocol/api/api.ts';
+import type { RolloutAction } from '../../model/command.ts';
+import type { Collection } from '../../model/kinds.ts';
+import type { LogLine } from '../../protocol/agent/logs.ts';
+import type { OrionObject } from '../../model/objects.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
+import type { Stats } from '../../protocol/api/watch.ts';
+import type { Answer } from './response.ts';
+import type { PeerEvent } from './freshness.ts';
+import type { Memory } from './memory.ts';
+import type { UsageWish } from './usage.ts';
+import type { Change } from './world.ts';
+
+/** A key as people name it: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`; pasted text is many. */
+export type Key = string;
+
+export interface Mouse {
+  readonly action: 'press' | 'wheelup' | 'wheeldown';
+  readonly x: number;
+  readonly y: number;
+}
+
+/** Two clocks, in milliseconds: the wall clock for ages of objects, the monotonic one for everything that has to wait. */
+export interface Now {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+}
+
+export type Input =
+  | { readonly kind: 'key'; readonly key: Key }
+  | { readonly kind: 'mouse'; readonly mouse: Mouse }
+  | { readonly kind: 'resize'; readonly width: number; readonly height: number }
+  | { readonly kind: 'peer'; readonly event: PeerEvent }
+  | { readonly kind: 'reset'; readonly items: readonly OrionObject[]; readonly resourceVersion: string }
+  | { readonly kind: 'changes'; readonly changes: readonly Change[]; readonly resourceVersion: string }
+  | { readonly kind: 'stats'; readonly stats: Stats }
+  /** What a peer without news of a leader knows itself. */
+  | { readonly kind: 'view'; readonly cluster: ClusterView }
+  | { readonly kind: 'log.lines'; readonly stream: number; readonly lines: readonly LogLine[] }
+  /** `error` undefined: everything that was asked for was sent. */
+  | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
+  | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
+  | { readonly kind: 'loss'; readonly node: string; readonly answer: Answer<LossAnswer['placement']> }
+  | { readonly kind: 'moves'; readonly answer: Answer<readonly PlannedMove[]> }
+  | { readonly kind: 'usage.now'; readonly answer: Answer<Usage> }
+  | { readonly kind: 'usage.service'; readonly name: string; readonly answer: Answer<ServiceUsage> }
+  | { readonly kind: 'usage.node'; readonly name: string; readonly answer: Answer<NodeHistory> }
+  | { readonly kind: 'written'; readonly write: Write; readonly outcome: string }
+  | { readonly kind: 'failed'; readonly what: string; readonly error: string; readonly write?: Write };
+
+/** One write to the cluster. */
+export type Write =
+  | { readonly kind: 'scale'; readonly service: string; readonly replicas: number }
+  | { readonly kind: 'restart' | 'stop' | 'start'; readonly service: string }
+  /** `revision` undefined: the one before the current. */
+  | { readonly kind: 'undo'; readonly service: string; readonly revision: number | undefined }
+  | { readonly kind: 'rollout'; readonly service: string; readonly action: RolloutAction }
+  | {
+      readonly kind: 'delete';
+      readonly collection: Collection;
+      readonly name: string;
+    }
+  | { readonly kind: 'run'; readonly job: string }
+  | { readonly kind: 'cancel'; readonly run: string }
+  | { readonly kind: 'cordon' | 'uncordon'; readonly node: string }
+  /** `deadlineSeconds` undefined: what cannot move stays. */
+  | { readonly kind: 'drain'; readonly node: string; readonly deadlineSeconds: number | undefined }
+  | { readonly kind: 'move'; readonly move: PlannedMove }
+  /** A value of null removes the label. */
+  | {
+      readonly kind: 'label';
+      readonly node: string;
+      readonly labels: Readonly<Record<string, string | null>>;
+    }
+  /** `to` undefined: to the voter that holds most. */
+  | { readonly kind: 'transfer'; readonly to: string | undefined }
+  | { readonly kind: 'promote'; readonly peer: string }
+  | { readonly kind: 'remove'; readonly peer: string };
+
+export type Effect =
+  | { readonly kind: 'quit' }
+  | { readonly kind: 'write'; readonly write: Write }
+  | { readonly kind: 'revisions'; readonly service: string }
+  /** Where the replicas of a node would go without it. */
+  | { readonly kind: 'loss'; readonly node: string }
+  /** Which moves would make nodes even. */
+  | { readonly kind: 'moves' }
+  /** Until the next wish. */
+  | { readonly kind: 'usage'; readonly wish: UsageWish }
+  /** The user's editor takes the terminal for a while. */
+  | { readonly kind: 'edit'; readonly service: string }
+  /** So does a shell in a replica. */
+  | { readonly kind: 'shell'; readonly service: string; readonly replica: number }
+  | {
+      readonly kind: 'logs.open';
+      readonly stream: number;
+      readonly service: string;
+      readonly replica: number | undefined;
+      readonly follow: boolean;
+      readonly tail: number;
+    }
+  | { readonly kind: 'logs.close'; readonly stream: number }
+  | { readonly kind: 'remember'; readonly memory: Memory };

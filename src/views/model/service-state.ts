@@ -1,0 +1,79 @@
+// How a service is, for people: one word, and one line for what is wrong or what it waits for.
+
+import { progressingType } from '../../model/services/progress.ts';
+import type { Assignment, Condition, Service } from '../../model/objects.ts';
+import { isLive, isReady, messageOfReplica } from '../../model/services/replica.ts';
+import { isAsleep, sleepText } from '../../model/services/sleep.ts';
+import type { Tone } from './cells.ts';
+import { replicaName, type World } from './world.ts';
+
+interface ServiceState {
+  readonly word: string;
+  readonly tone: Tone;
+  readonly why: string;
+  /** One of its replicas may say more than `why`. */
+  readonly isVague?: true;
+}
+
+/** Of a rollout that goes as it was asked to. */
+const heldWords: Readonly<Record<string, string>> = {
+  DependencyMissing: 'waiting',
+  Paused: 'paused',
+  Canary: 'canary',
+};
+
+/** From its status alone: thousands of services are counted by it. */
+export function serviceState({ spec, status }: Service): ServiceState {
+  const { conditions, desired, ready, running } = status;
+  if (spec.stopped === true) {
+    return { word: running === 0 ? 'stopped' : 'stopping', tone: 'dim', why: '' };
+  }
+  const progressing = conditions.find(({ type }) => type === progressingType);
+  const held = progressing?.status === 'True' ? heldWords[progressing.reason] : undefined;
+  const wrong = firstWrong(conditions);
+  if (held !== undefined && (wrong === undefined || wrong.type === 'Available')) {
+    return { word: held, tone: 'warn', why: progressing?.message ?? '', isVague: true };
+  }
+  if (wrong === undefined && isAsleep(spec)) return { word: 'sleeping', tone: 'dim', why: sleepText(spec) };
+  const completed = conditions.find(({ reason }) => reason === 'ReplicasCompleted');
+  if (wrong === undefined && completed !== undefined) {
+    return { word: 'completed', tone: 'good', why: completed.message };
+  }
+  if (wrong === undefined && ready >= desired && running <= desired) {
+    if (desired > 0) return { word: 'ready', tone: 'good', why: '' };
+    return { word: 'off', tone: 'dim', why: spec.everyNode === true ? 'no node takes it now' : '' };
+  }
+  const tone = wrong !== undefined && ready === 0 && desired > 0 ? 'bad' : 'warn';
+  const why = wrong?.message.split('\n')[0] ?? '';
+  if (wrong === undefined) return { word: 'rolling out', tone, why, isVague: true };
+  if (wrong.type !== 'Available') return { word: wrong.reason, tone, why };
+  const word = progressing?.reason === 'Complete' ? 'incomplete' : 'rolling out';
+  return { word: ready === 0 ? 'not ready' : word, tone, why, isVague: true };
+}
+
+/** The most telling condition that does not hold: no place, then what failed. */
+function firstWrong(conditions: readonly Condition[]): Condition | undefined {
+  for (const type of ['Placed', progressingType, 'Available']) {
+    const found = conditions.find((one) => one.type === type && one.status === 'False');
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** Why it is as it is: what one of its replicas says, such as the last answer to its check, or what its conditions say. */
+export function whyOfService(service: Service, world: World): string {
+  const { why, isVague } = serviceState(service);
+  if (isVague !== true) return why;
+  const told = world.assignmentsOfService(service.metadata.name).find(isTelling);
+  return told === undefined ? why : `${replicaName(told)}: ${firstLineOf(told)}`;
+}
+
+const isTelling = (one: Assignment): boolean => isLive(one) && !isReady(one) && firstLineOf(one) !== '';
+
+/** `NOT_READY: GET /healthz on port 20405 failed three times: it answered 503 last` */
+export const reasonText = (one: Assignment): string =>
+  [one.status.reason, firstLineOf(one)].filter(Boolean).join(': ');
+
+/** What a replica says of itself, without the lines that it wrote. */
+const firstLineOf = (one: Assignment): string =>
+  (messageOfReplica(one).split('\n')[0] ?? '').replace(/; it wrote last:$/, '');

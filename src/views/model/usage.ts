@@ -1,0 +1,40 @@
+// What replicas and nodes use, as far as the screen shows it now: the leader is asked for nothing else.
+
+import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
+import { type Answer, valueOf } from './response.ts';
+import { type Ref, serviceOf } from './refs.ts';
+import type { World } from './world.ts';
+
+/** What to ask the leader for, again and again. */
+export interface UsageWish {
+  /** Current figures of all replicas and nodes. */
+  readonly now: boolean;
+  /** The last 15 minutes of this service or node. */
+  readonly history: { readonly kind: 'Service' | 'Node'; readonly name: string } | undefined;
+}
+
+export const isSameWish = (a: UsageWish, b: UsageWish): boolean =>
+  a.now === b.now && a.history?.kind === b.history?.kind && a.history?.name === b.history?.name;
+
+/** What tells of `ref`: a replica is part of the history of its service. */
+export function historyOf(world: World, ref: Ref | undefined): UsageWish['history'] {
+  if (ref?.kind === 'Node') return { kind: 'Node', name: ref.name };
+  if (ref?.kind !== 'Service' && ref?.kind !== 'Assignment') return undefined;
+  const name = serviceOf(world, ref);
+  return name === undefined ? undefined : { kind: 'Service', name };
+}
+
+/** The last answers. Of histories only one service and one node are kept: those that were looked at last. */
+export class UsageFigures {
+  now: Answer<Usage>;
+  service: { readonly name: string; readonly answer: Answer<ServiceUsage> } | undefined;
+  node: { readonly name: string; readonly answer: Answer<NodeHistory> } | undefined;
+
+  ofService(name: string): ServiceUsage | undefined {
+    return this.service?.name === name ? valueOf(this.service.answer) : undefined;
+  }
+
+  ofNode(name: string): NodeHistory | undefined {
+    return this.node?.name === name ? valueOf(this.node.answer) : undefined;
+  }
+}

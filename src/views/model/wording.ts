@@ -1,0 +1,83 @@
+// Words and figures as every view writes them: states with their tones, ages, sizes, shares.
+
+import { shownNodeState, type ShownNodeState } from '../../model/scheduling/node.ts';
+import type { Assignment, Node } from '../../model/objects.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { ShownState } from '../../model/services/replica.ts';
+import { ageOf, bytesOf, coresOf } from '../text.ts';
+import type { Span, Tone } from './cells.ts';
+
+const assignmentTones: Readonly<Record<ShownState, Tone>> = {
+  pending: 'warn',
+  starting: 'warn',
+  running: 'good',
+  stopping: 'dim',
+  exited: 'dim',
+  failed: 'bad',
+  lost: 'bad',
+  unknown: 'warn',
+  unready: 'bad',
+};
+
+const nodeTones: Readonly<Record<ShownNodeState, Tone>> = {
+  ready: 'good',
+  cordoned: 'warn',
+  draining: 'warn',
+  drained: 'warn',
+  leaving: 'warn',
+  unknown: 'warn',
+  down: 'bad',
+};
+
+export const stateSpan = (state: ShownState): Span => ({
+  text: state,
+  tone: assignmentTones[state],
+});
+export function nodeSpan(node: Node): Span {
+  const state = shownNodeState(node);
+  return { text: state, tone: nodeTones[state] };
+}
+
+/** `18,233` */
+export const grouped = (value: number): string => String(value).replaceAll(/\B(?=(?:\d{3})+$)/g, ',');
+
+export const plural = (count: number, one: string, many = `${one}s`): string =>
+  `${count} ${count === 1 ? one : many}`;
+
+/** `web/0 from pi-1 to pi-2` */
+export const moveText = ({ service, index, from, to }: PlannedMove): string =>
+  `${service}/${index} from ${from} to ${to}`;
+
+/** `34 %` */
+export const percent = (share: number): string => `${Math.round(share * 100)} %`;
+
+/** `4 ms`, `1.2 s`; nothing for what is not known. */
+export function duration(ms: number | null | undefined): string {
+  if (ms === null || ms === undefined) return '-';
+  if (ms >= 10_000) return `${Math.round(ms / 1_000)} s`;
+  if (ms >= 1_000) return `${(ms / 1_000).toFixed(1)} s`;
+  return `${ms < 10 ? Number(ms.toFixed(1)) : Math.round(ms)} ms`;
+}
+
+export const age = (timestamp: string | undefined, nowMs: number): string =>
+  timestamp === undefined ? '-' : ageOf(timestamp, nowMs);
+
+export const ageSeconds = (timestamp: string | undefined, nowMs: number): number =>
+  timestamp === undefined ? Number.MAX_SAFE_INTEGER : nowMs - Date.parse(timestamp);
+
+/** `0.5/4` */
+export const cores = (part: number, whole: number): string => `${coresOf(part)}/${coresOf(whole)}`;
+
+export const sizes = (part: number, whole: number): string => `${bytesOf(part)}/${bytesOf(whole)}`;
+
+export const pairs = (values: Readonly<Record<string, string | number>>): string =>
+  Object.entries(values)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([key, value]) => `${key}=${value}`)
+    .join(',');
+
+/** `restarts` of a replica: many are a warning. */
+export const restartsSpan = ({ status }: Assignment): Span => ({
+  text: String(status.restarts),
+  tone: status.restarts > 0 ? 'warn' : 'plain',
+});

@@ -1,0 +1,45 @@
+// Plan: where the replicas of a node would go without it, those without a place first.
+
+import type { PlannedReplica } from '../../protocol/api/dry-run.ts';
+import { emptyText, valueOf } from '../model/response.ts';
+import { span } from '../model/cells.ts';
+import type { Ref } from '../model/refs.ts';
+import { type Column, rowsOf } from '../model/table.ts';
+import type { View, ViewContext } from '../model/view.ts';
+
+export const planView: View = {
+  id: 'plan',
+  title: 'Plan without',
+  aliases: ['lose', 'without'],
+  about: 'node',
+  description: 'where the replicas of a node would go without it, and which would find no room',
+  body: (context) => {
+    const { world, subject } = context;
+    const answer = world.plans.losses.get(subject?.name ?? '');
+    const rows = rowsOf(columns, (valueOf(answer) ?? []).toSorted(homelessFirst), (one) => ({
+      key: `${one.service}/${one.index}`,
+      ref: refOfReplica(one, context),
+    }));
+    const empty = emptyText(answer, 'none of its replicas would have to move');
+    return { kind: 'table', columns, rows, empty };
+  },
+};
+
+const homelessFirst = (a: PlannedReplica, b: PlannedReplica): number =>
+  Number(a.node !== null) - Number(b.node !== null);
+
+/** The replica that it is about, while that is there. */
+function refOfReplica({ service, index }: PlannedReplica, { world }: ViewContext): Ref | undefined {
+  const found = world.assignmentsOfService(service).find(({ spec }) => spec.index === index);
+  return found === undefined ? undefined : { kind: 'Assignment', name: found.metadata.name };
+}
+
+const columns: readonly Column<PlannedReplica>[] = [
+  { title: 'REPLICA', cell: ({ service, index }) => `${service}/${index}`, max: 40 },
+  {
+    title: 'WOULD GO TO',
+    rigid: true,
+    cell: ({ node }) => [node === null ? span('nowhere', 'bad') : span(node, 'good')],
+  },
+  { title: 'WHY', cell: ({ node, reason }) => (node === null ? (reason ?? 'no node fits') : '') },
+];

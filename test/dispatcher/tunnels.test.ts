@@ -1,0 +1,53 @@
+// Tunnels end at once on the side of the client, also while it sends more than anybody takes.
+
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { WebSocket, WebSocketServer } from 'ws';
+import { limits } from '../../src/lib/limits.ts';
+import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
+import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
+import { clock, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
+
+useGateway();
+
+let agent: FakeAgent;
+let client: WebSocket;
+
+beforeEach(async () => {
+  peer.write(
+    { after: serviceRow('hello', 1) },
+    { after: assignmentRow('hello-0', { node: 'n1', index: 0, state: 'running' }) },
+  );
+  agent = await joined('n1', {}, { 'orion-capabilities': 'tolerant,tunnels' });
+  const clients = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  onTestFinished(() => clients.close());
+  await once(clients, 'listening');
+  clients.on('connection', (one) => gateway.tunnels.open(one, gateway.tunnels.find('hello', 0), 'ann'));
+  client = new WebSocket(`ws://127.0.0.1:${(clients.address() as AddressInfo).port}`);
+  await once(client, 'open');
+  client.send(JSON.stringify({ kind: 'forward', port: 'http' }));
+});
+
+test('a client hears of a node that does not connect', async () => {
+  await agent.next('tunnel');
+  clock.advance(limits.tunnelOpenMs);
+  const [told] = (await once(client, 'message')) as [Buffer];
+  expect(decodeFrame(told)?.data.toString()).toBe('The agent of node n1 did not connect in time.');
+  await once(client, 'close');
+});
+
+test('a program that ends does not wait for input on its way', async () => {
+  const { id } = await agent.next('tunnel');
+  const { port } = server.address() as AddressInfo;
+  const tunnel = new WebSocket(`ws://127.0.0.1:${port}/ws/tunnel`, { headers: { 'orion-tunnel': id } });
+  await once(tunnel, 'open');
+  const input = encodeFrame('input', Buffer.alloc(limits.tunnelFrameBytesMax - 1));
+  client.once('message', () => {
+    for (let bytes = 0; bytes < 4 * limits.tunnelQueueBytesMax; bytes += input.length) client.send(input);
+  });
+  tunnel.send(encodeFrame('exit', '0'));
+  tunnel.close();
+  await once(client, 'close');
+  expect(client.readyState).toBe(client.CLOSED);
+});

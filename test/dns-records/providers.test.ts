@@ -1,0 +1,284 @@
+import { afterEach, describe, expect, test } from 'vitest';
+import type { DnsZone } from '../../src/model/network/dns-zones.ts';
+import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { parseDnsZones } from '../../src/model/network/dns-zones.ts';
+import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
+import type { DnsProvider, RecordSet } from '../../src/features/dns-records/provider.ts';
+import { quoted, unquoted } from '../../src/features/dns-records/text-values.ts';
+import { DnsZones } from '../../src/features/dns-records/zones.ts';
+import { cloudflare } from './cloudflare-server.ts';
+import { digitalocean } from './digitalocean-server.ts';
+import { type ApiAnswer, type ProviderServer, type Serve, startProvider } from './provider-server.ts';
+import { route53 } from './route53-server.ts';
+import { webhook } from './webhook-server.ts';
+
+const servers: ProviderServer[] = [];
+afterEach(() => {
+  for (const server of servers.splice(0)) server.close();
+});
+
+interface Case {
+  readonly serve: Serve;
+  readonly path?: string;
+  readonly good: string;
+  readonly bad: string;
+  readonly busy: ApiAnswer;
+  readonly pauseMs: number | undefined;
+}
+
+const cases: Readonly<Record<string, Case>> = {
+  digitalocean: {
+    serve: digitalocean,
+    good: 'good\n',
+    bad: 'bad',
+    busy: {
+      status: 429,
+      headers: { 'ratelimit-limit': '5000', 'ratelimit-remaining': '0', 'ratelimit-reset': '1000000060' },
+      body: { id: 'too_many_requests', message: 'API Rate limit exceeded.' },
+    },
+    pauseMs: 60_000,
+  },
+  cloudflare: {
+    serve: cloudflare,
+    path: '/client/v4',
+    good: 'good',
+    bad: 'bad',
+    busy: {
+      status: 429,
+      headers: { 'retry-after': '30' },
+      body: { success: false, errors: [{ code: 971, message: 'Please wait' }], result: null },
+    },
+    pauseMs: 30_000,
+  },
+  route53: {
+    serve: route53,
+    good: 'AKIDTEST:good',
+    bad: 'AKIDTEST:bad',
+    busy: {
+      status: 400,
+      body: '<ErrorResponse><Error><Type>Sender</Type><Code>Throttling</Code><Message>Rate exceeded</Message></Error></ErrorResponse>',
+    },
+    pauseMs: undefined,
+  },
+  webhook: {
+    serve: webhook,
+    good: 'good',
+    bad: 'bad',
+    busy: { status: 429, headers: { 'retry-after': 'Sun, 09 Sep 2001 01:47:10 GMT' }, body: '' },
+    pauseMs: 30_000,
+  },
+};
+
+/** 2001-09-09T01:46:40Z */
+const clock: Clock = {
+  ...systemClock,
+  wallMs: () => 1_000_000_000_000,
+  monotonicMs: () => waitedMs,
+  after: (delayMs, callback) => {
+    waitedMs += delayMs;
+    return systemClock.after(0, callback);
+  },
+};
+/** For the pace of requests. */
+let waitedMs = 0;
+
+function zonesWith(text: string, secret: string): DnsZones {
+  const setting = { spec: { data: text } };
+  const settings = { get: () => setting, size: 1, values: () => [] } as unknown as ConstructorParameters<
+    typeof DnsZones
+  >[0]['view']['settings'];
+  return new DnsZones({ view: { settings }, secret: () => secret, clock });
+}
+
+const settingFor = (provider: string, url: string): string =>
+  `[{ zone: example.org, provider: ${provider}, secret: token, options: { url: "${url}" } }]`;
+
+const leading = { mayWrite: () => undefined, signal: new AbortController().signal };
+
+describe.each(Object.entries(cases))(
+  'the provider %s',
+  (name, { serve, path = '', good, bad, busy, pauseMs }) => {
+    const start = async (
+      secret = good,
+    ): Promise<{ server: ProviderServer; provider: DnsProvider; zones: DnsZones; zone: DnsZone }> => {
+      const server = await startProvider(serve);
+      servers.push(server);
+      const zones = zonesWith(settingFor(name, server.url + path), secret);
+      const [zone] = zones.all;
+      const provider = zone && zones.open(zone, leading);
+      if (zone === undefined || provider === undefined) throw new Error('the setting has a zone');
+      return { server, provider, zones, zone };
+    };
+    const a = (values: readonly string[], ttlSeconds = 60): RecordSet => ({
+      name: 'shop.example.org',
+      type: 'A',
+      values,
+      ttlSeconds,
+    });
+
+    test('makes, changes and removes sets of every type', async () => {
+      const { provider, server } = await start();
+      const sets: readonly RecordSet[] = [
+        a(['10.0.0.1', '10.0.0.2']),
+        { name: 'example.org', type: 'AAAA', values: ['2001:db8::1'], ttlSeconds: 300 },
+        { name: '*.example.org', type: 'CNAME', values: ['shop.example.org'], ttlSeconds: 60 },
+        { name: '_x.example.org', type: 'TXT', values: ['with "quotes" and \\', 'b c'], ttlSeconds: 60 },
+      ];
+      for (const set of sets) {
+        await provider.change(undefined, set);
+        const read = await provider.read(set.name, set.type);
+        expect({ ...read, values: read?.values.toSorted() }).toEqual({
+          ...set,
+          values: set.values.toSorted(),
+        });
+      }
+      expect(await provider.list()).toHaveLength(4); // on several pages
+      await provider.change(sets[0], a(['10.0.0.2', '10.0.0.3'], 120));
+      expect(server.records.filter(({ type }) => type === 'A').map(({ value, ttl }) => [value, ttl])).toEqual(
+        [
+          ['10.0.0.2', 120],
+          ['10.0.0.3', 120],
+        ],
+      );
+      for (const set of await provider.list()) await provider.change(set, undefined);
+      expect(server.records).toEqual([]);
+      expect(await provider.read('shop.example.org', 'A')).toBeUndefined();
+    });
+
+    test('leaves a set that is not as it was read', async () => {
+      const { provider, server } = await start();
+      await provider.change(undefined, a(['10.0.0.9']));
+      const before = structuredClone(server.records);
+      for (const [from, to] of [
+        [undefined, a(['10.0.0.1'])],
+        [a(['10.0.0.8']), a(['10.0.0.1'])],
+        [a(['10.0.0.8']), undefined],
+      ] as const) {
+        await expect(provider.change(from, to)).rejects.toMatchObject({ code: 'CONFLICT' });
+      }
+      expect(server.records).toEqual(before);
+    });
+
+    test('says what a failure means', async () => {
+      const refused = await start(bad);
+      await expect(refused.provider.list()).rejects.toMatchObject({
+        code: 'FORBIDDEN',
+        message: expect.stringContaining('does not accept the secret') as string,
+      });
+      const { provider, server } = await start();
+      await provider.list();
+      server.failOnce = busy;
+      await expect(provider.list()).rejects.toMatchObject({ code: 'RATE_LIMITED', retryAfterMs: pauseMs });
+      server.failOnce = { status: 200, body: { success: true, result: 'a surprise' } };
+      if (name !== 'route53')
+        await expect(provider.list()).rejects.toThrow(/in a form that orion does not know/);
+      const headers = { 'ratelimit-remaining': '4999', 'ratelimit-reset': '1000003600' };
+      server.failOnce = { status: 502, headers, body: '<html>Bad gateway</html>' };
+      await expect(provider.list()).rejects.toMatchObject({ code: 'UNREACHABLE', retryAfterMs: undefined });
+      server.close();
+      await expect(provider.list()).rejects.toMatchObject({ code: 'UNREACHABLE' });
+    });
+
+    test('a challenge has its value beside those of others', async () => {
+      const { zones, server } = await start();
+      const challenge = zones.challengeRecords('*.example.org', leading);
+      await Promise.all([challenge.add('one'), challenge.add('two')]);
+      await challenge.add('two');
+      const values = (): readonly string[] => server.records.map(({ value }) => unquoted(value)).toSorted();
+      expect(values()).toEqual(['one', 'two']);
+      expect(server.records[0]?.name).toBe('_acme-challenge.example.org');
+      await challenge.remove('one');
+      expect(values()).toEqual(['two']);
+      await challenge.remove('two');
+      expect(server.records).toEqual([]);
+    });
+
+    test('gets no more requests than it permits', async () => {
+      const { provider, server } = await start();
+      const beganMs = waitedMs;
+      while (server.requests.length < 20) await provider.read('shop.example.org', 'A');
+      expect(waitedMs - beganMs).toBe((server.requests.length - limits.dnsBurst) * limits.dnsRequestMs);
+    });
+
+    test('writes nothing once another peer leads', async () => {
+      const { zones, zone, server } = await start();
+      const mayWrite = (): void => {
+        throw new Error('another peer leads');
+      };
+      const provider = zones.open(zone, { ...leading, mayWrite });
+      await expect(provider?.change(undefined, a(['10.0.0.1']))).rejects.toThrow('another peer leads');
+      expect(server.records).toEqual([]);
+    });
+  },
+);
+
+test('challenges need a zone whose provider has TXT records', () => {
+  const zones = zonesWith('[{ zone: example.org, provider: wildcard }]', '');
+  expect(() => zones.challengeRecords('shop.example.com', leading)).toThrow(
+    /no zone of the setting orion-dns holds/,
+  );
+  expect(() => zones.challengeRecords('shop.example.org', leading)).toThrow(/keeps no TXT records/);
+});
+
+test('requests to Amazon are signed as its documentation shows', () => {
+  const credentials = {
+    accessKeyId: 'AKIDEXAMPLE',
+    secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY',
+  };
+  const at = Date.parse('2015-08-30T12:36:00Z');
+  const signatureOf = (url: string, service: string, headers = {}): string | undefined =>
+    signedHeaders(
+      { method: 'GET', url: new URL(url), headers, body: '' },
+      { credentials, region: 'us-east-1', service, at },
+    )['authorization']?.split('Signature=')[1];
+  expect(signatureOf('https://example.amazonaws.com/', 'service')).toBe(
+    '5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31',
+  );
+  const type = { 'content-type': 'application/x-www-form-urlencoded; charset=utf-8' };
+  const url = 'https://iam.amazonaws.com/?Action=ListUsers&Version=2010-05-08';
+  expect(signatureOf(url, 'iam', type)).toBe(
+    '5d672d79c15b13162d9279b0855cfba6789a8edb4c82c400e06b5924a6f2b5d7',
+  );
+});
+
+test('texts of any length survive the form of zone files', () => {
+  for (const text of ['', 'plain', 'a "b" \\c', 'ä€', 'x'.repeat(600)])
+    expect(unquoted(quoted(text))).toBe(text);
+  expect(quoted('x'.repeat(300))).toBe(`"${'x'.repeat(255)}" "${'x'.repeat(45)}"`);
+  expect(unquoted('without marks')).toBe('without marks');
+});
+
+test('the setting is refused with the line and the remedy of each fault', () => {
+  const text = `
+- { zone: Example.org, provider: cloudflare, secret: token }
+- { zone: example.net, provider: godaddy }
+- { zone: example.com, provider: digitalocean }
+- zone: example.info
+  provider: webhook
+  options: { url: "ftp://dns", addresses: [10.0.0.300] }
+- { zone: a.example.org, provider: local, ttl: 5 }
+- { zone: b.example.org, provider: local, secret: token }
+`;
+  const open = '[{ zone: a.org, provider: webhook, secret: token, options: { url: "http://dns.lan" } }]';
+  expect(() => parseDnsZones(open)).toThrow(expect.objectContaining({ issues: [expect.anything()] }));
+  let issues: unknown;
+  try {
+    parseDnsZones(text);
+  } catch (error) {
+    issues = (
+      error as { readonly issues: readonly { readonly line: number; readonly message: string }[] }
+    ).issues.map(({ line, message }) => `${line}: ${message}`);
+  }
+  expect(issues).toMatchInlineSnapshot(`
+    [
+      "2: write a domain in lower case, as example.org",
+      "3: write one of digitalocean, cloudflare, route53, wildcard, local, webhook",
+      "4: it is required: the name of the secret that holds the token",
+      "7: write public, private, or a list of IP addresses",
+      "7: a URL is expected here, as https://dns.example.org",
+      "8: write 60 to 86400 seconds",
+      "9: unknown key",
+    ]
+  `);
+});

@@ -1,0 +1,280 @@
+// Folders as tar files and back, beside the `tar` of this machine as the other side.
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import {
+  appendFileSync,
+  chmodSync,
+  createReadStream,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { decodeBlock, encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
+import { type PackedFolder, packFolder, unpackArchive } from '../../src/platform/tar/tar.ts';
+
+const top = mkdtempSync(join(tmpdir(), 'orion-tar-'));
+afterAll(() => rmSync(top, { recursive: true, force: true }));
+
+let folders = 0;
+const newFolder = () => {
+  const folder = join(top, `f${(folders += 1)}`);
+  mkdirSync(folder);
+  return folder;
+};
+
+/** A folder with `files`: a text, or a link where it begins with `->`. */
+function folderOf(files: Readonly<Record<string, string>>) {
+  const folder = newFolder();
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    if (content.startsWith('->')) symlinkSync(content.slice(2), join(folder, path));
+    else writeFileSync(join(folder, path), content);
+  }
+  return folder;
+}
+
+const expectSame = (one: string, other: string) =>
+  expect(spawnSync('diff', ['-r', one, other], { encoding: 'utf8' }).stdout).toBe('');
+
+const limits = { bytesMax: 10_000_000, entriesMax: 1_000 };
+
+async function bytesOf(packed: PackedFolder, offset = 0) {
+  const parts = [];
+  for await (const part of packed.read(offset)) parts.push(part);
+  return Buffer.concat(parts);
+}
+
+const packed = async (folder: string, options: Partial<Parameters<typeof packFolder>[1]> = {}) =>
+  bytesOf(await packFolder(folder, { entriesMax: 1_000, ...options }));
+
+async function* inParts(bytes: Buffer, length = 700) {
+  for (let at = 0; at < bytes.length; at += length) yield bytes.subarray(at, at + length);
+}
+
+async function unpacked(bytes: Buffer, options: Partial<Parameters<typeof unpackArchive>[2]> = {}) {
+  const folder = newFolder();
+  await unpackArchive(inParts(bytes), folder, { ...limits, ...options });
+  return folder;
+}
+
+/** A tar file of `entries`, whatever they say. */
+function archive(
+  ...entries: readonly (Partial<TarEntry> & { readonly path: string; readonly content?: string })[]
+) {
+  const parts = entries.map(({ content = '', ...entry }) => {
+    const whole: TarEntry = { kind: 'file', mode: 0o644, bytes: content.length, ...entry };
+    return Buffer.concat([
+      encodeHeader(whole),
+      Buffer.from(content),
+      Buffer.alloc((512 - (content.length % 512)) % 512),
+    ]);
+  });
+  return Buffer.concat([...parts, Buffer.alloc(1_024)]);
+}
+
+const longPath = `${'folder with a long name/'.repeat(8)}größe – 大.txt`;
+const files = {
+  'server.js': 'run',
+  'bin/tool': '#!/bin/sh\n',
+  empty: '',
+  large: 'x'.repeat(700_001),
+  [longPath]: 'deep',
+  'bin/current': '->../server.js',
+  z: '->bin',
+};
+
+describe('packing', () => {
+  test('the same content gives the same archive, whatever its times, its umask and the order in which it was written', async () => {
+    const one = folderOf(files);
+    const umask = process.umask(0o077);
+    const other = folderOf(Object.fromEntries(Object.entries(files).toReversed()));
+    process.umask(umask);
+    utimesSync(join(other, 'server.js'), 1, 1);
+    mkdirSync(join(other, 'nothing in it'));
+    const bytes = await packed(one);
+    expect((await packed(other)).equals(bytes)).toBe(true);
+    chmodSync(join(other, 'bin/tool'), 0o700);
+    expect((await packed(other)).equals(bytes)).toBe(false);
+  });
+
+  test('the archive of a small folder is the same as with every other version', async () => {
+    const bytes = await packed(folderOf({ 'a/b.txt': 'hello', link: '->a/b.txt', ü: '1' }));
+    expect(bytes.length).toBe(4_608);
+    // Another digest would deploy every service again after an upgrade of the command line.
+    expect(createHash('sha256').update(bytes).digest('hex')).toBe(
+      'f73964efb60694ee98ceedc7b7341df586bd6d7e492ffd6ed93eb39e87c57617',
+    );
+  });
+
+  test('tar reads it', async () => {
+    const file = join(newFolder(), 'a.tar');
+    const folder = folderOf(files);
+    writeFileSync(file, await packed(folder));
+    const out = newFolder();
+    execFileSync('tar', ['-xf', file, '-C', out]);
+    expectSame(folder, out);
+  });
+
+  test.each([8 * 1024 ** 3 - 1, 8 * 1024 ** 3, 1024 ** 4])('a file can have %i bytes', (bytes) => {
+    const header = encodeHeader({ path: 'a', kind: 'file', mode: 0o644, bytes });
+    expect(decodeBlock(header)).toMatchObject({ name: 'a', bytes });
+  });
+
+  test('it is read from any offset', async () => {
+    const folder = await packFolder(folderOf(files), { entriesMax: 100 });
+    const bytes = await bytesOf(folder);
+    expect(bytes.length).toBe(folder.bytes);
+    for (const offset of [1, 512, 5_000, 300_000, 700_000, bytes.length - 1, bytes.length]) {
+      expect((await bytesOf(folder, offset)).equals(bytes.subarray(offset))).toBe(true);
+    }
+  });
+
+  test('a file that changes before it is read ends the reading, and is named', async () => {
+    for (const path of ['server.js', 'large']) {
+      const folder = folderOf(files);
+      const listed = await packFolder(folder, { entriesMax: 100 });
+      appendFileSync(join(folder, path), 'y');
+      await expect(bytesOf(listed)).rejects.toThrow(`${join(folder, path)} changed while it was packed`);
+      rmSync(join(folder, path));
+      await expect(bytesOf(listed)).rejects.toThrow('changed');
+    }
+  });
+
+  test('all that leads out of the folder, or is no file, is refused at once with its path', async () => {
+    const folder = folderOf({
+      'a/out': '->../../x',
+      absolute: '->/etc/passwd',
+      'a/round': '->b/../c',
+      'a/fine': '->../a',
+    });
+    execFileSync('mkfifo', [join(folder, 'pipe')]);
+    const error = await packed(folder, { remedy: 'Do this.' }).catch((thrown) => thrown);
+    expect(
+      error.message
+        .replace(folder, 'DIR')
+        .split(/(?<=packed): |; |(?<=nor a link)\. /)
+        .toSorted(),
+    ).toEqual([
+      'DIR cannot be packed',
+      'Do this.',
+      'a/out: its target ../../x is outside the folder: copy what it names',
+      'a/round: its target b/../c has .. behind a name: write it without',
+      'absolute: its target /etc/passwd is absolute: make it relative, or copy what it names',
+      'pipe: it is neither a file, nor a folder, nor a link',
+    ]);
+  });
+
+  test('too many files are refused', async () => {
+    await expect(packed(folderOf(files), { entriesMax: 6 })).rejects.toThrow('more than 6 files');
+  });
+});
+
+describe('unpacking', () => {
+  test('what was packed comes back, executable bits and links, too', async () => {
+    const folder = folderOf(files);
+    chmodSync(join(folder, 'bin/tool'), 0o755);
+    const out = await unpacked(await packed(folder));
+    expectSame(folder, out);
+    expect(lstatSync(join(out, 'bin/tool')).mode & 0o111).toBe(0o111);
+    expect(lstatSync(join(out, 'server.js')).mode & 0o111).toBe(0);
+    expect(readlinkSync(join(out, 'bin/current'))).toBe('../server.js');
+  });
+
+  test('a copy keeps permissions and empty folders, and one of its names can change', async () => {
+    const folder = folderOf({ 'app/key': 'secret', other: '1' });
+    chmodSync(join(folder, 'app/key'), 0o600);
+    mkdirSync(join(folder, 'app/empty'), { mode: 0o700 });
+    const sent = await packed(folder, { isCopy: true, only: { name: 'app', as: 'sent' } });
+    const out = await unpacked(sent, { as: 'here' });
+    expect(lstatSync(join(out, 'here/key')).mode & 0o777).toBe(0o600);
+    expect(lstatSync(join(out, 'here/empty')).mode & 0o777).toBe(0o700);
+    expect(existsSync(join(out, 'other'))).toBe(false);
+  });
+
+  test.each(['gnu', 'pax', 'ustar', 'v7'])('archives of tar in the format %s are read', async (format) => {
+    const folder = folderOf(format === 'gnu' || format === 'pax' ? files : { 'a/b': '1', c: '->a/b' });
+    execFileSync('ln', [
+      join(folder, format === 'gnu' || format === 'pax' ? 'large' : 'a/b'),
+      join(folder, 'twin'),
+    ]);
+    const file = join(newFolder(), 'a.tar');
+    execFileSync('tar', [`--format=${format}`, '-cf', file, '-C', folder, '.']);
+    const out = newFolder();
+    await unpackArchive(createReadStream(file), out, limits);
+    expectSame(folder, out);
+  });
+
+  test.each<[string, Partial<TarEntry> & { readonly path: string }, string]>([
+    ['a path upwards', { path: 'a/../../x' }, 'would land outside'],
+    ['an absolute path', { path: '/tmp/x' }, 'would land outside'],
+    ['a link outwards', { path: 'a/b', kind: 'link', target: '../../x' }, 'is outside the folder'],
+    ['an absolute link', { path: 'a', kind: 'link', target: '/x' }, 'is absolute'],
+    ['a hard link outwards', { path: 'a', kind: 'hardLink', target: '../x' }, 'would land outside'],
+    [
+      'a hard link to a file that was there',
+      { path: 'a', kind: 'hardLink', target: 'there' },
+      'no file in the archive',
+    ],
+    ['a file in place of a folder', { path: 'folder' }, 'there is a folder'],
+    ['a file below a file', { path: 'there/x' }, 'something else than a folder'],
+    ['a file through a link that was there', { path: 'link/x' }, 'something else than a folder'],
+  ])('%s is refused', async (_, entry, message) => {
+    const outside = newFolder();
+    const folder = folderOf({ there: '1', 'folder/x': '1', link: `->${outside}` });
+    await expect(unpackArchive(inParts(archive(entry)), folder, limits)).rejects.toThrow(message);
+    expect(existsSync(join(outside, 'x'))).toBe(false);
+  });
+
+  test('no file is written through a link of the same archive, in whatever order they come', async () => {
+    const link = { path: 'a', kind: 'link', target: 'b' } as const;
+    for (const entries of [
+      [link, { path: 'a/x' }],
+      [{ path: 'a/x' }, link],
+    ]) {
+      await expect(unpacked(archive({ path: 'b/y' }, ...entries))).rejects.toThrow(
+        'a in this archive is refused',
+      );
+    }
+  });
+
+  test('device files, damaged archives and such that end too soon are refused', async () => {
+    const device = archive({ path: 'null' });
+    device.write('3', 156);
+    const sum = [...device.subarray(0, 512)].reduce(
+      (all, byte, at) => all + (at >= 148 && at < 156 ? 32 : byte),
+      0,
+    );
+    device.write(sum.toString(8).padStart(6, '0'), 148);
+    await expect(unpacked(device)).rejects.toThrow('null in this archive is refused: it is neither a file');
+    const sound = archive({ path: 'a', content: 'text' });
+    await expect(unpacked(Buffer.concat([Buffer.from('x'), sound.subarray(1)]))).rejects.toThrow(
+      'wrong checksum',
+    );
+    for (const end of [0, 100, 512, 700, 1_024]) {
+      await expect(unpacked(sound.subarray(0, end))).rejects.toThrow('is not complete');
+    }
+  });
+
+  test('too many and too large files are refused', async () => {
+    const two = archive({ path: 'a', content: 'text' }, { path: 'b' });
+    await expect(unpacked(two, { entriesMax: 1 })).rejects.toThrow('more than 1 files');
+    await expect(unpacked(two, { bytesMax: 1_000 })).rejects.toThrow('more than 1000 bytes');
+    await expect(unpacked(archive({ path: 'a', bytes: 8_000_000_000 }))).rejects.toThrow('is not complete');
+  });
+
+  test('the last of several files with one name counts', async () => {
+    const out = await unpacked(archive({ path: 'a', content: 'first' }, { path: './a', content: 'last' }));
+    expect(readFileSync(join(out, 'a'), 'utf8')).toBe('last');
+  });
+});

@@ -1,0 +1,39 @@
+// Data that the watch does not carry. It is fetched while a view shows it and the tab is visible.
+
+import { useEffect, useState } from 'preact/hooks';
+import { isOrionError } from '../../src/lib/errors.ts';
+import { failureText } from '../../src/views/live/failure-text.ts';
+import { type Answer, valueOf } from '../../src/views/model/response.ts';
+import { store } from './store.ts';
+
+const refreshMs = 10_000;
+
+/** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives, and during an outage. */
+export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T>>(undefined);
+  const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second
+  useEffect(() => {
+    let isWanted = true;
+    ask().then(
+      (value) => isWanted && setAnswer({ value }),
+      (error: unknown) => {
+        if (!isWanted) return;
+        const isOutage = isOrionError(error, 'UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
+        setAnswer((last) =>
+          isOutage && valueOf(last) !== undefined ? last : { error: failureText(error, 'page') },
+        );
+      },
+    );
+    return () => void (isWanted = false);
+  }, [key, round]);
+  return answer;
+}
+
+/** Keeps `world.usage.now` current. */
+export function useCurrentUsage(isNeeded: boolean): void {
+  const { feed } = store;
+  useEffect(() => {
+    feed?.usage.wish({ now: isNeeded, history: undefined });
+    return () => feed?.usage.stop();
+  }, [feed, isNeeded]);
+}
