@@ -4,7 +4,7 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Relative to dist/. When one moves, its released path must keep working (src/tooling/released-paths.ts). */
+/** Relative to dist/. When one moves, add its old path to `releasedPaths`. */
 export const helperPrograms = {
   acmeOrder: 'src/features/certificates/ordering-main.js',
   bodyWorker: 'src/server/api/body-worker.js',
@@ -27,6 +27,22 @@ export const helperPrograms = {
 } as const;
 
 export type HelperProgram = keyof typeof helperPrograms;
+
+/** Paths of earlier releases, at which the build keeps a working file (src/tooling/released-paths.ts). */
+export const releasedPaths: Readonly<Record<string, HelperProgram>> = {
+  'agent/containers/secret-call-main.js': 'containerSecrets',
+  'agent/lag-recorder.cjs': 'lagRecorder',
+  'agent/sent-recorder.cjs': 'sentRecorder',
+  'agent/static/main.js': 'staticSite',
+  'agent/typescript/loader.js': 'typescriptLoader',
+  'agent/wasm/main.js': 'wasm',
+  'src/acme/ordering-main.js': 'acmeOrder',
+  'src/api/body-worker.js': 'bodyWorker',
+  'src/dns/lookup-main.js': 'nameLookup',
+  'src/plugins/notify/main.js': 'notifier',
+  'src/security/issuing-main.js': 'certificateIssuer',
+  'src/storage/crash-probe-main.js': 'crashProbe',
+};
 
 const dist = new URL(extname(import.meta.url) === '.ts' ? '../../dist/' : '../../', import.meta.url);
 

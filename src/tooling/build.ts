@@ -1,0 +1,7 @@
+// The steps of `npm run build` that follow the compiler, in order.
+
+await import('./prune.ts');
+await import('./released-paths.ts');
+await import('./bundle-web.ts');
+await import('./stamp.ts');
+await import('./bundle-programs.ts');
