@@ -4,10 +4,11 @@ import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseCapabilities } from '../../src/model/capabilities.ts';
-import { takenBy, unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
+import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { supportedPart } from '../../src/protocol/agent/supported-part.ts';
 
 const manifestsOf = (resources: string): readonly Manifest[] =>
   parseManifests(
@@ -80,8 +81,11 @@ test('limits need level 2, and an agent that keeps them: others are told nothing
     desired: 'running',
     workload,
   } as const;
-  expect(takenBy(parseCapabilities('tolerant,usage'), assigned)).toEqual(assigned);
-  expect(takenBy(parseCapabilities('tolerant'), assigned).workload.resources).toEqual({ cpu: 0, memory: 0 });
+  expect(supportedPart(parseCapabilities('tolerant,usage'), assigned)).toEqual(assigned);
+  expect(supportedPart(parseCapabilities('tolerant'), assigned).workload.resources).toEqual({
+    cpu: 0,
+    memory: 0,
+  });
   expect(unsupportedFields(specOf('{ limits: { cpu: 1 } }'), ['health'])).toEqual(['resources.limits']);
   expect(unsupportedFields(specOf('{ cpu: 1 }'), [])).toEqual([]);
 });

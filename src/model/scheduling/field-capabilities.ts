@@ -3,7 +3,6 @@
 // F1. An agent is told only of fields that it takes. Without the others it would run the replica, and silently ignore what they ask.
 // F2. So the scheduler places a service only where the agent supports every field that the service uses (fit.ts).
 
-import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { Capability } from '../capabilities.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
 import { isFirstRuntime } from '../services/runtime-names.ts';
@@ -20,7 +19,7 @@ const fieldCapabilities = {
   mountRules: 'mountRules',
   pin: 'images',
   pullsImage: 'images',
-} as const satisfies Partial<Record<keyof ServiceSpec | keyof Assigned, Capability>>;
+} as const satisfies Record<string, Capability>;
 
 /** Fields of a workload without which a replica would be another program: agents that do not know them are told nothing of it. */
 const essentialCapabilities = {
@@ -38,11 +37,11 @@ type OuterField = keyof typeof fieldCapabilities;
 type EssentialField = keyof typeof essentialCapabilities;
 type Field = OuterField | EssentialField | 'resources.limits' | 'placement.gpus' | 'runtime';
 
-const outerFields = Object.keys(fieldCapabilities) as OuterField[];
+export const outerFields = Object.keys(fieldCapabilities) as OuterField[];
 
 const essentialFields = Object.keys(essentialCapabilities) as EssentialField[];
 
-const capabilities: Readonly<Record<Field, Capability>> = {
+export const capabilities: Readonly<Record<Field, Capability>> = {
   ...fieldCapabilities,
   ...essentialCapabilities,
   'resources.limits': 'usage',
@@ -50,28 +49,7 @@ const capabilities: Readonly<Record<Field, Capability>> = {
   runtime: 'runtimes',
 };
 
-/** F1: as much of an assignment as an agent with `capabilities` takes. */
-export function takenBy(capabilities: ReadonlySet<Capability>, assigned: Assigned): Assigned {
-  const taken = { ...assigned };
-  for (const field of outerFields) if (!capabilities.has(fieldCapabilities[field])) delete taken[field];
-  const workload = capabilities.has('data') ? assigned.workload : belowLevel3(assigned.workload);
-  const { limits, ...resources } = workload.resources;
-  if (limits === undefined || capabilities.has('usage')) return { ...taken, workload };
-  return { ...taken, workload: { ...workload, resources } };
-}
-
-function belowLevel3({ level: _level, ...workload }: Workload): Workload {
-  const mounts = workload.mounts?.map(({ shared: _shared, ...mount }) => mount);
-  return mounts === undefined ? workload : { ...workload, mounts };
-}
-
-/** False for a replica that an agent with `capabilities` must not run at all: it would lack its secrets, run another program, or start too early. */
-export const isTold = (known: ReadonlySet<Capability>, { workload, held }: Assigned): boolean =>
-  (held === undefined || known.has('holding')) &&
-  (workload.usedSecrets === undefined || known.has('secrets')) &&
-  essentialIn(workload).every((field) => known.has(capabilities[field]));
-
-const essentialIn = (workload: ServiceSpec | Workload): readonly (EssentialField | 'runtime')[] => [
+export const essentialIn = (workload: ServiceSpec | Workload): readonly (EssentialField | 'runtime')[] => [
   ...essentialFields.filter((field) => Object.hasOwn(workload, field)),
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
 ];

@@ -27,7 +27,7 @@ import {
 } from '../../protocol/agent/agent.ts';
 import { type Capability, parseTolerant } from '../../model/capabilities.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
-import { isTold, takenBy } from '../../model/scheduling/field-capabilities.ts';
+import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
 import type { Event, Resources } from '../../model/objects.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
@@ -482,8 +482,8 @@ export class Session {
 
   /** Nothing of a replica that its agent must not run. */
   #toldOf({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
-    if (!isTold(this.capabilities, assigned)) return [];
-    const told = takenBy(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
+    if (!mayReceive(this.capabilities, assigned)) return [];
+    const told = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
     return [this.capabilities.has('network') ? withUrls(told, this.#host.controlPlane.view) : told];
   }
 

@@ -11,7 +11,7 @@ import { ClusterSecurity } from './cluster-security.ts';
 import { Conversion, type ConversionOptions } from './conversion.ts';
 import type { CredentialFile } from '../../platform/pki/credentials.ts';
 import { Equipment } from './enrolment.ts';
-import { FirstProposal } from '../../platform/pki/first-command.ts';
+import { FirstProposal } from './first-proposal.ts';
 import { Locking } from './locking.ts';
 import { ownAddresses } from '../../platform/pki/own-addresses.ts';
 import { PeerRenewal } from './peer-renewal.ts';

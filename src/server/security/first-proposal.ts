@@ -1,0 +1,57 @@
+// Proposes the command that bootstrap or restore left in the data directory, and deletes its file once the state reflects it.
+
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import type { CommandBody } from '../../model/command.ts';
+import { type FirstCommand, readFirstCommand, removeFirstCommand } from '../../platform/pki/first-command.ts';
+import { LeaderSteps } from '../control/leader-steps.ts';
+import type { View } from '../state/view.ts';
+
+function isApplied(command: FirstCommand, { security }: Pick<View, 'security'>): boolean {
+  if (command.kind === 'security.found') return security.cluster !== undefined;
+  const { role, name, key } = command.machine;
+  return security.credential(role, name)?.key === key;
+}
+
+export interface FirstProposalOptions {
+  readonly view: Pick<View, 'level' | 'security'>;
+  /** Data directory of this peer. */
+  readonly directory: string;
+  readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Proposes the command on the leader, from the feature level on that knows it. */
+export class FirstProposal extends LeaderSteps {
+  readonly #options: FirstProposalOptions;
+  #command: FirstCommand | undefined;
+
+  /** Throws CONFIG_INVALID for a damaged file. */
+  constructor(options: FirstProposalOptions) {
+    super();
+    this.#options = options;
+    this.#command = readFirstCommand(options.directory);
+  }
+
+  override tick(): void {
+    const { view, directory } = this.#options;
+    if (this.#command !== undefined && isApplied(this.#command, view)) {
+      removeFirstCommand(directory);
+      this.#command = undefined;
+    }
+    super.tick();
+  }
+
+  protected next(term: number): (() => Promise<void>) | undefined {
+    const command = this.#command;
+    if (command === undefined || this.#options.view.level < 2) return undefined;
+    return () => this.#propose(term, command);
+  }
+
+  async #propose(term: number, command: FirstCommand): Promise<void> {
+    try {
+      await this.#options.propose(term, command);
+    } catch (error) {
+      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
+    }
+  }
+}

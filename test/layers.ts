@@ -1,0 +1,84 @@
+// The import rules, which tidy.test.ts applies to every source file.
+
+import { dirname, join } from 'node:path';
+
+/** From the bottom up. A file may import its own directory and all lower layers, but not its neighbours in a layer. */
+const layers = [
+  ['src/lib/'],
+  ['src/model/', 'raft/'],
+  ['src/protocol/'],
+  ['src/platform/'],
+  ['src/client/'],
+  ['src/views/'],
+  ['src/server/', 'src/proxy/', 'src/cli/', 'src/tooling/', 'agent/', 'tui/', 'web/'],
+  ['src/features/'],
+  ['src/programs.ts'],
+  ['src/main.ts'],
+];
+
+/** Imports against the layers. */
+const exceptions = [
+  { from: /^src\/cli\/install\//, to: /^agent\// }, // `doctor` and `upgrade` inspect the installed agent
+  { from: /^src\/server\//, to: /^src\/features\// },
+];
+
+/** Narrower rules for code that must run in a simulator or a browser. */
+const restrictions = [
+  {
+    from: /^raft\//,
+    files: /^(raft\/|src\/lib\/(assert|brand|prng)\.ts)/,
+    why: 'the Raft core is deterministic',
+  },
+  {
+    from: /^src\/server\/state\//,
+    files: /^src\/(lib|model|protocol|server\/state)\//,
+    why: 'apply is deterministic',
+  },
+  {
+    from: /^src\/server\/(control|peer)\//,
+    files: /^(raft|src\/(lib|model|protocol|views|server\/(state|control|peer)))\//,
+    why: 'the simulator runs this code',
+  },
+  {
+    from: /^(src\/views|web)\//,
+    files: /^(web|src\/(lib|model|protocol|client|views))\//,
+    why: 'this code runs in a browser',
+  },
+];
+
+/** Code without I/O. It imports no Node module, and only these packages. */
+const pure = [
+  { from: /^src\/(model|protocol)\//, packages: ['zod', 'yaml', 'croner'] },
+  { from: /^src\/lib\//, packages: ['node:crypto', 'node:perf_hooks', 'msgpackr'] },
+  { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
+];
+
+function placeOf(file: string): { readonly height: number; readonly home: string } | undefined {
+  for (const [height, layer] of layers.entries()) {
+    const home = layer.find((prefix) => file.startsWith(prefix));
+    if (home !== undefined) return { height, home };
+  }
+  return undefined;
+}
+
+/** Why `file` may not import `specifier`, or undefined if it may. */
+export function importProblem(file: string, specifier: string): string | undefined {
+  const isRelative = specifier.startsWith('.');
+  if (isRelative && !/\.(tsx?|css|svg)$/.test(specifier)) return 'A relative import ends in .ts';
+  if (/^(test|bench)\//.test(file)) return undefined;
+  const own = placeOf(file);
+  if (own === undefined) return 'This file is in no layer (test/layers.ts)';
+  if (!isRelative) {
+    const packages: readonly string[] | undefined = pure.find(({ from }) => from.test(file))?.packages;
+    return packages?.includes(specifier) === false ? 'This code does no I/O: pass it a port' : undefined;
+  }
+  const target = join(dirname(file), specifier);
+  if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;
+  const restriction = restrictions.find(({ from, files }) => from.test(file) && !files.test(target));
+  if (restriction !== undefined) return `Pass the value as an argument: ${restriction.why}`;
+  const other = placeOf(target);
+  const isAllowed = other !== undefined && (other.home === own.home || other.height < own.height);
+  return isAllowed
+    ? undefined
+    : 'This runs against the layers (test/layers.ts): move the code down, or pass it in';
+}
