@@ -4,6 +4,7 @@ import { randomInt } from 'node:crypto';
 import * as os from 'node:os';
 import { join, resolve } from 'node:path';
 import { ArchiveClient } from '../src/client/archives.ts';
+import type { Log } from '../src/lib/log.ts';
 import { Discovery } from '../src/platform/discovery/discovery.ts';
 import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
 import { LookupProcess } from '../src/platform/resolver/lookup-process.ts';
@@ -30,7 +31,6 @@ import { openDirectory, type AgentDirectory } from './directory.ts';
 import { Hooks } from './hooks/hooks.ts';
 import { Inventory } from './fingerprint/inventory.ts';
 import { Lease } from './replicas/lease.ts';
-import type { AgentLog } from './log.ts';
 import { LogStreams } from './logs/streams.ts';
 import { Logs } from './logs/logs.ts';
 import { Machine } from './fingerprint/machine.ts';
@@ -83,7 +83,7 @@ export interface AgentOptions {
   readonly timing?: Partial<AgentTiming>;
   /** Bound of one log file in bytes; default `limits.logFileBytesMax`. */
   readonly logFileBytesMax?: number;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 export interface Agent {

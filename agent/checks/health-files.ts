@@ -3,19 +3,19 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { healthRecordSchema, type HealthRecord } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 const suffix = '.health';
 
 export class HealthFiles {
   readonly #directory: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
 
-  constructor(agentDirectory: string, log: AgentLog) {
+  constructor(agentDirectory: string, log: Log) {
     this.#directory = join(agentDirectory, 'replicas');
     this.#log = log;
   }

@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { hookMemorySchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { HookEnd } from '../../src/model/services/hooks.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 const cutOff: HookEnd = {
   kind: 'unknown',
@@ -15,12 +15,12 @@ const cutOff: HookEnd = {
 
 export class HookMemory {
   readonly #path: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   /** By id; undefined while it runs. The oldest comes first. */
   readonly #runs = new Map<string, HookEnd | undefined>();
 
   /** Throws CONFIG_INVALID when the file is damaged. */
-  constructor(agentDirectory: string, log: AgentLog) {
+  constructor(agentDirectory: string, log: Log) {
     this.#path = join(agentDirectory, 'hooks.json');
     this.#log = log;
     const known = readWhole(this.#path, hookMemorySchema)?.runs ?? [];

@@ -5,10 +5,10 @@
 // K3. Hooks end with the agent.
 
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { LookupFunction } from '../../src/platform/net/sockets.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
-import type { AgentLog } from '../log.ts';
 import type { Logs } from '../logs/logs.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import type { Machine } from '../fingerprint/machine.ts';
@@ -48,7 +48,7 @@ export interface HooksOptions {
   readonly masking: Masking;
   readonly runtimes: Runtimes;
   readonly machine: Machine;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 /** What a hook is told, beside the environment of its replica. */

@@ -3,10 +3,10 @@
 
 import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { jobNameOf } from '../../src/model/jobs/jobs.ts';
 import { LogFile } from './file.ts';
-import type { AgentLog } from '../log.ts';
 import { PreviousLogs } from './previous.ts';
 import { RunLogs } from './runs.ts';
 
@@ -17,7 +17,7 @@ export interface LogsOptions {
   readonly fileBytesMax: number;
   /** Between two looks at every file, in milliseconds; a line reaches its readers in about this time. */
   readonly pollMs: number;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 export class Logs {

@@ -4,22 +4,22 @@ import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:f
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { accessLogFolder, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
 import { LogFile } from '../logs/file.ts';
-import type { AgentLog } from '../log.ts';
 
 /** Between two looks at all files, in milliseconds. */
 const lookMs = 5_000;
 
 export class AccessLogs {
   readonly #directory: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   readonly #files = new Map<string, LogFile>();
   #timer: NodeJS.Timeout | undefined;
   #hasFailed = false;
 
   /** `directory`: the agent's. */
-  constructor(directory: string, log: AgentLog) {
+  constructor(directory: string, log: Log) {
     this.#directory = directory;
     this.#log = log;
   }

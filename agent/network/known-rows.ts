@@ -7,12 +7,12 @@
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { NetworkRowOf, NetworkRows } from '../../src/model/network/network-rows.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 type Row = NonNullable<NetworkRows[string]>;
 type RowsMessage = Extract<AgentDown, { type: 'network' }>;
@@ -23,13 +23,13 @@ const saveReplicasMs = 600_000;
 
 export class KnownRows {
   readonly #path: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   readonly #rows = new Map<string, Row>();
   #version: SetVersion | undefined;
   #save: { readonly timer: NodeJS.Timeout; readonly atMs: number } | undefined;
 
   /** `directory`: the agent's. */
-  constructor(directory: string, log: AgentLog) {
+  constructor(directory: string, log: Log) {
     this.#path = join(directory, 'network.json');
     this.#log = log;
     try {

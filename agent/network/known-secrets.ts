@@ -4,21 +4,21 @@
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { knownSecretsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 type Secrets = Readonly<Record<string, DeliveredSecret>>;
 
 export class KnownSecrets {
   readonly #path: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   #box = '';
   #secrets: Secrets = {};
 
   /** `directory`: the agent's. */
-  constructor(directory: string, log: AgentLog) {
+  constructor(directory: string, log: Log) {
     this.#path = join(directory, 'network-secrets.json');
     this.#log = log;
     try {

@@ -6,6 +6,7 @@
 // N3. Each cluster has a proxy of its own. An agent that moves to another cluster leaves the proxy of the old one, which would keep its ports.
 
 import { dirname } from 'node:path';
+import type { Log } from '../../src/lib/log.ts';
 import { boundLog } from '../../src/platform/fs/bound-log.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -18,7 +19,6 @@ import { urlOfService } from '../../src/model/network/service-address.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { version } from '../../src/model/version.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
-import type { AgentLog } from '../log.ts';
 import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
@@ -47,7 +47,7 @@ export interface NetworkOptions {
   /** To a leader that takes it. */
   readonly send: (message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' }>) => void;
   readonly fraction: () => number;
-  readonly log: AgentLog;
+  readonly log: Log;
   /** Default: that of this build. */
   readonly program?: string;
 }

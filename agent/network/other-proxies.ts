@@ -3,10 +3,10 @@
 
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log } from '../../src/lib/log.ts';
 import { namesIn } from '../../src/platform/process/proc-files.ts';
 import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
-import type { AgentLog } from '../log.ts';
 import type { Users } from '../users/users.ts';
 import { isInRunDirectory, ownUid } from './proxy-socket.ts';
 
@@ -27,7 +27,7 @@ export function proxiesFor(path: string, users: Users | undefined): readonly Pro
 }
 
 /** Resolves when their ports are free. */
-export async function killProxies(proxies: readonly ProxyProcess[], log: AgentLog): Promise<void> {
+export async function killProxies(proxies: readonly ProxyProcess[], log: Log): Promise<void> {
   const pids = new Set(proxies.map(({ pid }) => pid));
   for (const pid of pids) {
     log({ pid }, 'killing a proxy that this agent cannot use');

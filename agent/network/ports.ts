@@ -1,8 +1,8 @@
 // Where the proxy of a machine serves routes and names, if nobody says otherwise.
 
 import * as fs from 'node:fs';
+import type { Log } from '../../src/lib/log.ts';
 import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
-import type { AgentLog } from '../log.ts';
 
 export type ProxyPorts = Extract<ToProxy, { type: 'attach' }>['ports'];
 
@@ -11,7 +11,7 @@ const usual: ProxyPorts = { http: 80, https: 443, dns: 53 };
 const unprivileged: ProxyPorts = { ...usual, http: 8_080, https: 8_443 };
 
 /** `asked`: by flags of the agent. */
-export function chooseProxyPorts(asked: Partial<ProxyPorts>, log: AgentLog): ProxyPorts {
+export function chooseProxyPorts(asked: Partial<ProxyPorts>, log: Log): ProxyPorts {
   if (mayOpen(usual.http)) return { ...usual, ...asked };
   const ports = { ...unprivileged, ...asked };
   if (asked.http === undefined || asked.https === undefined) {

@@ -12,6 +12,7 @@ import type * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { proxyLimits } from '../../src/lib/limits.ts';
 import { readLines } from '../../src/platform/net/lines.ts';
@@ -19,7 +20,6 @@ import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import { parseTolerant } from '../../src/model/capabilities.ts';
 import { type FromProxy, fromProxySchema, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
-import type { AgentLog } from '../log.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import type { Users } from '../users/users.ts';
 import { killProxies, proxiesFor } from './other-proxies.ts';
@@ -43,7 +43,7 @@ export interface ProxyLinkOptions {
   /** Why there is no proxy. */
   readonly onProblem: (problem: string) => void;
   readonly fraction: () => number;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 /** Between two looks whether a proxy that was started answers, in milliseconds. */

@@ -10,9 +10,9 @@
 import * as fs from 'node:fs';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
+import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { AgentLog } from '../log.ts';
 import type { AgentTiming } from '../timing.ts';
 
 /** Seconds since boot. */
@@ -26,11 +26,11 @@ export class Lease {
   readonly file: string;
   readonly #timing: AgentTiming['lease'];
   #heardSeconds: number;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   #isPublished = false;
   #hasFailed = false;
 
-  constructor(agentId: string, timing: AgentTiming['lease'], log: AgentLog, directory = sharedDirectory) {
+  constructor(agentId: string, timing: AgentTiming['lease'], log: Log, directory = sharedDirectory) {
     this.#timing = timing;
     this.#log = log;
     this.file = join(directory, `orion-lease-${agentId}`);

@@ -4,17 +4,17 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { replicaRecordSchema, type ReplicaRecord } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 const suffix = '.json';
 
 export class Records {
   readonly #directory: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
 
-  constructor(agentDirectory: string, log: AgentLog) {
+  constructor(agentDirectory: string, log: Log) {
     this.#directory = join(agentDirectory, 'replicas');
     this.#log = log;
   }

@@ -15,6 +15,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Replica, ReplicaRecord } from '../../src/protocol/agent/agent-directory.ts';
@@ -25,7 +26,6 @@ import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { HealthChecks } from '../checks/health-checks.ts';
 import type { HealthFiles } from '../checks/health-files.ts';
 import type { Place } from '../hooks/hooks.ts';
-import type { AgentLog } from '../log.ts';
 import { LaunchGate } from './launch-gate.ts';
 import { Launcher, type LauncherOptions } from './launcher.ts';
 import type { Lease } from './lease.ts';
@@ -100,7 +100,7 @@ export interface SupervisorOptions extends LauncherOptions {
   readonly urlOf: (service: string) => string | undefined;
   /** V8. */
   readonly isWaking: (service: string) => boolean;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 export class Supervisor {

@@ -9,12 +9,12 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Ended } from '../hooks/actions.ts';
-import type { AgentLog } from '../log.ts';
 import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
 
@@ -37,14 +37,14 @@ const withheld = '(withheld, because its secrets could not be masked; see `orion
 export class Masking {
   readonly #credentials: string;
   readonly #opening: SecretOpening;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   /** By assignment. */
   readonly #waiting = new Map<string, Status[]>();
   readonly #last = new Map<string, { readonly message: string; readonly masked: string }>();
   #turn: Promise<unknown> = Promise.resolve();
 
   /** `directory`: the agent's. */
-  constructor(directory: string, opening: SecretOpening, log: AgentLog) {
+  constructor(directory: string, opening: SecretOpening, log: Log) {
     this.#opening = opening;
     this.#credentials = join(directory, fileNameOfCredentials);
     this.#log = log;

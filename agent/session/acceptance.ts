@@ -7,9 +7,9 @@
 // C2. The session goes on meanwhile: another one would bring the same set, and cost an entry in every log.
 
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { DesiredSet } from './desired.ts';
-import type { AgentLog } from '../log.ts';
 import type { Status } from '../replicas/status.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
@@ -23,7 +23,7 @@ export interface AcceptanceOptions {
   readonly onStatus: (status: Status) => void;
   /** Between two tries to save a set, in milliseconds. */
   readonly retryMs: number;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 export class Acceptance {

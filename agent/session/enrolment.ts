@@ -2,11 +2,11 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import { type CredentialFile, newCredentials } from '../../src/platform/pki/credentials.ts';
 import { NextKeys } from '../../src/platform/pki/next-keys.ts';
 import { provedMachine, secretOfOffer } from '../../src/platform/pki/proved-machine.ts';
-import type { AgentLog } from '../log.ts';
 
 export interface EquipmentOptions {
   readonly directory: string;
@@ -15,7 +15,7 @@ export interface EquipmentOptions {
   readonly send: (message: AgentUp) => void;
   /** From now on the agent speaks TLS alone. */
   readonly onEquipped: () => void;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 export class Equipment {

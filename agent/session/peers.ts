@@ -14,10 +14,10 @@ import { addressOfUrl, isLoopback } from '../../src/lib/address.ts';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { OrionError, messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import { rememberedPeersSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 
 export interface PeerBookOptions {
   /** URLs of peers' APIs; these are never forgotten. */
@@ -28,7 +28,7 @@ export interface PeerBookOptions {
   readonly mayLeaveMachine: () => boolean;
   /** For the jitter of waits. */
   readonly prng: Prng;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 /** So a node whose peers all moved is back before it counts as down, however many peers there are. */
@@ -45,7 +45,7 @@ export class PeerBook {
   readonly #configured: readonly string[];
   readonly #mayLeaveMachine: () => boolean;
   readonly #prng: Prng;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   #urls: string[];
   /** B5, the newest first. */
   #found: readonly string[] = [];

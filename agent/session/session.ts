@@ -10,6 +10,7 @@
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
 import { unreachable } from '../../src/lib/assert.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -28,7 +29,6 @@ import {
 import { supportedLevel } from '../../src/model/level.ts';
 import { version } from '../../src/model/version.ts';
 import { bootSeconds } from '../replicas/lease.ts';
-import type { AgentLog } from '../log.ts';
 import type { PeerBook } from './peers.ts';
 import { tellRefusal } from './refusal.ts';
 
@@ -54,7 +54,7 @@ export interface SessionOptions {
   /** The leader has what was sent at this time, in seconds since boot. */
   readonly onHeard: (sentSeconds: number) => void;
   readonly onClosed: () => void;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 type State =

@@ -10,10 +10,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { sourceLimits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
-import type { AgentLog } from '../log.ts';
 import type { Logs } from '../logs/logs.ts';
 import type { Machine } from '../fingerprint/machine.ts';
 import { giveDirectory } from '../users/ownership.ts';
@@ -35,7 +35,7 @@ export interface SourcesOptions {
   readonly logs: Pick<Logs, 'note' | 'pathOf'>;
   /** Replicas of this node that run, or may run again. */
   readonly assigned: () => readonly Assigned[];
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 interface Job {

@@ -16,12 +16,12 @@ import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Source } from '../../src/model/services/source-schema.ts';
 import { pathWithin } from '../../src/model/manifest/workload-rules.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
-import type { AgentLog } from '../log.ts';
 import { bootId } from '../runtimes/process/process-table.ts';
 import { commandAs } from '../users/users.ts';
 import { buildVariablesOf } from './build-variables.ts';
@@ -71,11 +71,11 @@ interface Kept {
 export class Versions {
   /** Where all of them are. */
   readonly directory: string;
-  readonly #log: AgentLog;
+  readonly #log: Log;
   readonly #remove: (path: string) => Promise<void>;
 
   /** `isSplit`: the agent runs with `--run-as`. */
-  constructor(agentDirectory: string, log: AgentLog, { isSplit } = { isSplit: false }) {
+  constructor(agentDirectory: string, log: Log, { isSplit } = { isSplit: false }) {
     this.#remove = isSplit ? removeAsOwner : removeAll;
     this.directory = directoryOf(agentDirectory);
     this.#log = log;

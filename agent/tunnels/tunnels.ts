@@ -14,6 +14,7 @@ import { unreachable } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import { openWebSocket } from '../../src/platform/net/sockets.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { relayHeader, tunnelHeader } from '../../src/model/capabilities.ts';
@@ -21,7 +22,6 @@ import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts
 import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
 import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
-import type { AgentLog } from '../log.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { LiveReplica } from '../replicas/supervisor.ts';
@@ -37,7 +37,7 @@ export interface TunnelsOptions {
   readonly security: () => Security | undefined;
   readonly lookup: LookupFunction;
   readonly liveOf: (assignmentId: string) => LiveReplica | undefined;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 /** What is at the end of a tunnel. */

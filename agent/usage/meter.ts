@@ -6,10 +6,10 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
 import type { Disk, MeasuredReplica } from '../../src/protocol/agent/usage.ts';
-import type { AgentLog } from '../log.ts';
 import { createLoadMeter } from '../fingerprint/node-facts.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { RunningReplica } from '../replicas/supervisor.ts';
@@ -35,7 +35,7 @@ export interface UsageMeterOptions {
   readonly sampleMs: number;
   /** To the leader, if it takes this. */
   readonly send: (message: AgentUp) => void;
-  readonly log: AgentLog;
+  readonly log: Log;
 }
 
 interface Last {

@@ -4,7 +4,7 @@
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { BaseContext } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
-import type { Log } from '../platform/logging/log.ts';
+import type { Log } from '../lib/log.ts';
 import type { RecoverOptions, Recovery, Restored, RestoreOptions } from '../protocol/recovery.ts';
 
 interface PeerOptions {

@@ -7,6 +7,7 @@
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
+import type { Log } from '../lib/log.ts';
 import { accessLogOf } from '../protocol/agent/access-logs.ts';
 import type { Answered } from './observer.ts';
 
@@ -19,7 +20,7 @@ export interface AccessLogOptions {
   readonly directory: () => string | undefined;
   /** A2. Undefined while the proxy writes the files itself. The function returns whether the agent took the lines. */
   readonly sender?: () => ((service: string, lines: string) => boolean) | undefined;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export class AccessLog {

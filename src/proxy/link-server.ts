@@ -8,6 +8,7 @@ import { createServer, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
+import type { Log } from '../lib/log.ts';
 import { listenAlone, soleSocketOf } from '../platform/net/sole-socket.ts';
 import { parseTolerant } from '../model/capabilities.ts';
 import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/agent/proxy-link.ts';
@@ -24,7 +25,7 @@ export interface AgentLink {
 
 interface LinkServerOptions {
   readonly path: string;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   readonly onMessage: (link: AgentLink, message: ToProxy) => void;
 }
 

@@ -3,6 +3,7 @@
 // O1. A secret is opened when it is first used, and again when it has another version. Its plain text is in the memory of the proxy alone.
 
 import { messageOf } from '../lib/errors.ts';
+import type { Log } from '../lib/log.ts';
 import type { DeliveredSecret } from '../protocol/agent/agent.ts';
 import { openSecret } from '../platform/pki/secrets.ts';
 import { type CredentialSource, credentialsFrom } from './credentials.ts';
@@ -14,14 +15,14 @@ interface Passed {
 }
 
 export class OpenedSecrets implements ProxySecrets {
-  readonly #log: (fields: object, message: string) => void;
+  readonly #log: Log;
   /** By node. */
   readonly #passed = new Map<string, Passed>();
   readonly #listeners = new Set<() => void>();
   /** By name; undefined for one that cannot be opened. */
   #opened = new Map<string, Buffer | undefined>();
 
-  constructor(log: (fields: object, message: string) => void) {
+  constructor(log: Log) {
     this.#log = log;
   }
 

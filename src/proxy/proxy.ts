@@ -5,6 +5,7 @@ import { randomInt } from 'node:crypto';
 import type { Socket as DatagramSocket } from 'node:dgram';
 import { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log } from '../lib/log.ts';
 import { buildOf } from '../platform/build.ts';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
@@ -41,7 +42,7 @@ import { warmUp } from './warm-up.ts';
 interface ProxyOptions {
   /** Of the socket for agents. */
   readonly path: string;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   /** No node is left, or another proxy serves this machine. */
   readonly onEnd: () => void;
 }

@@ -8,6 +8,7 @@
 // Why no flags for V8: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more processor time, and it would have to
 // be switched on for load. V8 shrinks the heap by itself within two minutes of a start.
 
+import type { Log } from '../lib/log.ts';
 import { builtPath, helperPath } from '../platform/helper-programs.ts';
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
@@ -80,7 +81,7 @@ export interface PeerProcessOptions {
   readonly dataDir: string;
   /** URLs of peers of a running cluster that this one waits to be added to: the order for that is printed with them. Empty for a founder. */
   readonly join: readonly string[];
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   /** Aborts when the process is told to end: a start that waits for room on its disk ends then. */
   readonly signal: AbortSignal;
   /** The peer cannot go on (its disk failed, or an invariant broke) and has stopped: the process should end. */

@@ -7,6 +7,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
@@ -21,7 +22,7 @@ export interface KeeperOptions {
   readonly alarm: (message: string | undefined) => void;
   /** Which learners may become voters, by their store ids; undefined: any. */
   readonly setPromotable: (learners: readonly string[] | undefined) => void;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 export class ArchiveKeeper {

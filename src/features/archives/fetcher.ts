@@ -3,6 +3,7 @@
 import type { ArchiveClient } from '../../client/archives.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { ArchiveStore } from './store.ts';
 
@@ -10,7 +11,7 @@ export interface FetcherOptions {
   readonly store: ArchiveStore;
   /** Asks the other peers. */
   readonly others: Pick<ArchiveClient, 'read' | 'status'>;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 export class Fetcher {

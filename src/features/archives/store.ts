@@ -11,6 +11,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { Sha256 } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import { PacedWrites } from './paced-writes.ts';
 
@@ -20,7 +21,7 @@ export interface ArchiveStoreOptions {
   readonly clock: Clock;
   /** Whether the state names it. */
   readonly isNamed: (digest: string) => boolean;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   /** Of all archives together. Default `limits.archiveStoreBytesMax`. */
   readonly bytesMax?: number;
   /** On that disk. Default: asks the system. */

@@ -1,5 +1,6 @@
 // The controllers that scale services, connected to the figures that the gateway and the state have.
 
+import type { Log } from '../../lib/log.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { Sleeper } from './scale-to-zero.ts';
 import type { Gateway } from '../../server/dispatcher/dispatcher.ts';
@@ -10,7 +11,7 @@ import type { Peer } from '../../server/peer/peer.ts';
 export function createScalers(
   peer: Peer,
   { usage, traffic, demand }: Gateway,
-  log: (fields: object, message: string) => void,
+  log: Log,
 ): readonly [Autoscaler, Sleeper] {
   const common = {
     view: peer.view,

@@ -3,6 +3,7 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { Certificate } from '../../model/objects.ts';
@@ -34,7 +35,7 @@ export interface SignerOptions {
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>;
   /** Default: in a process of its own. */
   readonly issue?: Issue;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 /** Within one term. */

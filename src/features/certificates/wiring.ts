@@ -1,6 +1,7 @@
 // The keeper of certificates for routes, as a peer has it.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Log } from '../../lib/log.ts';
 import { CertificateKeeper } from './controller.ts';
 import { orderElsewhere } from './order.ts';
 import { systemClock } from '../../lib/clock.ts';
@@ -16,7 +17,7 @@ export function createCertificateKeeper(options: {
   readonly name: string;
   readonly security: ClusterSecurity;
   readonly dnsZones: DnsZones;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }): CertificateKeeper {
   const { peer, name, security, dnsZones, log } = options;
   return new CertificateKeeper({

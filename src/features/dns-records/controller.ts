@@ -11,6 +11,7 @@
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { eventLimits, limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.ts';
 import type { Event } from '../../model/objects.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
@@ -27,7 +28,7 @@ export interface RecordKeeperOptions {
   /** Whether this peer may decide for the cluster in `term`, right now. */
   readonly leads: (term: number) => boolean;
   readonly onEvent: (event: EventSpec) => void;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   /** A number in `[0, 1)`. */

@@ -5,6 +5,7 @@
 // G3. An object that this leader's file lacks is kept as `missing`, with its cursor, until a user deletes it.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Log } from '../../lib/log.ts';
 import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
@@ -28,7 +29,7 @@ export interface PluginsOptions extends Surroundings {
   readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
   readonly serve: (plugin: PluginConfig, request: PluginRequest) => Promise<PluginResponse>;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 interface Running {

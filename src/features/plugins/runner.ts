@@ -5,6 +5,7 @@
 // R3. Input that waits is bounded: the events of the feed, `pluginLimits.questionsMax` questions, and one response.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Log } from '../../lib/log.ts';
 import type { PluginConfig } from '../../platform/config/plugins.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { backoffMs } from '../../lib/backoff.ts';
@@ -31,7 +32,7 @@ export interface RunnerOptions {
   readonly program: () => Program;
   readonly serve: (request: PluginRequest) => Promise<PluginResponse>;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 interface Question {

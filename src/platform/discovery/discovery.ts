@@ -10,6 +10,7 @@ import { isIPv4 } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { type AnnouncedPeer, encodeAnnouncement, parseAnnouncement } from './announcement.ts';
 import { type Channel, type OpenChannel, openMulticast } from './multicast.ts';
 
@@ -23,7 +24,7 @@ export interface DiscoveryOptions {
   readonly isSearching: () => boolean;
   readonly onFound: (peer: AnnouncedPeer) => void;
   readonly clock: Clock;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   readonly open?: OpenChannel;
 }
 

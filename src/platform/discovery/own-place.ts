@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, isLoopback, parseAddress, type Address } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { isHere, machineAddresses, successorOf } from './machine-addresses.ts';
 
 export interface OwnPlace {
@@ -27,7 +28,7 @@ export interface OwnPlaceOptions {
   /** Whether this disk belongs to a cluster (P1). */
   readonly mayMove: () => boolean;
   readonly signal: AbortSignal;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 const hasMoved = 'this machine has another address now';

@@ -2,10 +2,8 @@
 // Secrets and payloads never stand in a field.
 
 import { pino } from 'pino';
+import type { Log } from '../../lib/log.ts';
 import { LogWriter, writeTo } from './log-writer.ts';
-
-/** Writes one line. `fields` vary, `message` does not: it is what one searches for. */
-export type Log = (fields: object, message: string) => void;
 
 /** A log whose lines carry `name` and the fields of `about`. What cannot be written is dropped, and counted (log-writer.ts). */
 export function createLogger(name: string, about: object = {}): Log {

@@ -3,6 +3,7 @@
 
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { CredentialFile } from './credentials.ts';
 import { askForRenewal } from './renewal-call.ts';
 
@@ -10,7 +11,7 @@ export interface AgentRenewalOptions {
   readonly credentials: CredentialFile;
   /** URLs of peers, as they are known now. */
   readonly peers: () => readonly string[];
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export class AgentRenewal {

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Resolver } from './resolver.ts';
 
 /**
@@ -15,7 +16,7 @@ export async function ownAddress(options: {
   readonly host: string;
   readonly resolver: Resolver;
   readonly signal: AbortSignal;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }): Promise<string> {
   const { host, resolver, signal, report } = options;
   const aborted = new Promise<undefined>((resolve) => {

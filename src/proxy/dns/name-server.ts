@@ -8,6 +8,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { nameLimits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { NetworkTable } from '../table.ts';
 import { Forwarder } from './forwarder.ts';
 import { answerForHost } from './host-names.ts';
@@ -19,7 +20,7 @@ import { frameBytesMax } from './tcp-frames.ts';
 
 export interface NameServerOptions {
   readonly table: NetworkTable;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   /** `address` or `problems` are others than before. */
   readonly onChange?: () => void;
   /** Whether this proxy takes TCP connections at a port of `::1`. Default: at none. */

@@ -4,6 +4,7 @@
 
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { messageOf } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { ProxySecrets } from '../secrets.ts';
 import type { NetworkTable } from '../table.ts';
@@ -19,7 +20,7 @@ interface Certificate {
 export interface CertificatesOptions {
   readonly table: NetworkTable;
   readonly secrets: ProxySecrets;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export class Certificates {

@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../lib/errors.ts';
 import { proxyLimits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Backends } from '../backends.ts';
 import type { Observer } from '../observer.ts';
 import type { ProxySecrets } from '../secrets.ts';
@@ -40,7 +41,7 @@ export interface HttpFrontOptions {
   readonly observer: Observer;
   /** They tell problems themselves. */
   readonly ports: Pick<TcpPorts, 'claim'>;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export class HttpFront {

@@ -2,6 +2,7 @@
 
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { CommandResult } from '../../model/command.ts';
@@ -19,9 +20,6 @@ import type { LargeWrites } from './large-writes.ts';
 import type { Locking } from './resources/locking.ts';
 import type { Registrar } from './resources/security.ts';
 import type { Turns } from './turns.ts';
-
-/** A constant message, plus fields. */
-export type Log = (fields: object, message: string) => void;
 
 /** What the API tells of its requests, and the page that it serves of them. */
 export interface MetricSink {

@@ -5,9 +5,9 @@
 
 import type { WebSocketServer } from 'ws';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Access } from '../../model/security/roles.ts';
 import type { Callers } from './callers.ts';
-import type { Log } from './context.ts';
 import { asOrionError } from './errors.ts';
 import { endWith } from './serving.ts';
 

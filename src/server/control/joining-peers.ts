@@ -6,6 +6,7 @@
 // V3. One change is under way at a time, and one that fails is tried again with a later look.
 
 import { isOrionError, messageOf } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import { LeaderSteps } from './leader-steps.ts';
 import { limits } from '../../lib/limits.ts';
 import { ownOrigin } from '../../model/own-origin.ts';
@@ -20,7 +21,7 @@ export interface JoiningPeersOptions {
   readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
   readonly changeMembers: (request: MemberRequest, origin: Origin) => Promise<unknown>;
   readonly nowMs: () => number;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 type Step =

@@ -15,6 +15,7 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { Pacer } from '../../lib/pacer.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
@@ -68,7 +69,7 @@ export interface GatewayOptions {
   /** Default: agents are told no secrets. */
   readonly deliver?: Deliver;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export function createGateway(options: GatewayOptions): Gateway {
@@ -78,7 +79,7 @@ export function createGateway(options: GatewayOptions): Gateway {
 export class Gateway implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   readonly withSecrets: WithSecrets;
   /** G6. */
   readonly pacer: Pacer;

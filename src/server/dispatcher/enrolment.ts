@@ -5,6 +5,7 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
+import type { Log } from '../../lib/log.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { AgentCredentials } from '../security/locking.ts';
 import type { Session } from './session.ts';
@@ -22,7 +23,7 @@ export interface EquippingOptions {
   /** Those that speak for a node. */
   readonly sessions: () => Iterable<{ readonly node: string; readonly session: Session }>;
   readonly nowMs: () => number;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 /** For an agent to answer and come again, in milliseconds. After that the next one has its turn. */

@@ -3,6 +3,7 @@
 // P1. The newest report counts. One that the state has already is not written again.
 // P2. At most one command for each node within `proxyReportMs`, however often a proxy changes.
 
+import type { Log } from '../../lib/log.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
@@ -12,7 +13,7 @@ import type { NodeProxy } from '../../model/network/network-rows.ts';
 interface ReportingHost {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 export class ProxyReports {

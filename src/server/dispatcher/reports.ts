@@ -9,6 +9,7 @@ import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { AssignmentReport, CommandResult } from '../../model/command.ts';
 import type { View } from '../state/view.ts';
@@ -18,7 +19,7 @@ export interface ReportQueueOptions {
   readonly view: View;
   readonly clock: Clock;
   readonly propose: (reports: readonly AssignmentReport[]) => Promise<CommandResult>;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }
 
 const retryMs = { baseMs: 50, maxMs: 1_000 };

@@ -1,6 +1,7 @@
 // Secrets for the agents: each with its key sealed anew, to the agent's own box. Their data passes through as it is.
 
 import { isOrionError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ClusterSecurity } from '../security/cluster-security.ts';
 import { passOnKey } from '../../platform/pki/secrets.ts';
@@ -15,7 +16,7 @@ export type WithSecrets = (node: string, assigned: Assigned) => Assigned;
 export function deliverer(options: {
   readonly view: Pick<View, 'security'>;
   readonly security: Pick<ClusterSecurity, 'secrets'>;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }): Deliver {
   const { view, security, log } = options;
   return (node, name) => {

@@ -14,6 +14,7 @@
 import type { WebSocket } from 'ws';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -48,7 +49,7 @@ type Hello = Extract<AgentUp, { type: 'hello' }>;
 export interface SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   /** Does what all agents may ask for at once. */
   readonly pacer: Pacer;
   /** The session speaks for this node from now on, unless it has ended meanwhile; or the reason why it may not. */

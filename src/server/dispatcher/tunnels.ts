@@ -13,6 +13,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
@@ -33,7 +34,7 @@ export interface TunnelsOptions {
   readonly sessionOf: (node: string) => AgentSession | undefined;
   /** For the audit. */
   readonly onEvent: (event: Event['spec']) => void;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
   readonly clock: Clock;
 }
 

@@ -9,6 +9,7 @@
 import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Alarm, PeerMessage } from './ports.ts';
 
 /** What a peer finds wrong with itself, in words for people. */
@@ -26,7 +27,7 @@ export interface AlarmsOptions {
   /** Whom there are links to. */
   readonly linked: () => readonly StoreId[];
   readonly send: (to: StoreId, message: PeerMessage) => boolean;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 export class Alarms {

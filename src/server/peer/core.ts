@@ -8,6 +8,7 @@ import type { ClusterId, Member, Snapshot, StoreId, Term } from '../../../raft/t
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { State } from '../state/state.ts';
 import type { RowChange } from '../state/view.ts';
@@ -62,7 +63,7 @@ export interface CoreOptions {
   readonly onStall: (ms: number) => void;
   /** Carries out a request that only the leader can; this peer leads. */
   readonly onCall: (request: LeaderRequest) => Promise<CallAnswer>;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   readonly onFatal: (error: unknown) => void;
 }
 

@@ -7,12 +7,13 @@
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { MismatchFlag } from './mismatch-flag.ts';
 
 interface MismatchFlagWriterOptions {
   readonly mismatchFlag: Pick<MismatchFlag, 'set'>;
   readonly clock: Clock;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   readonly onFatal: (error: unknown) => void;
 }
 

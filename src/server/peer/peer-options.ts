@@ -3,6 +3,7 @@
 import type { RaftConfig } from '../../../raft/config.ts';
 import type { PeerId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Log } from '../../lib/log.ts';
 import type { CompactionBounds } from './snapshots/compactor.ts';
 import type { MismatchFlag } from './mismatch-flag.ts';
 import type { CommandCodec, LogStore, StateStore, Transport } from './ports.ts';
@@ -37,7 +38,7 @@ export interface PeerOptions {
   readonly requestId: () => string;
   /** 128 bits in hex of a text. */
   readonly hash: (text: string) => string;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   /** The peer has stopped itself because it cannot go on; whoever runs it should end the process. */
   readonly onFatal: (error: unknown) => void;
 }

@@ -6,6 +6,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import type { Equipment } from './enrolment.ts';
 import type { Locking } from './locking.ts';
@@ -28,7 +29,7 @@ export interface ConversionOptions {
   /** Nobody may speak plain text any more. */
   readonly onLocked: () => void;
   readonly clock: Clock;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 /** Between two looks while the cluster is not being locked, in milliseconds. */

@@ -11,6 +11,7 @@ import { createPublicKey } from 'node:crypto';
 import { OrionError, messageOf } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { problemError } from '../../protocol/api/problem.ts';
 import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
@@ -42,7 +43,7 @@ export interface LockingOptions {
   readonly security: ClusterSecurity;
   readonly equipment: Pick<Equipment, 'offer'>;
   readonly wallMs: () => number;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   /** Default: in a process of its own. */
   readonly issue?: Issue | undefined;
 }

@@ -10,6 +10,7 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { ownOrigin } from '../../model/own-origin.ts';
 import type { CommandBody } from '../../model/command.ts';
@@ -31,7 +32,7 @@ export interface PeerRenewalOptions {
   /** IP addresses of this machine, in an order that stays. */
   readonly addresses: () => readonly string[];
   readonly clock: Clock;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   /** Default: in a process of its own. */
   readonly issue?: Issue;
 }

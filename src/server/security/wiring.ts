@@ -1,5 +1,6 @@
 // The parts of a peer that protect its cluster, put together: invitations and joining, certificates and their renewal, and the founding.
 
+import type { Log } from '../../lib/log.ts';
 import type { CallerFacts } from '../api/callers.ts';
 import { JoiningPeers } from '../control/joining-peers.ts';
 import { present } from '../../lib/assert.ts';
@@ -43,7 +44,7 @@ export function createPeerSecurity(options: {
   readonly links: ConversionOptions['links'];
   /** Nobody may speak plain text any more. */
   readonly onLocked: () => void;
-  readonly log: (fields: object, message: string) => void;
+  readonly log: Log;
 }): PeerSecurity {
   const { peer, id, dataDir, credentials, links, onLocked, log } = options;
   const { view } = peer;

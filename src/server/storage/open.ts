@@ -5,6 +5,7 @@ import type { PeerId } from '../../../raft/types.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { SavedPlaces } from '../peer/membership/saved-places.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
 import type { SeenRuns } from '../peer/membership/seen-runs.ts';
@@ -34,7 +35,7 @@ interface StorageOptions {
   readonly directory: string;
   readonly peerId: PeerId;
   /** Told what was lost from this disk. */
-  readonly report?: (fields: object, message: string) => void;
+  readonly report?: Log;
 }
 
 /**

@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { HeardPlace, SavedPlaces } from '../peer/membership/saved-places.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
 import { frame, unframe } from './frame.ts';
@@ -18,7 +19,7 @@ interface Options {
   /** The data directory; it exists. */
   readonly directory: string;
   readonly disk: Disk;
-  readonly report?: (fields: object, message: string) => void;
+  readonly report?: Log;
 }
 
 export interface OpenSavedPlaces extends SavedPlaces {

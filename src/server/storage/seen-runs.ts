@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { asStoreId, type StoreId } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { SeenRun, SeenRuns } from '../peer/membership/seen-runs.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
 import { diskFailed, diskFull, formatTooNew, isNoRoom, onDisk } from './faults.ts';
@@ -24,7 +25,7 @@ interface Options {
   readonly directory: string;
   readonly disk: Disk;
   /** Told when the file was damaged. */
-  readonly report?: (fields: object, message: string) => void;
+  readonly report?: Log;
 }
 
 export interface OpenSeenRuns extends SeenRuns {

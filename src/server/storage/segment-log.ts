@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import type { HardState, PeerId, Term } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { LogStore, RestoredLog } from '../peer/ports.ts';
 import { BaseFile, isBase } from './base-file.ts';
 import type { Disk } from './disk.ts';
@@ -42,7 +43,7 @@ export interface SegmentLogOptions {
   /** The state beside the log, which is brought in line with it; undefined: there is none to judge by. */
   readonly state?: StatePosition | undefined;
   /** Told what was lost. */
-  readonly report?: (fields: object, message: string) => void;
+  readonly report?: Log;
   /** Default {@link limits.segmentBytesMax}. */
   readonly segmentBytesMax?: number;
 }

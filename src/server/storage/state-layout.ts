@@ -19,6 +19,7 @@
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { type Disk, readWhole } from './disk.ts';
 import { formatTooNew } from './faults.ts';
 import { type LevelAt, StateDatabase } from './state-database.ts';
@@ -37,7 +38,7 @@ export interface StatePlace {
   /** Whether the state at that path ends a process that does nothing but read it (Y5). */
   readonly crashesReader: (path: string) => Promise<boolean>;
   /** Told which state is damaged, and why. */
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 export class StateLayout {

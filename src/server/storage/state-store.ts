@@ -14,6 +14,7 @@ import { asIndex, type Snapshot } from '../../../raft/types.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { isOrionError, type OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { LoadedState, StateFlush, StateStore } from '../peer/ports.ts';
 import type { SnapshotSink, SnapshotSource } from '../peer/snapshots/ports.ts';
 import type { Row, RowKey } from '../state/row.ts';
@@ -57,7 +58,7 @@ export async function openStateStore(options: {
   /** Default {@link crashesReader}. */
   readonly crashesReader?: (path: string) => Promise<boolean>;
   /** Told what was damaged on this disk. */
-  readonly report?: (fields: object, message: string) => void;
+  readonly report?: Log;
 }): Promise<StateStore> {
   const { directory, chunkBytes = limits.snapshotChunkBytes } = options;
   const { disk = nodeDisk, levelAt = classicLevelAt, report = () => undefined } = options;

@@ -16,6 +16,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { noSecurity, type PortSecurity } from '../../platform/pki/entrance.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
 import { Connection } from './connection.ts';
@@ -39,7 +40,7 @@ export interface TcpTransportOptions {
   readonly lookup: LookupFunction;
   /** Default: it speaks plain text. */
   readonly security?: PortSecurity;
-  readonly log?: (fields: Readonly<Record<string, unknown>>, message: string) => void;
+  readonly log?: Log;
 }
 
 /** Counters since the start, unless it says otherwise. */

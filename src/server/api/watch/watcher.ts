@@ -8,8 +8,8 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import type { ServingLimits } from '../../../lib/limits.ts';
+import type { Log } from '../../../lib/log.ts';
 import type { View } from '../../state/view.ts';
-import type { Log } from '../context.ts';
 import { problemOf } from '../errors.ts';
 import { type WatchFeed, type WatchForm, WatchText } from './feed.ts';
 

@@ -9,6 +9,7 @@ import { membersOf } from '../../../../raft/membership.ts';
 import type { Member, Place } from '../../../../raft/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { limits } from '../../../lib/limits.ts';
+import type { Log } from '../../../lib/log.ts';
 import { isSame, isUsable } from './address-book.ts';
 import type { Core } from '../core.ts';
 import type { LeadershipTracker } from '../leadership-tracker.ts';
@@ -20,7 +21,7 @@ interface ReaddressingOptions {
   readonly links: Links;
   readonly leadership: LeadershipTracker;
   readonly clock: Clock;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 export class Readdressing {

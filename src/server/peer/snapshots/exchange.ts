@@ -4,6 +4,7 @@ import type { RaftStatus } from '../../../../raft/status.ts';
 import type { LogIndex, Snapshot, SnapshotRequest, StoreId, Term } from '../../../../raft/types.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
+import type { Log } from '../../../lib/log.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './ports.ts';
 import { SnapshotReceiver } from './receiver.ts';
 import { SnapshotSender } from './sender.ts';
@@ -17,7 +18,7 @@ export interface SnapshotExchangeOptions {
   readonly send: (to: StoreId, message: SnapshotReceiverMessage | SnapshotSenderMessage) => boolean;
   readonly onSent: (storeId: StoreId, index: LogIndex | undefined) => void;
   readonly onReceived: (term: Term, snapshot: Snapshot) => void;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   readonly onFatal: (error: unknown) => void;
 }
 

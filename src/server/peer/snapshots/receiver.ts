@@ -17,6 +17,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { isOrionError, messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import type { Log } from '../../../lib/log.ts';
 import type {
   SnapshotChunk,
   SnapshotReceiverMessage,
@@ -38,7 +39,7 @@ export interface SnapshotReceiverOptions {
   readonly send: (to: StoreId, message: SnapshotReceiverMessage) => boolean;
   /** V2. */
   readonly onReceived: (term: Term, snapshot: Snapshot) => void;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
   readonly onFatal: (error: unknown) => void;
 }
 

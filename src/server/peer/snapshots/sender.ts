@@ -16,6 +16,7 @@ import { assert } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import type { Log } from '../../../lib/log.ts';
 import { KeptSnapshot, type Lease } from './kept-snapshot.ts';
 import { RateLimiter } from '../rate-limiter.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './ports.ts';
@@ -27,7 +28,7 @@ export interface SnapshotSenderOptions {
   readonly send: (to: StoreId, message: SnapshotSenderMessage) => boolean;
   /** N1. */
   readonly onSent: (to: StoreId, index: LogIndex | undefined) => void;
-  readonly report: (fields: object, message: string) => void;
+  readonly report: Log;
 }
 
 /** One request, from the moment it is asked. */
