@@ -15,9 +15,9 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../src/lib/assert.ts';
-import { unfinishedSuffix } from '../src/platform/fs/durable-file.ts';
 import { OrionError } from '../src/lib/errors.ts';
 import { randomHex } from '../src/lib/hash.ts';
+import { unfinishedSuffix } from '../src/platform/fs/durable-file.ts';
 import {
   agentIdentitySchema,
   type AgentIdentity,

@@ -1,9 +1,9 @@
 // Small files that must be whole: an agent that dies while it writes finds the old one or the new one.
 
 import * as fs from 'node:fs';
+import { OrionError, messageOf } from '../src/lib/errors.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
 import { writeDurably } from '../src/platform/fs/durable-file.ts';
-import { OrionError, messageOf } from '../src/lib/errors.ts';
 
 const beginning = Buffer.allocUnsafeSlow(64 * 1024);
 

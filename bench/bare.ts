@@ -5,9 +5,9 @@
 // usage: node dist/bench/bare.js follower PORT FILE | leader PORT FILE FOLLOWER-PORT FOLLOWER-PORT
 // Prints "ready" once it listens.
 
+import Fastify from 'fastify';
 import { fdatasync, openSync, writeSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import Fastify from 'fastify';
 
 interface Write {
   readonly name: string;

@@ -8,16 +8,16 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { probeOf } from '../agent/checks/probes.ts';
 import { ReplicaHealth } from '../agent/checks/replica-health.ts';
+import { Machine } from '../agent/fingerprint/machine.ts';
 import { ControlGroups } from '../agent/runtimes/process/cgroups.ts';
 import { EventLoops } from '../agent/runtimes/process/event-loops.ts';
-import { Machine } from '../agent/fingerprint/machine.ts';
 import { createRuntimes } from '../agent/runtimes/runtimes.ts';
 import { SecretOpening } from '../agent/secrets/opening.ts';
 import { renderTable } from '../src/cli/output/table.ts';
 import { present } from '../src/lib/assert.ts';
 import { systemClock } from '../src/lib/clock.ts';
-import type { Assigned } from '../src/protocol/agent/agent.ts';
 import type { Check } from '../src/model/services/health.ts';
+import type { Assigned } from '../src/protocol/agent/agent.ts';
 import { killChild, startChild } from './child.ts';
 
 const server = `const server = require('node:http').createServer((request, response) => response.end('ok'));

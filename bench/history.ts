@@ -13,8 +13,8 @@ import {
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
 import type { CommandCodec } from '../src/server/peer/ports.ts';
-import { State } from '../src/server/state/state.ts';
 import { emptyStateHash } from '../src/server/state/state-hash.ts';
+import { State } from '../src/server/state/state.ts';
 import { openStorage } from '../src/server/storage/open.ts';
 
 export const historyPeer = {

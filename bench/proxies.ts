@@ -6,10 +6,10 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { killChild, startChild } from './child.ts';
 import { proxyNodeFlags } from '../src/protocol/agent/proxy-link.ts';
-import type { ProxyTargetOptions } from './proxy-target.ts';
 import { selfSigned } from '../test/proxy/http/self-signed.ts';
+import { killChild, startChild } from './child.ts';
+import type { ProxyTargetOptions } from './proxy-target.ts';
 
 export interface ProxyTarget {
   readonly name: string;

@@ -4,8 +4,8 @@
 
 import { json, text } from 'node:stream/consumers';
 import { assert, present } from '../src/lib/assert.ts';
-import type { List } from '../src/protocol/api/api.ts';
 import type { Setting } from '../src/model/objects.ts';
+import type { List } from '../src/protocol/api/api.ts';
 import { Comparison, type Figures, percentiles } from './comparison.ts';
 import { runLoad } from './run-load.ts';
 import { ask, cpuMicros, exchange, type Store, withStores } from './stores.ts';

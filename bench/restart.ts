@@ -5,10 +5,10 @@ import { raftDefaults } from '../raft/config.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
-import { compactionDefaults } from '../src/server/peer/snapshots/compactor.ts';
+import { supportedLevel } from '../src/model/level.ts';
 import { Peer } from '../src/server/peer/peer.ts';
 import type { Transport } from '../src/server/peer/ports.ts';
-import { supportedLevel } from '../src/model/level.ts';
+import { compactionDefaults } from '../src/server/peer/snapshots/compactor.ts';
 import { openStorage } from '../src/server/storage/open.ts';
 import { historyPeer } from './history.ts';
 

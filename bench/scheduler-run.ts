@@ -2,13 +2,13 @@
 // real state, and their commands are applied at once instead of through a log. Planning and applying are timed apart; a turn is what the
 // event loop does between two looks at its clock.
 
-import { Control } from '../src/server/control/control.ts';
 import { present } from '../src/lib/assert.ts';
 import type { CommandBody, CommandResult, ManifestService } from '../src/model/command.ts';
 import { supportedLevel } from '../src/model/level.ts';
 import type { Placement } from '../src/model/scheduling/placement-schema.ts';
-import { type Applicable, State } from '../src/server/state/state.ts';
+import { Control } from '../src/server/control/control.ts';
 import { emptyStateHash } from '../src/server/state/state-hash.ts';
+import { type Applicable, State } from '../src/server/state/state.ts';
 
 /** Time for applying in one turn, in milliseconds. */
 const applyTurnMs = 2;

@@ -5,16 +5,16 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { renderTable } from '../src/cli/output/table.ts';
-import type { OrionObject } from '../src/model/objects.ts';
 import { present } from '../src/lib/assert.ts';
-import { demoStats } from '../test/tui/demo-cluster.ts';
-import { demoMs, event, node, replica, service } from '../test/tui/demo.ts';
-import { difference } from '../tui/difference.ts';
+import type { OrionObject } from '../src/model/objects.ts';
 import type { Canvas } from '../src/views/model/canvas.ts';
 import { emptyMemory } from '../src/views/model/memory.ts';
 import type { Input, Now } from '../src/views/model/messages.ts';
-import { Model } from '../tui/model/model.ts';
 import type { Change } from '../src/views/model/world.ts';
+import { demoStats } from '../test/tui/demo-cluster.ts';
+import { demoMs, event, node, replica, service } from '../test/tui/demo.ts';
+import { difference } from '../tui/difference.ts';
+import { Model } from '../tui/model/model.ts';
 
 const nodeCount = 100;
 const serviceCount = 40;

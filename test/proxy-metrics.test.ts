@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { FleetTraffic } from '../src/server/dispatcher/traffic.ts';
-import { Metrics } from '../src/server/telemetry/metrics.ts';
 import { latencyBoundsMs } from '../src/protocol/agent/traffic.ts';
+import { FleetTraffic } from '../src/server/dispatcher/traffic.ts';
 import { proxyMetrics } from '../src/server/proxy-metrics.ts';
+import { Metrics } from '../src/server/telemetry/metrics.ts';
 import { FakeControlPlane } from './api/fake-control-plane.ts';
 import { serviceRow } from './api/fake-rows.ts';
 

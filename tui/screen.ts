@@ -5,14 +5,14 @@
 //     also from the process's `exit` event. Only SIGKILL leaves it undone (`reset` mends that).
 // S2. While somebody else has the terminal (an editor), nothing is written to it.
 
+import Program from 'blessed/lib/program.js';
 import { writeSync } from 'node:fs';
 import type { ReadStream, WriteStream } from 'node:tty';
-import Program from 'blessed/lib/program.js';
+import type { Canvas } from '../src/views/model/canvas.ts';
+import type { Input } from '../src/views/model/messages.ts';
 import { difference } from './difference.ts';
 import { pieceStream } from './input-pieces.ts';
 import { type BlessedKey, type BlessedMouse, KeyNames, mouseOf } from './keys.ts';
-import type { Canvas } from '../src/views/model/canvas.ts';
-import type { Input } from '../src/views/model/messages.ts';
 import type { Colours } from './theme.ts';
 
 /** The other buffer, no cursor, clicks and the wheel with SGR coordinates. */

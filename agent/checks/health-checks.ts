@@ -3,8 +3,8 @@
 // C1. A process is checked from its start, or from the moment in which it is found again, until it ends or is asked to.
 
 import type { Clock } from '../../src/lib/clock.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { HealthFiles } from './health-files.ts';
 import { portProbeOf, probeOf, type Running } from './probes.ts';

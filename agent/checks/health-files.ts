@@ -3,9 +3,9 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
-import { messageOf } from '../../src/lib/errors.ts';
 import { healthRecordSchema, type HealthRecord } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole } from '../files.ts';
 

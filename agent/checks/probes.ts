@@ -1,7 +1,7 @@
 // From a check of a manifest to the question that it asks of one replica.
 
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Check } from '../../src/model/services/health.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { BesideEnd, Runtime } from '../runtimes/runtime.ts';
 import { httpProbe, tcpProbe } from './loopback-probes.ts';
 import type { Probe } from './probe.ts';

@@ -1,13 +1,13 @@
 // The runtimes and the hardware of this node, as its leader is told. The agent looks again once in a while, so that a new installation can
 // be used without a restart.
 
-import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { Capability } from '../../src/model/capabilities.ts';
-import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
+import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { isFirstRuntime } from '../../src/model/services/runtime-names.ts';
-import type { Machine } from './machine.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import { findInstalled, type Runtimes } from '../runtimes/runtimes.ts';
+import type { Machine } from './machine.ts';
 
 export interface InventoryOptions {
   readonly machine: Machine;

@@ -2,13 +2,13 @@
 
 import { delimiter, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { Workload } from '../../src/model/objects.ts';
-import { findDisks } from './disks.ts';
-import { Gpus, gpuVariables } from './gpus.ts';
+import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { Interpreters } from '../runtimes/interpreters.ts';
 import type { SystemUser } from '../users/users.ts';
+import { findDisks } from './disks.ts';
+import { Gpus, gpuVariables } from './gpus.ts';
 
 const listMax = 64;
 /** How long a look waits for the driver of a graphics processor, in milliseconds: a later answer counts with the next look. */

@@ -1,11 +1,11 @@
 // Which runs of hooks this agent has started, and how they ended: durable, so that none is started twice.
 
 import { join } from 'node:path';
-import { limits } from '../../src/lib/limits.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { hookMemorySchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { HookEnd } from '../../src/model/services/hooks.ts';
+import { hookMemorySchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
 
 const cutOff: HookEnd = {

@@ -6,12 +6,12 @@
 
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
+import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
 import type { LookupFunction } from '../../src/platform/net/sockets.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
-import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
+import type { Machine } from '../fingerprint/machine.ts';
 import type { Logs } from '../logs/logs.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import { environmentOf, secretNamesOf } from '../runtimes/process/process.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Masking } from '../secrets/masking.ts';

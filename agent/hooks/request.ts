@@ -4,8 +4,8 @@ import { request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { LookupFunction } from '../../src/platform/net/sockets.ts';
 import { type HookRequest, methodDefault } from '../../src/model/services/hooks.ts';
+import type { LookupFunction } from '../../src/platform/net/sockets.ts';
 import { type Answer, failed } from './command.ts';
 
 export interface RequestContext {

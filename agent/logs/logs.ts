@@ -4,8 +4,8 @@
 import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { jobNameOf } from '../../src/model/jobs/jobs.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { LogFile } from './file.ts';
 import { PreviousLogs } from './previous.ts';
 import { RunLogs } from './runs.ts';

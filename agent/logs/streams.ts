@@ -11,11 +11,11 @@ import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { AssignedRun } from '../replicas/supervisor.ts';
 import type { LogFile } from './file.ts';
+import type { Logs } from './logs.ts';
 import { LogReader } from './reader.ts';
 import { type LogSource, MergedLogs, OneLog } from './source.ts';
-import type { Logs } from './logs.ts';
-import type { AssignedRun } from '../replicas/supervisor.ts';
 
 type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' | 'logs.access' }>;
 type Chunk = Extract<AgentUp, { type: 'logs.chunk' }>;

@@ -10,9 +10,9 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import { isWithin, mountsSetting } from '../../src/model/security/privileges.ts';
+import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
 const pathOnly = 0o1000_0000;

@@ -2,9 +2,9 @@
 
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { writeDurably } from '../../src/platform/fs/durable-file.ts';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { writeDurably } from '../../src/platform/fs/durable-file.ts';
 import { makeDirectory } from '../files.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 

@@ -1,9 +1,9 @@
 // The data that a started replica keeps on this node. The leader binds the replica to the node for it (src/model/services/binding.ts).
 
 import { statSync } from 'node:fs';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { dataMountsOf } from '../../src/model/services/binding.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 
 /** Undefined for a workload that has neither mounts nor an image. */

@@ -2,11 +2,11 @@
 // replicas, so the proxy gets a key of its own, and its secrets sealed to that one.
 
 import { readRelayPort } from '../../src/platform/fs/relay-port-file.ts';
-import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
-import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { passOnKey } from '../../src/platform/pki/secrets.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
+import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 
 type Secrets = Readonly<Record<string, DeliveredSecret>>;
 

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
-import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { NetworkRowOf, NetworkRows } from '../../src/model/network/network-rows.ts';
+import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
+import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
 import { readWhole, writeWhole } from '../files.ts';
 

@@ -5,8 +5,8 @@
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { knownSecretsSchema } from '../../src/protocol/agent/agent-directory.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { readWhole, writeWhole } from '../files.ts';
 
 type Secrets = Readonly<Record<string, DeliveredSecret>>;

@@ -6,19 +6,19 @@
 // N3. Each cluster has a proxy of its own. An agent that moves to another cluster leaves the proxy of the old one, which would keep its ports.
 
 import { dirname } from 'node:path';
-import type { Log } from '../../src/lib/log.ts';
-import { boundLog } from '../../src/platform/fs/bound-log.ts';
-import { buildOf } from '../../src/platform/build.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { saveRelayPort } from '../../src/platform/fs/relay-port-file.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { Log } from '../../src/lib/log.ts';
 import type { NodeProxy } from '../../src/model/network/network-rows.ts';
-import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { urlOfService } from '../../src/model/network/service-address.ts';
-import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { version } from '../../src/model/version.ts';
+import { buildOf } from '../../src/platform/build.ts';
+import { boundLog } from '../../src/platform/fs/bound-log.ts';
+import { saveRelayPort } from '../../src/platform/fs/relay-port-file.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';

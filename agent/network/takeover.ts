@@ -5,8 +5,8 @@ import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomHex } from '../../src/lib/hash.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
-import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
+import type { ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import { courierSocketOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { connectTo } from './proxy-socket.ts';
 

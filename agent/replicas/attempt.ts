@@ -5,10 +5,10 @@
 // A2. Only a set from a leader starts an attempt, never the saved one: that may list attempts whose records are already removed.
 // A3. An end with the reason STOPPED has a `startedAt` unless no process was started: the leader then places the attempt elsewhere.
 
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { ReplicaEnd } from '../../src/protocol/agent/agent-directory.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
+import type { ReplicaEnd } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 export const isAttempt = ({ workload }: Assigned): boolean => workload.run !== undefined;
 

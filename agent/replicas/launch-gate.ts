@@ -6,8 +6,8 @@
 // L3. A replica that is not wanted any more does not wait for leftovers: its launch fails, and that ends it.
 // L4. A replica also waits for one of any service that is being stopped and has the same writable mount, as after a rename.
 
-import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 import { dataMountsOf, sharesMount } from '../../src/model/services/binding.ts';
+import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 
 interface Gated {
   readonly replica: Replica;

@@ -2,20 +2,20 @@
 // start, in this order.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';
-import { lateness } from './attempt.ts';
+import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Hooks } from '../hooks/hooks.ts';
 import type { Logs } from '../logs/logs.ts';
 import { prepareMounts } from '../mounts/directories.ts';
 import { mountProblem } from '../mounts/guard.ts';
 import { findUnmounted } from '../mounts/mount-points.ts';
-import type { PortBook } from './ports.ts';
-import type { Records } from './records.ts';
 import type { Handle, StartOptions } from '../runtimes/runtime.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Sources } from '../sources/sources.ts';
+import { lateness } from './attempt.ts';
+import type { PortBook } from './ports.ts';
+import type { Records } from './records.ts';
 import type { Waits } from './waits.ts';
 
 type Ports = Readonly<Record<string, number>>;

@@ -10,9 +10,9 @@
 import * as fs from 'node:fs';
 import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
-import { messageOf } from '../../src/lib/errors.ts';
 import type { AgentTiming } from '../timing.ts';
 
 /** Seconds since boot. */

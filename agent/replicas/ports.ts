@@ -7,8 +7,8 @@
 
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
-import { describeHolder, listenersOn } from '../../src/platform/net/port-holder.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { describeHolder, listenersOn } from '../../src/platform/net/port-holder.ts';
 import { isErrno } from '../files.ts';
 
 /** `[from, to)`, below the range from which the kernel (Linux: from 32768) takes ports for outgoing connections. */

@@ -16,11 +16,11 @@
 // S10. An attempt of a job (attempt.ts) that ended by itself keeps that result, even if it is not wanted any more.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { Replica, ReplicaEnd, ReplicaPhase } from '../../src/protocol/agent/agent-directory.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
-import { isAttempt } from './attempt.ts';
+import type { Replica, ReplicaEnd, ReplicaPhase } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isSameHandle, type Handle } from '../runtimes/runtime.ts';
+import { isAttempt } from './attempt.ts';
 
 export interface ReplicaTiming {
   /** A process that lives this long runs. */

@@ -1,11 +1,11 @@
 // What a replica looks like from outside: its status report, made of its phase and nothing else.
 // Sequences rise over the starts of an agent: the number of the start is their upper part.
 
-import { limits } from '../../src/lib/limits.ts';
 import { unreachable } from '../../src/lib/assert.ts';
-import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
-import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
+import { limits } from '../../src/lib/limits.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';
+import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
+import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { HealthReport } from '../checks/replica-health.ts';
 import type { WaitReport } from './waits.ts';
 

@@ -10,9 +10,9 @@ import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { compareVersions, isVersion } from '../../src/model/services/runtime-versions.ts';
-import type { RuntimeVersion } from '../../src/model/scheduling/machine-facts.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import type { RuntimeVersion } from '../../src/model/scheduling/machine-facts.ts';
+import { compareVersions, isVersion } from '../../src/model/services/runtime-versions.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 
 const names = ['node', 'bun', 'deno'] as const;

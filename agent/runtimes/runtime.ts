@@ -17,16 +17,16 @@
 
 import type { Readable, Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
 import type { Check } from '../../src/model/services/health.ts';
 import type { ReplicaImage } from '../../src/model/services/image-pin.ts';
+import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
+import type { Machine } from '../fingerprint/machine.ts';
+import type { Answer } from '../hooks/command.ts';
+import type { SecretOpening } from '../secrets/opening.ts';
 import type { ControlGroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
-import type { Answer } from '../hooks/command.ts';
-import type { Machine } from '../fingerprint/machine.ts';
-import type { SecretOpening } from '../secrets/opening.ts';
 
 /**
  * Names one start of a replica. The agent saves it in the replica's record, compares it, and shows its `pid`; the rest is

@@ -5,9 +5,9 @@ import { ContainerRuntime } from './containers/container-runtime.ts';
 import { engineSockets } from './containers/engine-socket.ts';
 import { InterpretedEntries } from './entries.ts';
 import { ProcessRuntime } from './process/process-runtime.ts';
-import { wasmEntries } from './wasm/entries.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
 import { sites } from './static/sites.ts';
+import { wasmEntries } from './wasm/entries.ts';
 
 export type Runtimes = Readonly<Record<RuntimeName, Runtime>>;
 

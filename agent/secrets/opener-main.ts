@@ -3,8 +3,8 @@
 
 import { writeSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
-import { carriedName } from '../users/unprivileged.ts';
 import { placeOfFile } from '../replicas/workload-files.ts';
+import { carriedName } from '../users/unprivileged.ts';
 import { openAll, openVariables, readRequest } from './opened.ts';
 import type { OpeningMode, OpeningRequest } from './opening.ts';
 import { putSecretFile } from './secret-files.ts';

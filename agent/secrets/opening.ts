@@ -7,12 +7,12 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { helperPath } from '../../src/platform/helper-programs.ts';
-import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
-import { giveDirectory, removeTree, takeTree } from '../users/ownership.ts';
+import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import { makePrivate } from '../private-directory.ts';
+import { giveDirectory, removeTree, takeTree } from '../users/ownership.ts';
 import { performNowAs } from '../users/user-files.ts';
 import type { SystemUser } from '../users/users.ts';
 import { makeSecretDirectory, pruneSecretFiles, secretDirectory, unlinkSecretFiles } from './secret-files.ts';

@@ -10,8 +10,8 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
-import { removeTree, takeDirectory } from '../users/ownership.ts';
 import { makePrivate } from '../private-directory.ts';
+import { removeTree, takeDirectory } from '../users/ownership.ts';
 import type { SystemUser } from '../users/users.ts';
 
 const memory = '/dev/shm';

@@ -9,8 +9,8 @@
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
-import type { DesiredSet } from './desired.ts';
 import type { Status } from '../replicas/status.ts';
+import type { DesiredSet } from './desired.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 

@@ -6,8 +6,8 @@
 // A4. It is kept as the leader said it. Everybody else gets the paths that files of services have on this node.
 
 import { join } from 'node:path';
-import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { desiredSchema, type Desired } from '../../src/protocol/agent/agent-directory.ts';
+import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { placed } from '../sources/versions.ts';
 

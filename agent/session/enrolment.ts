@@ -3,10 +3,10 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import { type CredentialFile, newCredentials } from '../../src/platform/pki/credentials.ts';
 import { NextKeys } from '../../src/platform/pki/next-keys.ts';
 import { provedMachine, secretOfOffer } from '../../src/platform/pki/proved-machine.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 
 export interface EquipmentOptions {
   readonly directory: string;

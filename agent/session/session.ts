@@ -10,13 +10,10 @@
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
 import { unreachable } from '../../src/lib/assert.ts';
-import type { Log } from '../../src/lib/log.ts';
-import { buildOf } from '../../src/platform/build.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
-import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { Log } from '../../src/lib/log.ts';
 import {
   announcedCapabilities,
   buildHeaders,
@@ -28,6 +25,9 @@ import {
 } from '../../src/model/capabilities.ts';
 import { supportedLevel } from '../../src/model/level.ts';
 import { version } from '../../src/model/version.ts';
+import { buildOf } from '../../src/platform/build.ts';
+import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import type { PeerBook } from './peers.ts';
 import { tellRefusal } from './refusal.ts';

@@ -1,8 +1,8 @@
 // The variables of a replica that its build gets. From feature level 3 they are part of the key of the build (versions.ts), so they leave out
 // what differs between replicas of one service, or between runs of one job. A build never gets secrets or ports.
 
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { urlVariableOf } from '../../src/model/network/service-address.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 const ofOneReplica = new Set([
   'ORION_REPLICA_ID',

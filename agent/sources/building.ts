@@ -6,14 +6,14 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sourceLimits } from '../../src/lib/limits.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { installText, runtimeText } from '../../src/model/services/runtime-versions.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isWritable } from '../files.ts';
+import type { Machine } from '../fingerprint/machine.ts';
 import { runCommand } from '../hooks/command.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import { environmentOf } from '../runtimes/process/process.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import { invocationAs } from '../users/unprivileged.ts';
 import { isShared } from './build-variables.ts';
 

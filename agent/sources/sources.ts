@@ -13,15 +13,15 @@ import { sourceLimits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
+import type { Machine } from '../fingerprint/machine.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { Logs } from '../logs/logs.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import { giveDirectory } from '../users/ownership.ts';
 import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
+import { noRoom, roomIn, withinRoom } from './disk-space.ts';
 import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
-import { noRoom, roomIn, withinRoom } from './disk-space.ts';
 import { type Version, Versions } from './versions.ts';
 
 export interface SourcesOptions {

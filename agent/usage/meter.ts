@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { Disk, MeasuredReplica } from '../../src/protocol/agent/usage.ts';
 import { createLoadMeter } from '../fingerprint/node-facts.ts';
-import { isSameHandle } from '../runtimes/runtime.ts';
 import type { RunningReplica } from '../replicas/supervisor.ts';
+import { isSameHandle } from '../runtimes/runtime.ts';
 import { History, type Series } from './history.ts';
 
 const replicaNames = ['cpu', 'memory', 'eventLoopLagMs'] as const;

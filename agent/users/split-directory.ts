@@ -13,9 +13,9 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrionError } from '../../src/lib/errors.ts';
 import { makeDirectory } from '../files.ts';
+import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
-import { isAlive } from '../runtimes/process/process-table.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
 /** Call while no other agent uses the directory. Throws CONFIG_INVALID. */

@@ -8,10 +8,10 @@ import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import type { UnpackLimits } from '../../src/platform/tar/unpacking.ts';
+import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
 import { type SecretFiles, unlinkSecretFiles } from '../secrets/secret-files.ts';
 import * as copying from '../tunnels/directory-files.ts';
 import { commandAs, type SystemUser } from './users.ts';
-import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
 
 export type FileOperation =
   /** Outputs the reason of a failure. */

@@ -4,6 +4,7 @@
 
 import { Option } from 'clipanion';
 import { collectionOf } from '../model/kinds.ts';
+import { printable } from '../views/text.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, type Word } from './commands.ts';
 import { shells } from './completion.ts';
 import { readContexts } from './connection/context-file.ts';
@@ -13,7 +14,6 @@ import { type KindName, kinds, parseKind } from './kinds.ts';
 import { type CommandOption, OrionCli } from './orion-cli.ts';
 import { OrionCommand } from './orion-command.ts';
 import { outputFormats } from './output/output.ts';
-import { printable } from '../views/text.ts';
 
 interface Candidate {
   readonly value: string;

@@ -2,9 +2,9 @@
 
 import { createInterface } from 'node:readline/promises';
 import { OrionError } from '../lib/errors.ts';
+import { escaped } from '../views/text.ts';
 import type { Context } from './context.ts';
 import { isTerminal } from './is-terminal.ts';
-import { escaped } from '../views/text.ts';
 
 /**
  * Resolves when somebody at the terminal says so. Throws `USAGE` otherwise, with nothing done: a script has to say that it

@@ -1,8 +1,8 @@
 // What commands get from outside: the standard streams, and the programs that only some commands need.
 // The programs come by dynamic import in src/programs.ts, so that `orion get` loads neither server nor agent.
 
-import type { ReadStream, WriteStream } from 'node:tty';
 import type { BaseContext } from 'clipanion';
+import type { ReadStream, WriteStream } from 'node:tty';
 import type { OrionClient } from '../client/index.ts';
 import type { Log } from '../lib/log.ts';
 import type { RecoverOptions, Recovery, Restored, RestoreOptions } from '../protocol/recovery.ts';

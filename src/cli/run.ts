@@ -3,10 +3,10 @@
 
 import { messageOf } from '../lib/errors.ts';
 import { version } from '../model/version.ts';
+import { didYouMean } from '../views/nearest.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, findMisplaced } from './commands.ts';
 import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
-import { didYouMean } from '../views/nearest.ts';
 
 /** Runs `args` (without node and the file) and resolves with the exit code. Never rejects. */
 export async function run(args: readonly string[], context: Context): Promise<number> {

@@ -10,10 +10,10 @@ import { isOrionError, OrionError } from '../lib/errors.ts';
 import { type Http, textOf } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
 import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../protocol/api/archives.ts';
+import { problemError } from '../protocol/api/problem.ts';
 import { lastWord } from './failures.ts';
 import { guarded } from './guarded.ts';
 import { pause } from './pause.ts';
-import { problemError } from '../protocol/api/problem.ts';
 import { withinMs } from './time-limit.ts';
 
 export interface ArchiveUpload extends ArchiveName {

@@ -7,6 +7,12 @@
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
+import type { RolloutAction } from '../model/command.ts';
+import { type Collection, collectionOf, type Collections, firstKinds } from '../model/kinds.ts';
+import type { Certificate, Job, Node, OrionObject, Run, Secret, Service, Setting } from '../model/objects.ts';
+import { keepsNoSecrets } from '../model/security/security.ts';
+import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
+import type { NodeHistory, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
 import type {
   ApplyAnswer,
   ClusterView,
@@ -18,23 +24,17 @@ import type {
   RevisionView,
   TransferAnswer,
 } from '../protocol/api/api.ts';
-import type { RolloutAction } from '../model/command.ts';
-import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
+import type { ArchiveStatus } from '../protocol/api/archives.ts';
+import type { CertificateBody } from '../protocol/api/certificate-body.ts';
 import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/api/machines.ts';
 import type { AuditAnswer, OperationView } from '../protocol/api/operations.ts';
 import type { Queue } from '../protocol/api/queues.ts';
-import type { CertificateBody } from '../protocol/api/certificate-body.ts';
-import type { Certificate, Job, Node, OrionObject, Run, Secret, Service, Setting } from '../model/objects.ts';
-import type { SealSecret } from '../protocol/api/secrets.ts';
-import { keepsNoSecrets } from '../model/security/security.ts';
-import type { LeaderStats } from '../protocol/api/watch.ts';
 import type { RebalanceAnswer } from '../protocol/api/rebalance.ts';
+import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
-import type { NodeHistory, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
-import type { ArchiveStatus } from '../protocol/api/archives.ts';
+import type { LeaderStats } from '../protocol/api/watch.ts';
 import { ArchiveClient, type ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions, type Request } from './connection.ts';
-import { type Collection, collectionOf, type Collections, firstKinds } from '../model/kinds.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
   AddPeerOptions,

@@ -3,11 +3,11 @@
 
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
-import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
+import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
+import { problemError } from '../protocol/api/problem.ts';
 import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
-import { problemError } from '../protocol/api/problem.ts';
 import { objectPath, queryText } from './request-parts.ts';
 
 // What programs name themselves.

@@ -10,15 +10,15 @@
 // W5. Objects of a kind that a later version has are passed over.
 
 import { isOrionError, messageOf } from '../lib/errors.ts';
-import type { Problem } from '../protocol/api/api.ts';
+import { isKind, type ObjectKind } from '../model/kinds.ts';
 import type { OrionObject } from '../model/objects.ts';
+import type { Problem } from '../protocol/api/api.ts';
+import { problemError } from '../protocol/api/problem.ts';
 import type { Stats, WatchChanges } from '../protocol/api/watch.ts';
 import type { Stream, StreamRequest } from './connection.ts';
 import { serverEvents, type ServerEvent } from './event-stream.ts';
 import { passingCodes } from './failures.ts';
-import { isKind, type ObjectKind } from '../model/kinds.ts';
 import { pause } from './pause.ts';
-import { problemError } from '../protocol/api/problem.ts';
 import { SilenceTimer } from './silence.ts';
 
 export interface WatchOptions {

@@ -8,10 +8,10 @@
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import type { Capability } from './capabilities.ts';
-import type { HookEnd } from './services/hooks.ts';
 import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
-import type { MachineFacts } from './scheduling/machine-facts.ts';
+import type { QueueStep, StepOutcome } from './jobs/queue-records.ts';
 import type { NodeProxy } from './network/network-rows.ts';
+import type { RouteSpec } from './network/route-schema.ts';
 import type {
   Certificate,
   Condition,
@@ -25,7 +25,8 @@ import type {
   Runtime,
   ServiceSpec,
 } from './objects.ts';
-import type { QueueStep, StepOutcome } from './jobs/queue-records.ts';
+import type { MachineFacts } from './scheduling/machine-facts.ts';
+import type { Role } from './security/roles.ts';
 import type {
   AuthorityRecord,
   IssuedCertificate,
@@ -37,8 +38,7 @@ import type {
   SecurityRow,
 } from './security/security.ts';
 import type { Session } from './security/sessions.ts';
-import type { Role } from './security/roles.ts';
-import type { RouteSpec } from './network/route-schema.ts';
+import type { HookEnd } from './services/hooks.ts';
 
 export const commandSchemaVersion = 1;
 

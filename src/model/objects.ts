@@ -2,12 +2,6 @@
 // Types are inferred from the schemas, so that they always agree.
 
 import { z } from 'zod';
-import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
-import { healthSchema } from './services/health.ts';
-import { certificateSpecSchema, certificateStatusShape } from './network/certificate-schema.ts';
-import { containerSchema, mountRulesSchema, mountSchema } from './services/container-schema.ts';
-import { hookRunSchema, hooksSchema } from './services/hooks.ts';
-import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
 import {
   jobShape,
   jobStatusSchema,
@@ -15,19 +9,25 @@ import {
   runStatusSchema,
   workloadRunSchema,
 } from './jobs/job-schema.ts';
+import { nameSchema } from './name-schema.ts';
+import { certificateSpecSchema, certificateStatusShape } from './network/certificate-schema.ts';
+import { nodeProxySchema } from './network/network-rows.ts';
+import { publishedPortSchema } from './network/published-port-schema.ts';
+import { routeSpecSchema } from './network/route-schema.ts';
+import { pluginSpecSchema, pluginStatusSchema } from './plugin-schema.ts';
 import { labelKeyPattern } from './scheduling/label-selector.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
-import { nameSchema } from './name-schema.ts';
-import { nodeProxySchema } from './network/network-rows.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
-import { pluginSpecSchema, pluginStatusSchema } from './plugin-schema.ts';
-import { publishedPortSchema } from './network/published-port-schema.ts';
 import { roles } from './security/roles.ts';
-import { routeSpecSchema } from './network/route-schema.ts';
-import { runtimeNames } from './services/runtime-names.ts';
-import { scaleSchema } from './services/scaling.ts';
+import { containerSchema, mountRulesSchema, mountSchema } from './services/container-schema.ts';
+import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
+import { healthSchema } from './services/health.ts';
+import { hookRunSchema, hooksSchema } from './services/hooks.ts';
+import { replicaImageSchema, replicaPinSchema } from './services/image-pin.ts';
 import { resourceLimitsSchema } from './services/resource-limits.ts';
 import { rolloutPolicySchema } from './services/rollout-policy.ts';
+import { runtimeNames } from './services/runtime-names.ts';
+import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
 

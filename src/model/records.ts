@@ -1,10 +1,10 @@
 // Records: replicated data beside the objects, such as operations and revisions. They are hashed, backed up and sent to other peers
 // like objects, but have no metadata and do not appear in watches.
 
-import type { RevisionPin } from './services/image-pin.ts';
 import type { ErrorCode } from '../lib/errors.ts';
 import type { ObjectChange } from './command.ts';
 import type { Metadata, OrionObject, ServiceSpec } from './objects.ts';
+import type { RevisionPin } from './services/image-pin.ts';
 
 /** A user's write that was applied, or refused by what it was applied to: audit, idempotency and operations in one. */
 export interface OperationRow {

@@ -1,10 +1,10 @@
 // The feature level that the fields of a service need (level.ts).
 
 import { type CommandBody, commandLevels } from './command.ts';
-import type { Mount } from './services/container-schema.ts';
 import { firstLevel } from './level.ts';
 import type { ServiceSpec } from './objects.ts';
 import type { Placement } from './scheduling/placement-schema.ts';
+import type { Mount } from './services/container-schema.ts';
 import { isFirstRuntime } from './services/runtime-names.ts';
 
 /** Fields that the first release does not know. */

@@ -11,9 +11,9 @@
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { Sha256 } from '../lib/hash.ts';
 import { limits } from '../lib/limits.ts';
-import type { ArchiveName } from './api/archives.ts';
 import { formatAt, supportedLevel } from '../model/level.ts';
 import { archiveDigestSchema } from '../model/services/source-schema.ts';
+import type { ArchiveName } from './api/archives.ts';
 
 const magic = 'ORIONBAK';
 /**

@@ -9,10 +9,10 @@ import { dirname } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import { proxyLimits } from '../lib/limits.ts';
 import type { Log } from '../lib/log.ts';
-import { listenAlone, soleSocketOf } from '../platform/net/sole-socket.ts';
 import { parseTolerant } from '../model/capabilities.ts';
-import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/agent/proxy-link.ts';
 import { readLines } from '../platform/net/lines.ts';
+import { listenAlone, soleSocketOf } from '../platform/net/sole-socket.ts';
+import { type FromProxy, type ToProxy, toProxySchema } from '../protocol/agent/proxy-link.ts';
 import type { Attachment } from './local-nodes.ts';
 
 /** The connection of one agent, which has attached its node. */

@@ -4,8 +4,8 @@
 
 import { messageOf } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import type { DeliveredSecret } from '../protocol/agent/agent.ts';
 import { openSecret } from '../platform/pki/secrets.ts';
+import type { DeliveredSecret } from '../protocol/agent/agent.ts';
 import { type CredentialSource, credentialsFrom } from './credentials.ts';
 import type { ProxySecrets } from './secrets.ts';
 

@@ -5,8 +5,8 @@
 
 import { type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
 import { addressOfService } from '../model/network/service-address.ts';
-import type { NetworkTable } from './table.ts';
 import type { Place } from './ports.ts';
+import type { NetworkTable } from './table.ts';
 
 type ServicePort = NetworkRowOf['service']['ports'][number];
 

@@ -3,13 +3,13 @@
 //
 // T1. A change is told once, with all rows that it touches. Listeners read the table then, and keep nothing that contradicts it.
 
-import type { SetVersion } from '../protocol/agent/agent.ts';
 import {
   type NetworkKey,
   type NetworkKind,
   type NetworkRowOf,
   parseNetworkKey,
 } from '../model/network/network-rows.ts';
+import type { SetVersion } from '../protocol/agent/agent.ts';
 import type { ToProxy } from '../protocol/agent/proxy-link.ts';
 
 type Rows = Map<string, NetworkRowOf[NetworkKind]>;

@@ -2,11 +2,11 @@
 // Owns: how the parts of src/platform/discovery act on API, transport and peer.
 
 import { asPeerId } from '../../raft/types.ts';
-import { Discovery } from '../platform/discovery/discovery.ts';
-import { followOwnPlace, type OwnPlace, type OwnPlaceOptions } from '../platform/discovery/own-place.ts';
 import { type Address, formatAddress, isLoopback } from '../lib/address.ts';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
+import { Discovery } from '../platform/discovery/discovery.ts';
+import { followOwnPlace, type OwnPlace, type OwnPlaceOptions } from '../platform/discovery/own-place.ts';
 import type { Peer } from './peer/peer.ts';
 import type { TcpTransport } from './transport/tcp-transport.ts';
 

@@ -9,8 +9,8 @@
 // Node accepts one connection in each turn of its event loop. The peer empties the queue before it serves any: otherwise each agent has a
 // commit of its own, and a user's request waits behind all of them.
 
-import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
+import { createServer, type Server, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../lib/address.ts';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';

@@ -1,9 +1,9 @@
 // What goes through the proxies of all nodes, as metrics of the leader.
 
+import { latencyBoundsMs, type ServiceTraffic } from '../protocol/agent/traffic.ts';
 import type { FleetTraffic } from './dispatcher/traffic.ts';
 import type { Metric } from './telemetry/metrics.ts';
 import type { HistogramMetric } from './telemetry/read-histogram.ts';
-import { latencyBoundsMs, type ServiceTraffic } from '../protocol/agent/traffic.ts';
 
 export function proxyMetrics(
   traffic: Pick<FleetTraffic, 'sums' | 'connections'>,

@@ -6,8 +6,8 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { packFolder } from '../../src/platform/tar/tar.ts';
 import type { Source } from '../../src/model/services/source-schema.ts';
+import { packFolder } from '../../src/platform/tar/tar.ts';
 import { temporaryDirectory } from './rig.ts';
 
 export class ArchivePeer {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Records } from '../../agent/replicas/records.ts';
 import { newReplica } from '../../agent/replicas/replica.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import {
   agentFor,

@@ -1,8 +1,8 @@
 // Which sets of assignments an agent follows, over leaders, recoveries, clusters and its own restarts.
 
+import * as fc from 'fast-check';
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DesiredSet } from '../../agent/session/desired.ts';
 import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';

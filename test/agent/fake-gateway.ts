@@ -3,13 +3,13 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { WebSocketServer, type ServerOptions, type WebSocket } from 'ws';
+import { capabilitiesHeader } from '../../src/model/capabilities.ts';
 import {
   agentUpSchema,
   type AgentDown,
   type AgentUp,
   type Assigned,
 } from '../../src/protocol/agent/agent.ts';
-import { capabilitiesHeader } from '../../src/model/capabilities.ts';
 import { until } from '../e2e/until.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;

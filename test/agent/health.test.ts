@@ -3,8 +3,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Health } from '../../src/model/services/health.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory } from './rig.ts';

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { workloadWith } from '../../src/model/services/references.ts';
-import { present } from '../../src/lib/assert.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, gateway } from './rig.ts';
 

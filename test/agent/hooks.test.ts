@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
-import type { HookAction, HookEnd } from '../../src/model/services/hooks.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import type { HookAction, HookEnd } from '../../src/model/services/hooks.ts';
+import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import {

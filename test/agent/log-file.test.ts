@@ -1,5 +1,6 @@
 // A log file: written by others, read with times, kept within its bound.
 
+import * as fc from 'fast-check';
 import {
   appendFileSync,
   closeSync,
@@ -10,7 +11,6 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cutMark } from '../../agent/logs/cut.ts';
 import { LogFile } from '../../agent/logs/file.ts';

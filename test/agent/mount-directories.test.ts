@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDirectoryAs, prepareMounts } from '../../agent/mounts/directories.ts';
 import { findUnmounted } from '../../agent/mounts/mount-points.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 
 const replica = (source: string, mount: Partial<Mount> = {}): Assigned =>

@@ -3,8 +3,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { MountGuard, mountProblem } from '../../agent/mounts/guard.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { MountRules } from '../../src/model/services/container-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { assigned, script } from './rig.ts';
 

@@ -3,11 +3,11 @@
 import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { makeDirectory } from '../../agent/files.ts';
 import { Logs } from '../../agent/logs/logs.ts';
 import { PreviousLogs } from '../../agent/logs/previous.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
-import { makeDirectory } from '../../agent/files.ts';
 
 function made(bytesMax: number): {
   previous: PreviousLogs;

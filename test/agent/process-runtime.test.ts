@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { readRun } from '../../agent/runtimes/process/shim.ts';
 import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
+import { readRun } from '../../agent/runtimes/process/shim.ts';
 import { until } from '../e2e/until.ts';
 import { forever, isPidAlive, script } from './rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';

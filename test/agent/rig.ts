@@ -5,14 +5,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { EventLoops } from '../../agent/runtimes/process/event-loops.ts';
-import { Lease } from '../../agent/replicas/lease.ts';
 import { startAgent, type Agent, type AgentOptions } from '../../agent/main.ts';
-import { secretDirectory } from '../../agent/secrets/secret-files.ts';
+import { Lease } from '../../agent/replicas/lease.ts';
+import { EventLoops } from '../../agent/runtimes/process/event-loops.ts';
 import { findStarted, identify, isAlive } from '../../agent/runtimes/process/process-table.ts';
+import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { type AgentTiming, defaultTiming } from '../../agent/timing.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { builtFile } from '../lib/built.ts';
 import { FakeGateway } from './fake-gateway.ts';
 

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { ControlGroups } from '../../agent/runtimes/process/cgroups.ts';
-import { EventLoops } from '../../agent/runtimes/process/event-loops.ts';
 import { Machine } from '../../agent/fingerprint/machine.ts';
 import { Logs } from '../../agent/logs/logs.ts';
-import { SecretOpening } from '../../agent/secrets/opening.ts';
 import { Records } from '../../agent/replicas/records.ts';
+import { ControlGroups } from '../../agent/runtimes/process/cgroups.ts';
+import { EventLoops } from '../../agent/runtimes/process/event-loops.ts';
 import type { RuntimeOptions } from '../../agent/runtimes/runtime.ts';
+import { SecretOpening } from '../../agent/secrets/opening.ts';
 
 /** What an agent with this directory tells its runtimes. */
 export function runtimeOptions(directory: string): RuntimeOptions {

@@ -13,10 +13,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDirectory } from './rig.ts';

@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
-import type { AgentUp } from '../../src/protocol/agent/agent.ts';
-import type { Workload } from '../../src/model/objects.ts';
-import type { MeasuredReplica } from '../../src/protocol/agent/usage.ts';
 import { History } from '../../agent/usage/history.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { MeasuredReplica } from '../../src/protocol/agent/usage.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory } from './rig.ts';

@@ -1,9 +1,10 @@
 // What an agent does with the processes it is given, against a leader that the test plays.
 
-import { createServer, type AddressInfo } from 'node:net';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { until } from '../e2e/until.ts';
 import {
   agentFor,
   assigned,
@@ -14,7 +15,6 @@ import {
   script,
   temporaryDirectory,
 } from './rig.ts';
-import { until } from '../e2e/until.ts';
 
 /** What a workload writes as JSON, once it has. */
 const written = (path: string): Promise<Record<string, string> | string[]> =>

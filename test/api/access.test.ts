@@ -1,17 +1,17 @@
 // A locked cluster: who may call which route, and what each role sees.
 
+import type { FastifyInstance } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { buildApi } from '../../src/server/api/api.ts';
-import type { CallerFacts } from '../../src/server/api/callers.ts';
-import { routes } from '../../src/server/api/spec/table.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import type { CallerFacts } from '../../src/server/api/callers.ts';
+import { routes } from '../../src/server/api/spec/table.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

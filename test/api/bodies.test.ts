@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
 
 /** As long as a test may take: none of them is about time. */
 const patienceMs = (): number => 30_000;

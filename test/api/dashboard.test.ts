@@ -1,17 +1,17 @@
 // The dashboard's side of the API: its files, the pages that may call a peer, and sessions.
 
+import type { FastifyInstance } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { buildApi } from '../../src/server/api/api.ts';
-import { everyone } from '../../src/server/api/callers.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, SessionAnswer } from '../../src/protocol/api/tokens.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import { everyone } from '../../src/server/api/callers.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
 import { setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

@@ -1,14 +1,14 @@
 // The direct path: a client cannot tell it from Node's server, and it has the same bounds.
 
+import * as fc from 'fast-check';
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { ServingLimits } from '../../src/lib/limits.ts';
+import type { Token } from '../../src/model/objects.ts';
 import type { ApiOptions } from '../../src/server/api/api.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
 import { plainRequestIn } from '../../src/server/api/direct/plain-request.ts';
-import type { ServingLimits } from '../../src/lib/limits.ts';
-import type { Token } from '../../src/model/objects.ts';
 import { settingRow } from './fake-rows.ts';
 import { Client, serve, type Served } from './served.ts';
 

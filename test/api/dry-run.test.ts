@@ -1,11 +1,11 @@
 // What a dry run answers: the request's own judgement, the difference it would make, and what the scheduler says.
 
 import { expect, test } from 'vitest';
-import { diffOf } from '../../src/server/api/resources/diff.ts';
-import { buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { Service } from '../../src/model/objects.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import { createBodies } from '../../src/server/api/bodies.ts';
+import { diffOf } from '../../src/server/api/resources/diff.ts';
 import { refused } from './fake-control-plane.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, useApi } from './harness.ts';

@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
 import { type ErrorCode } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
 import { refused } from './fake-control-plane.ts';
 import { app, json, logged, peer, problemIn, put, useApi } from './harness.ts';
 

@@ -1,8 +1,8 @@
 // What a control plane without a cluster hands out as its backup.
 
 import { OrionError } from '../../src/lib/errors.ts';
-import type { BackupSource } from '../../src/server/peer/control-plane.ts';
 import type { BackupChunk, BackupHeader } from '../../src/protocol/backup.ts';
+import type { BackupSource } from '../../src/server/peer/control-plane.ts';
 
 export const backupHeader: BackupHeader = {
   format: 2,

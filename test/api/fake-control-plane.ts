@@ -1,6 +1,11 @@
 // A control plane without a cluster: rows in maps, every command applied at once, every answer under the test's thumb.
 
 import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
+import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
+import { tableOf } from '../../src/model/kinds.ts';
+import type { OrionObject } from '../../src/model/objects.ts';
+import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../src/protocol/api/api.ts';
+import type { LeaderStats } from '../../src/protocol/api/watch.ts';
 import type {
   Applied,
   BackupSource,
@@ -9,15 +14,10 @@ import type {
   Freshness,
   DryRun,
 } from '../../src/server/peer/control-plane.ts';
-import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../src/protocol/api/api.ts';
-import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
-import type { OrionObject } from '../../src/model/objects.ts';
-import { tableOf } from '../../src/model/kinds.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
-import type { LeaderStats } from '../../src/protocol/api/watch.ts';
 import { FakeBackups } from './fake-backup.ts';
-import { clusterAt, FakeStats } from './fake-stats.ts';
 import { createdAt, settingRow } from './fake-rows.ts';
+import { clusterAt, FakeStats } from './fake-stats.ts';
 import { FakeView } from './fake-view.ts';
 
 const configuration = { index: 7, voters: [], learners: [] };

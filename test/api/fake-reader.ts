@@ -1,7 +1,7 @@
 // The connection of a watcher, in the hand of a test.
 
-import type { Watcher, WatchSink } from '../../src/server/api/watch/watcher.ts';
 import type { WatchMessage } from '../../src/protocol/api/watch.ts';
+import type { Watcher, WatchSink } from '../../src/server/api/watch/watcher.ts';
 
 /** A reader that takes all at once, or nothing while `isStuck`. */
 export class FakeReader implements WatchSink {

@@ -2,11 +2,11 @@
 
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach } from 'vitest';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
-import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
-import type { MetricSink } from '../../src/server/api/context.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api/api.ts';
+import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
+import { type Api, buildApi } from '../../src/server/api/api.ts';
+import type { MetricSink } from '../../src/server/api/context.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { stubParts } from './stub-parts.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LargeWrites } from '../../src/server/api/large-writes.ts';
 import { limits, servingLimits } from '../../src/lib/limits.ts';
+import { LargeWrites } from '../../src/server/api/large-writes.ts';
 
 const half = servingLimits.largeWritesBytesMax / 2;
 

@@ -1,12 +1,12 @@
 import type { FastifyInstance } from 'fastify';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { buildApi } from '../../src/server/api/api.ts';
-import type { MetricSink } from '../../src/server/api/context.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { LogRequest, LogSink, LogSource } from '../../src/protocol/agent/logs.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import type { MetricSink } from '../../src/server/api/context.ts';
 import { impatientFetch } from '../lib/impatient-fetch.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { assignmentRow, serviceRow } from './fake-rows.ts';

@@ -1,8 +1,8 @@
 // Of an open cluster: no machine has a certificate.
 
+import { OrionError } from '../../src/lib/errors.ts';
 import type { Locking } from '../../src/server/api/resources/locking.ts';
 import type { Registrar } from '../../src/server/api/resources/security.ts';
-import { OrionError } from '../../src/lib/errors.ts';
 
 const refuse = async (): Promise<never> => {
   throw new OrionError('CONFLICT', 'This cluster is open.');

@@ -3,10 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import type { ErrorCode } from '../../src/lib/errors.ts';
 import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { errorsOf } from '../../src/server/api/spec/route.ts';
-import type { ErrorCode } from '../../src/lib/errors.ts';
 import { routes } from '../../src/server/api/spec/table.ts';
 import { app, useApi } from './harness.ts';
 

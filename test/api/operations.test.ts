@@ -1,11 +1,11 @@
 // What goes along with a user's write, and what can be asked of it afterwards.
 
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import { present } from '../../src/lib/assert.ts';
+import { limits } from '../../src/lib/limits.ts';
 import type { Origin } from '../../src/model/command.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
 import type { OperationRow } from '../../src/model/records.ts';
+import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, put, useApi } from './harness.ts';
 

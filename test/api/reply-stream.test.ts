@@ -1,7 +1,7 @@
 // A streamed answer whose reader is slower than its sources.
 
-import { PassThrough } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
 import { Clients } from '../../src/server/api/clients.ts';
 import { ReplyStream } from '../../src/server/api/reply-stream.ts';

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { servingLimits } from '../../src/lib/limits.ts';
-import { fieldSelector, labelSelector } from '../../src/server/api/resources/selectors.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
+import { fieldSelector, labelSelector } from '../../src/server/api/resources/selectors.ts';
 import { assignmentRow, nodeRow, serviceRow } from './fake-rows.ts';
 
 const labelled = (labels: Record<string, string>): OrionObject => {

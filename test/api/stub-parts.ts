@@ -1,7 +1,7 @@
 // The parts of an API that most of its tests do not use. A test replaces those that it does.
 
-import { createBodies } from '../../src/server/api/bodies.ts';
 import type { ApiOptions } from '../../src/server/api/api.ts';
+import { createBodies } from '../../src/server/api/bodies.ts';
 import { noArchives } from './no-archives.ts';
 import { noPlan } from './no-plan.ts';
 import { noUsage } from './no-usage.ts';

@@ -1,8 +1,8 @@
 // What a peer answers whose disk has no room to be opened: why, and nothing else.
 
 import { expect, test } from 'vitest';
-import { buildWaitingApi } from '../../src/server/api/waiting.ts';
 import { clusterViewSchema } from '../../src/protocol/api/api.ts';
+import { buildWaitingApi } from '../../src/server/api/waiting.ts';
 
 const reason =
   'opening /data failed: no space left. Make room on that disk (df): this peer goes on by itself.';

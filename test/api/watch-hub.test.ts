@@ -1,13 +1,13 @@
 // Watchers over connections in the test's hand: what each is told, in which order, and why it ends.
 
 import { expect, test } from 'vitest';
-import { WatchHub } from '../../src/server/api/watch/hub.ts';
-import type { Watcher } from '../../src/server/api/watch/watcher.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
+import { WatchHub } from '../../src/server/api/watch/hub.ts';
+import type { Watcher } from '../../src/server/api/watch/watcher.ts';
 import type { FakeClock } from '../lib/fake-clock.ts';
-import { nodeRow, serviceRow, settingRow } from './fake-rows.ts';
 import { FakeReader } from './fake-reader.ts';
+import { nodeRow, serviceRow, settingRow } from './fake-rows.ts';
 import { bounds, clock, hub, logged, peer, put, useWatchHub, watch } from './watch-rig.ts';
 
 useWatchHub();

@@ -1,13 +1,13 @@
 // A hub of watchers over a control plane in the test's hand.
 
 import { beforeEach, expect } from 'vitest';
+import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import { WatchHub } from '../../src/server/api/watch/hub.ts';
 import { watchRequestOf } from '../../src/server/api/watch/request.ts';
-import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { settingRow } from './fake-rows.ts';
 import { FakeReader } from './fake-reader.ts';
+import { settingRow } from './fake-rows.ts';
 
 export let peer: FakeControlPlane;
 export let clock: FakeClock;

@@ -1,11 +1,11 @@
 // Connections of watchers that do not read: what is written for them, and how they are cut.
 
-import { EventEmitter } from 'node:events';
 import type { FastifyReply } from 'fastify';
+import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
+import { servingLimits } from '../../src/lib/limits.ts';
 import { cut } from '../../src/server/api/cuts.ts';
 import { EventSink } from '../../src/server/api/watch/sinks.ts';
-import { servingLimits } from '../../src/lib/limits.ts';
 
 /** An answer whose reader takes what was written when it is told to. */
 class Answer extends EventEmitter {

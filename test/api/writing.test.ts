@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { leftMs } from '../../src/server/api/request.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { leftMs } from '../../src/server/api/request.ts';
 import { refused } from './fake-control-plane.ts';
 import { nodeRow, serviceRow } from './fake-rows.ts';
 import { app, peer, problemIn, put, useApi } from './harness.ts';

@@ -1,25 +1,25 @@
 // Several peers with real stores, and APIs that ask each other, in one process.
 
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { createHash } from 'node:crypto';
-import { buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
+import { ArchiveClient } from '../../src/client/archives.ts';
 import { PeerArchives } from '../../src/features/archives/archives.ts';
 import { ArchiveKeeper } from '../../src/features/archives/controller.ts';
-import { ArchiveClient } from '../../src/client/archives.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
-import type { ArchiveName } from '../../src/protocol/api/archives.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
-import { service } from '../cli/objects.ts';
+import type { ArchiveName } from '../../src/protocol/api/archives.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import { createBodies } from '../../src/server/api/bodies.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noPlan } from '../api/no-plan.ts';
 import { noUsage } from '../api/no-usage.ts';
 import { noLocking, openRegistrar } from '../api/open-registrar.ts';
+import { service } from '../cli/objects.ts';
 
 export class ArchivePeer {
   readonly id: string;

@@ -5,6 +5,7 @@ import { present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { StoreIdentity } from '../../src/server/peer/ports.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
+import { drawEntries, drawForeign, firstEntry, persistOf } from '../crash/made.ts';
 import {
   after,
   type DiskModel,
@@ -16,7 +17,6 @@ import {
 } from '../crash/model.ts';
 import { openParts } from '../crash/parts.ts';
 import { play } from '../crash/play.ts';
-import { drawEntries, drawForeign, firstEntry, persistOf } from '../crash/made.ts';
 import { genesis } from '../storage/log-fixtures.ts';
 
 const batches = 24;

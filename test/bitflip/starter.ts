@@ -4,9 +4,9 @@
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { StoreIdentity } from '../../src/server/peer/ports.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
+import { persistOf } from '../crash/made.ts';
 import { openParts } from '../crash/parts.ts';
 import { type Parts, readAll } from '../crash/play.ts';
-import { persistOf } from '../crash/made.ts';
 import { describeFixture } from './fixture.ts';
 import { judgeFlipped, type Verdict } from './judge.ts';
 

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from 'vitest';
-import { explained } from '../../src/features/certificates/failures.ts';
 import { CertificateKeeper } from '../../src/features/certificates/controller.ts';
+import { explained } from '../../src/features/certificates/failures.ts';
+import { issueLocal, newLocalAuthority } from '../../src/features/certificates/local-cas.ts';
 import { type AcmeOrder, OrderError, type PlaceOrder } from '../../src/features/certificates/order.ts';
-import { eventsOf } from '../../src/server/control/event-rules.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { Certificate, Route } from '../../src/model/objects.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
-import { issueLocal, newLocalAuthority } from '../../src/features/certificates/local-cas.ts';
+import { eventsOf } from '../../src/server/control/event-rules.ts';
 import { startMs } from '../state/lab.ts';
 import { lockedLab } from '../state/locked-lab.ts';
 

@@ -1,7 +1,7 @@
 // Samples the roles and alarms of the peers and the replicas of the nodes, and records their changes.
 
-import type { ClusterView, List } from '../../src/protocol/api/api.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import type { ClusterView, List } from '../../src/protocol/api/api.ts';
 import type { Daemon } from './daemon.ts';
 import type { Fleet } from './fleet.ts';
 import { type Entry, nowMs } from './history.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { explainPath } from '../../src/views/schema-path.ts';
 import { jsonSchemas, type JsonSchema } from '../../src/protocol/api/json-schemas.ts';
+import { explainPath } from '../../src/views/schema-path.ts';
 import { orion } from './terminal.ts';
 
 test('explain says what a field is, which type it has, and what it holds', async () => {

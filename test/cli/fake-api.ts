@@ -3,8 +3,8 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { Problem } from '../../src/protocol/api/api.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
+import type { Problem } from '../../src/protocol/api/api.ts';
 
 export interface Asked {
   readonly method: string;

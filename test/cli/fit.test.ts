@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fitted } from '../../src/cli/output/fit.ts';
 import { plain } from '../../src/cli/output/colour.ts';
+import { fitted } from '../../src/cli/output/fit.ts';
 import { Table, type Column, renderTable } from '../../src/cli/output/table.ts';
 import { widthOf } from '../../src/views/text.ts';
 import { FakeApi } from './fake-api.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { commands } from '../../src/cli/commands.ts';
 import { GetCommand } from '../../src/cli/commands/inspect/get.ts';
-import { nearest } from '../../src/views/nearest.ts';
 import { OrionCli } from '../../src/cli/orion-cli.ts';
+import { nearest } from '../../src/views/nearest.ts';
 import { orion } from './terminal.ts';
 
 test('help shows every command in a group, each with one line that says what it does', async () => {

@@ -1,8 +1,8 @@
 // docs/cli.md lists every command with its help: `npm run docs:cli` writes that part of the page anew, and this test holds it to the help.
 
-import { fileURLToPath } from 'node:url';
-import { readFileSync, writeFileSync } from 'node:fs';
 import type { Definition } from 'clipanion';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { type CommandEntry, commands } from '../../src/cli/commands.ts';
 import { OrionCli, readable } from '../../src/cli/orion-cli.ts';

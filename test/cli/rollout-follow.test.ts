@@ -1,8 +1,8 @@
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { LiveLines } from '../../src/cli/output/live-lines.ts';
 import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
 import { followRollouts } from '../../src/cli/commands/services/rollout-follow.ts';
+import { LiveLines } from '../../src/cli/output/live-lines.ts';
 import type { WatchUpdate } from '../../src/client/watch.ts';
 import type { Assignment, Condition, OrionObject, Service } from '../../src/model/objects.ts';
 import { assignment, node, service } from './objects.ts';

@@ -11,8 +11,8 @@ import { redeploy } from '../../src/cli/dev/redeploying.ts';
 import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { unpackArchive } from '../../src/platform/tar/tar.ts';
 
 let folder = '';
 const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);

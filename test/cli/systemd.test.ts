@@ -5,8 +5,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { present } from '../../src/lib/assert.ts';
+import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { orion } from './terminal.ts';
 
 const folder = resolve(import.meta.dirname, '../../examples/systemd');

@@ -1,7 +1,7 @@
 // The command line in a test: run in this process, its streams caught.
 
-import { Readable, Writable } from 'node:stream';
 import { Cli } from 'clipanion';
+import { Readable, Writable } from 'node:stream';
 import type { Programs } from '../../src/cli/context.ts';
 import { run } from '../../src/cli/run.ts';
 

@@ -2,8 +2,8 @@
 
 import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
-import { afterEach, expect, test } from 'vitest';
 import { build } from 'vite';
+import { afterEach, expect, test } from 'vitest';
 import type * as core from '../../src/client/client.ts';
 import { answers, fakePeer, stopFakePeers } from './fake-peer.ts';
 

@@ -1,7 +1,7 @@
+import type { ServerResponse } from 'node:http';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import type { ServerResponse } from 'node:http';
 import { OrionClient } from '../../src/client/index.ts';
 import type { WatchPeer, WatchUpdate } from '../../src/client/watch.ts';
 import {

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadCluster, parseCluster } from '../../src/platform/config/cluster.ts';
 import { apiAddress } from '../../src/lib/address.ts';
 import { isOrionError, type Issue } from '../../src/lib/errors.ts';
+import { loadCluster, parseCluster } from '../../src/platform/config/cluster.ts';
 
 interface PeerLines {
   id?: string;

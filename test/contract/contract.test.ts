@@ -3,10 +3,10 @@
 
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { limits, servingLimits } from '../../src/lib/limits.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
 import type { Event, Node } from '../../src/model/objects.ts';
+import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import type { Peer } from '../e2e/peer.ts';
@@ -14,9 +14,9 @@ import { largeManifest } from '../e2e/services.ts';
 import { gone, whileAged } from './aged.ts';
 import { archive, manifestOf, nodeName, routes, service, soundAsks, withData } from './asks.ts';
 import { type Ask, Contract, lockedTags } from './contract.ts';
+import { connections, exchange } from './raw.ts';
 import { slowWatcher } from './slow-watcher.ts';
 import { untilRefused, whileOthersSleep } from './strikes.ts';
-import { connections, exchange } from './raw.ts';
 import { parseAnswer, send } from './wire.ts';
 
 /** Longer than a leader takes a silent peer for one that answers. */

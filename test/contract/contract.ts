@@ -5,9 +5,9 @@
 
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { assert, present } from '../../src/lib/assert.ts';
-import type { OpenApiDocument, Operation } from '../../src/server/api/spec/openapi.ts';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api/api.ts';
+import type { OpenApiDocument, Operation } from '../../src/server/api/spec/openapi.ts';
 import { send, type WireAnswer, type WireRequest } from './wire.ts';
 
 export interface Ask extends Omit<WireRequest, 'method' | 'target' | 'body'> {

@@ -1,11 +1,11 @@
 // The operations of locked clusters against the OpenAPI document: each is carried out once, and its answer judged.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
-import { type InviteAnswer, provedText } from '../../src/protocol/api/machines.ts';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
+import { type InviteAnswer, provedText } from '../../src/protocol/api/machines.ts';
+import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import { startLocked } from '../e2e/locked.ts';

@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
-import type { ServiceSpec } from '../../src/model/objects.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { applying } from '../state/lab.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';

@@ -1,9 +1,9 @@
 // How control works: when it plans, what it has in flight, how it starts, stops, and takes refusals.
 
 import { expect, test } from 'vitest';
-import { batched, creation, rolloutKey } from '../../src/server/control/plan.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { OrionError } from '../../src/lib/errors.ts';
+import { limits } from '../../src/lib/limits.ts';
+import { batched, creation, rolloutKey } from '../../src/server/control/plan.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 

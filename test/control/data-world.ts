@@ -1,8 +1,8 @@
 // Three nodes with a container engine, whose agents report the data of their replicas.
 
-import { dataMountsOf } from '../../src/model/services/binding.ts';
 import type { CommandResult } from '../../src/model/command.ts';
 import { type Assignment, objectSchemas, type ServiceSpec } from '../../src/model/objects.ts';
+import { dataMountsOf } from '../../src/model/services/binding.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -1,10 +1,10 @@
 // What a dry run says of nodes and of what to think about first.
 
 import { expect, test } from 'vitest';
-import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { DryRunPlan } from '../../src/protocol/api/dry-run.ts';
+import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { applying, Lab } from '../state/lab.ts';
 
 /** What `steps` end with. */

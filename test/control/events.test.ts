@@ -1,10 +1,10 @@
 // What a leader tells of what it sees happen: the real state and recorder, a clock that moves when told to.
 
 import { expect, test } from 'vitest';
-import { EventRecorder } from '../../src/server/control/events.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { eventLimits } from '../../src/lib/limits.ts';
 import type { CommandBody, CommandResult, SeenEvent } from '../../src/model/command.ts';
+import { EventRecorder } from '../../src/server/control/events.ts';
 import { applying, Lab, seen } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 

@@ -1,8 +1,8 @@
 // `afterDeploy` and `onFailure`: when they are asked for, who runs them, and that nobody does so twice.
 
 import { expect, test } from 'vitest';
-import type { HookEnd, HookRun } from '../../src/model/services/hooks.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { HookEnd, HookRun } from '../../src/model/services/hooks.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

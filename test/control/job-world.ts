@@ -1,11 +1,11 @@
 // The real state and controllers with jobs. The test sets the leader's wall clock, apart from the time of entries, and plays the agents.
 
 import { expect } from 'vitest';
-import { Control } from '../../src/server/control/control.ts';
-import { eventsOf } from '../../src/server/control/event-rules.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { AssignmentReport, CommandBody, CommandResult } from '../../src/model/command.ts';
 import { type Assignment, type Job, objectSchemas, type Run } from '../../src/model/objects.ts';
+import { Control } from '../../src/server/control/control.ts';
+import { eventsOf } from '../../src/server/control/event-rules.ts';
 import { type JobWhy, whyJob } from '../../src/views/explain/why-job.ts';
 import { applyingJobs, type Jobs } from '../protocol/job-manifests.ts';
 import { Lab, ownCapabilities } from '../state/lab.ts';

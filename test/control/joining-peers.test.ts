@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { nextStep } from '../../src/server/control/joining-peers.ts';
-import type { PeerView } from '../../src/protocol/api/api.ts';
 import type { CredentialRow, JoiningPeer } from '../../src/model/security/security.ts';
+import type { PeerView } from '../../src/protocol/api/api.ts';
+import { nextStep } from '../../src/server/control/joining-peers.ts';
 
 const place = (name: string): JoiningPeer => ({ api: `http://${name}:6060`, raft: `${name}:7060` });
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LevelRaise } from '../../src/server/control/level-raise.ts';
 import { OrionError } from '../../src/lib/errors.ts';
+import { LevelRaise } from '../../src/server/control/level-raise.ts';
 
 function setUp(members: (number | null)[]) {
   const view = { level: 1 };

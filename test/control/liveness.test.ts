@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Liveness } from '../../src/server/control/liveness.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { NodeState } from '../../src/model/objects.ts';
+import { Liveness } from '../../src/server/control/liveness.ts';
 import { Lab } from '../state/lab.ts';
 
 const { nodeUnknownMs, nodeDownMs } = limits;

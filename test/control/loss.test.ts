@@ -1,9 +1,9 @@
 // What the loss of a node would mean, without losing it.
 
 import { expect, test } from 'vitest';
-import { planLoss } from '../../src/server/control/scheduler/loss.ts';
-import type { PlannedReplica } from '../../src/protocol/api/dry-run.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { PlannedReplica } from '../../src/protocol/api/dry-run.ts';
+import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

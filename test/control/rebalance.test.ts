@@ -2,10 +2,10 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
-import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
+import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { planTicks } from '../../src/server/control/jobs/ticks.ts';
 import { present } from '../../src/lib/assert.ts';
 import { jobLimits } from '../../src/lib/limits.ts';
+import { planTicks } from '../../src/server/control/jobs/ticks.ts';
 import { applyingJobs } from '../protocol/job-manifests.ts';
 import { JobWorld } from './job-world.ts';
 

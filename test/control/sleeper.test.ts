@@ -2,10 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { Sleeper } from '../../src/features/autoscaling/scale-to-zero.ts';
-import { FleetDemand } from '../../src/server/dispatcher/demand.ts';
-import { networkRow } from '../../src/server/dispatcher/network.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
+import { FleetDemand } from '../../src/server/dispatcher/demand.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { serviceState } from '../../src/views/model/service-state.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';

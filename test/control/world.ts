@@ -4,8 +4,8 @@
 import { assert } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
-import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import { isLive } from '../../src/model/services/replica.ts';
 import { Control } from '../../src/server/control/control.ts';
 import { PluginScores, type PluginScoresOptions } from '../../src/server/control/scheduler/plugin-scores.ts';

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import type { Disk, DiskFile } from '../../src/server/storage/disk.ts';
 import { canMountImages } from '../e2e/mounts.ts';
 import { crashEverywhere } from './crash.ts';
-import { crashInRepair } from './repair.ts';
 import { cutPower } from './power.ts';
+import { crashInRepair } from './repair.ts';
 
 test('wherever the power goes, log, state and transfers are as before what was under way, or as after it', async () => {
   expect(await crashEverywhere({ seed: 1, steps: 15 })).toBeGreaterThan(300);

@@ -10,8 +10,8 @@ import {
   type Snapshot,
 } from '../../raft/types.ts';
 import type { Prng } from '../../src/lib/prng.ts';
-import { byCodeUnits, rowKey } from '../../src/server/state/row.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { byCodeUnits, rowKey } from '../../src/server/state/row.ts';
 import { ChunkBuilder } from '../../src/server/storage/snapshot-chunk.ts';
 import { genesis, membership } from '../storage/log-fixtures.ts';
 import { type DiskModel, type ForeignState, hashOfRows, type Rows, settingRow } from './model.ts';

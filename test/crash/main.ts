@@ -7,8 +7,8 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { canMountImages } from '../e2e/mounts.ts';
 import { crashEverywhere } from './crash.ts';
-import { crashInRepair } from './repair.ts';
 import { cutPower } from './power.ts';
+import { crashInRepair } from './repair.ts';
 
 const { values } = parseArgs({
   options: {

@@ -8,8 +8,8 @@ import type { ClusterId, Entry, HardState, LogBase, PersistOperation, Snapshot }
 import { asIndex, asTerm, noBase } from '../../raft/types.ts';
 import { assert, present, unreachable } from '../../src/lib/assert.ts';
 import type { SnapshotChunk } from '../../src/server/peer/snapshots/ports.ts';
-import { type Row, type RowKey, rowKey } from '../../src/server/state/row.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
+import { type Row, type RowKey, rowKey } from '../../src/server/state/row.ts';
 import { addDigests, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
 
 export type Rows = ReadonlyMap<RowKey, Row>;

@@ -3,8 +3,8 @@
 // usage: power-writer DIRECTORY SEED PROGRESS-FILE
 
 import { openSync, writeSync } from 'node:fs';
-import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { Prng } from '../../src/lib/prng.ts';
+import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { judge } from './judge.ts';
 import { after, type DiskModel, emptyDisk, type Step } from './model.ts';
 import { openParts } from './parts.ts';

@@ -1,6 +1,7 @@
 // Discovery without a network: who speaks when, and what is ignored.
 
 import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
 import {
   type AnnouncedPeer,
   encodeAnnouncement,
@@ -8,7 +9,6 @@ import {
 } from '../../src/platform/discovery/announcement.ts';
 import { Discovery } from '../../src/platform/discovery/discovery.ts';
 import type { ChannelEvents, OpenChannel } from '../../src/platform/discovery/multicast.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const peerOf = (id: string): AnnouncedPeer => ({ id, api: `http://${id}:6060`, raft: `${id}:7060` });

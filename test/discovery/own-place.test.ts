@@ -1,9 +1,9 @@
 // The addresses of a peer whose machine lost those that cluster.toml names. 192.0.2.0/24 belongs to no machine (RFC 5737).
 
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
 import { machineAddresses } from '../../src/platform/discovery/machine-addresses.ts';
 import { findOwnPlace, followOwnPlace, type OwnPlace } from '../../src/platform/discovery/own-place.ts';
-import { limits } from '../../src/lib/limits.ts';
 
 const placeAt = (host: string, name = host): OwnPlace => ({
   api: `http://${name}:6060`,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { limits } from '../../src/lib/limits.ts';
 import { parseCapabilities, parseTolerant } from '../../src/model/capabilities.ts';
 import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
 import { clock, FakeAgent, hello, joined, liveness, peer, useGateway } from './harness.ts';
 

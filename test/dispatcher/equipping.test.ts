@@ -1,10 +1,10 @@
 // Which agents are asked for their keys while an open cluster is being locked, and in which order.
 
 import { expect, test } from 'vitest';
-import { type AgentLocking, Equipping } from '../../src/server/dispatcher/enrolment.ts';
-import type { Session } from '../../src/server/dispatcher/session.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { NewMachine } from '../../src/protocol/api/machines.ts';
+import { type AgentLocking, Equipping } from '../../src/server/dispatcher/enrolment.ts';
+import type { Session } from '../../src/server/dispatcher/session.ts';
 
 interface FakeSession {
   readonly node: string;

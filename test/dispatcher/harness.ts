@@ -1,21 +1,21 @@
 // A gateway with agents over real sockets; time stands until moved.
 
+import { lookup } from 'node:dns';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { lookup } from 'node:dns';
 import { afterEach, beforeEach } from 'vitest';
 import { WebSocket } from 'ws';
-import { routeUpgrades } from '../../src/server/api/upgrades.ts';
-import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import { hostGuard } from '../../src/protocol/api/hosts.ts';
+import type { Event } from '../../src/model/objects.ts';
 import {
   agentDownSchema,
   agentProtocolVersion,
   type AgentDown,
   type AgentUp,
 } from '../../src/protocol/agent/agent.ts';
-import type { Event } from '../../src/model/objects.ts';
+import { hostGuard } from '../../src/protocol/api/hosts.ts';
+import { routeUpgrades } from '../../src/server/api/upgrades.ts';
+import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { AgentDown } from '../../src/protocol/agent/agent.ts';
-import type { HookRun } from '../../src/model/services/hooks.ts';
 import type { Service } from '../../src/model/objects.ts';
+import type { HookRun } from '../../src/model/services/hooks.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { clock, events, joined, peer, until, useGateway } from './harness.ts';
 

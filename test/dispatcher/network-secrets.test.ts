@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { NetworkSecrets } from '../../src/server/dispatcher/network-secrets.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Pacer } from '../../src/lib/pacer.ts';
-import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { Route } from '../../src/model/objects.ts';
 import type { SealedSecretRow, SecurityRow } from '../../src/model/security/security.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
+import { NetworkSecrets } from '../../src/server/dispatcher/network-secrets.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { settingRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { NetworkFeed } from '../../src/server/dispatcher/network-feed.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Pacer } from '../../src/lib/pacer.ts';
+import type { Assignment, Route, Service } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
-import type { Assignment, Route, Service } from '../../src/model/objects.ts';
+import { NetworkFeed } from '../../src/server/dispatcher/network-feed.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

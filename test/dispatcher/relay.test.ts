@@ -1,13 +1,13 @@
 // An agent that speaks with the leader through another peer: `server` leads, a second gateway stands before it.
 
+import { lookup } from 'node:dns';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { lookup } from 'node:dns';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
+import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

@@ -1,11 +1,11 @@
 // The readers of logs and sessions that end at the worst moment: within the call that opens a stream.
 
 import { expect, test } from 'vitest';
-import { LogStreams } from '../../src/server/dispatcher/log-streams.ts';
-import { ServiceLogs } from '../../src/server/dispatcher/service-logs.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { LogSelection } from '../../src/protocol/agent/log-selection.ts';
+import { LogStreams } from '../../src/server/dispatcher/log-streams.ts';
+import { ServiceLogs } from '../../src/server/dispatcher/service-logs.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { RecordKeeper, type RecordKeeperOptions } from '../../src/features/dns-records/controller.ts';
+import { ProviderError } from '../../src/features/dns-records/provider.ts';
+import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { dnsSetting } from '../../src/model/network/dns-zones.ts';
 import type { Event } from '../../src/model/objects.ts';
-import { RecordKeeper, type RecordKeeperOptions } from '../../src/features/dns-records/controller.ts';
-import { ProviderError } from '../../src/features/dns-records/provider.ts';
-import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
 import { MemoryProvider } from './memory-provider.ts';
 

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { DnsZone } from '../../src/model/network/dns-zones.ts';
-import { type Clock, systemClock } from '../../src/lib/clock.ts';
-import { limits } from '../../src/lib/limits.ts';
-import { parseDnsZones } from '../../src/model/network/dns-zones.ts';
 import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
 import type { DnsProvider, RecordSet } from '../../src/features/dns-records/provider.ts';
 import { quoted, unquoted } from '../../src/features/dns-records/text-values.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
+import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import { limits } from '../../src/lib/limits.ts';
+import type { DnsZone } from '../../src/model/network/dns-zones.ts';
+import { parseDnsZones } from '../../src/model/network/dns-zones.ts';
 import { cloudflare } from './cloudflare-server.ts';
 import { digitalocean } from './digitalocean-server.ts';
 import { type ApiAnswer, type ProviderServer, type Serve, startProvider } from './provider-server.ts';

@@ -3,11 +3,11 @@
 
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { ClusterView, List } from '../../src/protocol/api/api.ts';
-import type { Assignment, Event, Service, Setting } from '../../src/model/objects.ts';
-import { buildOf } from '../../src/platform/build.ts';
 import { supportedLevel } from '../../src/model/level.ts';
+import type { Assignment, Event, Service, Setting } from '../../src/model/objects.ts';
 import { version } from '../../src/model/version.ts';
+import { buildOf } from '../../src/platform/build.ts';
+import type { ClusterView, List } from '../../src/protocol/api/api.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
 import { Following } from './following.ts';

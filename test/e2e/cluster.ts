@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { ClusterView } from '../../src/server/peer/control-plane.ts';
-import type { Health } from '../../src/model/services/health.ts';
 import type { Assignment, Node, OrionObject, Service } from '../../src/model/objects.ts';
+import type { Health } from '../../src/model/services/health.ts';
+import type { ClusterView } from '../../src/server/peer/control-plane.ts';
 import { makeAgent } from './agent.ts';
 import { request, type Answer } from './http.ts';
 import { killHard, killProxy, pidsWritingBelow } from './leftovers.ts';
-import { freePorts } from './ports.ts';
 import { configFileOf, configOf, makePeer, type Peer } from './peer.ts';
+import { freePorts } from './ports.ts';
 import { mainFile, type Program } from './program.ts';
 import { until } from './until.ts';
 

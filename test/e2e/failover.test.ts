@@ -4,8 +4,8 @@ import type { ChildProcess } from 'node:child_process';
 import { afterEach, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
-import type { Peer } from './peer.ts';
 import { request } from './http.ts';
+import type { Peer } from './peer.ts';
 import { breakSyncs, canTrace, endTracer } from './strace.ts';
 
 let cluster: Cluster;

@@ -1,7 +1,7 @@
 // An open cluster is locked while everybody works on: no request fails, no write is lost, and no service stops.
 
-import { join } from 'node:path';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';

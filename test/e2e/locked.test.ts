@@ -1,14 +1,14 @@
 // A locked cluster of three boxes: everybody works over TLS, and callers that belong to none of them are refused.
 
+import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { openWebSocket } from '../../src/platform/net/sockets.ts';
-import { fingerprintOf } from '../../src/platform/pki/trust.ts';
-import { X509Certificate } from 'node:crypto';
-import { lookup } from 'node:dns';
 import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
+import { fingerprintOf } from '../../src/platform/pki/trust.ts';
 import { testCluster } from '../security/test-cluster.ts';
 import { request } from './http.ts';
 import { startLocked, tokenFor } from './locked.ts';

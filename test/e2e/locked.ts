@@ -6,7 +6,6 @@ import { createPublicKey } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { present } from '../../src/lib/assert.ts';
 import { recipientOf } from '../../src/model/security/security.ts';
-import { tokenOfBox } from '../../src/platform/pki/machine-token.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { certify, newMachineKeys, recordOf, type Signer, signerOf } from '../../src/platform/pki/certify.ts';
 import { newSecret, sealAuthorityKey, sealSecret } from '../../src/platform/pki/cluster-secret.ts';
@@ -14,6 +13,7 @@ import { CredentialFile, type Credentials } from '../../src/platform/pki/credent
 import { writeFirstCommand } from '../../src/platform/pki/first-command.ts';
 import { type Identity, newDomain } from '../../src/platform/pki/identity.ts';
 import { newAuthority } from '../../src/platform/pki/issuing.ts';
+import { tokenOfBox } from '../../src/platform/pki/machine-token.ts';
 import { keyHashOf } from '../../src/platform/pki/public-key.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';

@@ -4,13 +4,13 @@ import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
-import type { ClusterView, MembersAnswer, Problem } from '../../src/protocol/api/api.ts';
 import type { Setting } from '../../src/model/objects.ts';
+import type { ClusterView, MembersAnswer, Problem } from '../../src/protocol/api/api.ts';
 import type { AuditAnswer, OperationView } from '../../src/protocol/api/operations.ts';
 import { Cluster } from './cluster.ts';
-import type { Peer } from './peer.ts';
 import { request, type Answer } from './http.ts';
 import { WriteLoad } from './load.ts';
+import type { Peer } from './peer.ts';
 import { mainFile } from './program.ts';
 
 let cluster: Cluster;

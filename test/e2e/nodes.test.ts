@@ -1,5 +1,6 @@
 // Nodes that are drained, and machines that shut down.
 
+import { spawnSync } from 'node:child_process';
 import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
@@ -10,7 +11,6 @@ import { request } from './http.ts';
 import { mainFile } from './program.ts';
 import { ReadyLoad } from './ready-load.ts';
 import { echoScript } from './services.ts';
-import { spawnSync } from 'node:child_process';
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Cluster } from './cluster.ts';
-import { canMountTmpfs, fillUp, mountTmpfs } from './mounts.ts';
 import { request } from './http.ts';
+import { canMountTmpfs, fillUp, mountTmpfs } from './mounts.ts';
 
 let cluster: Cluster | undefined;
 afterEach(() => cluster?.stop());

@@ -11,14 +11,14 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { proxyLogOf, proxySocket } from '../../agent/network/proxy-socket.ts';
 import { present } from '../../src/lib/assert.ts';
 import { randomHex } from '../../src/lib/hash.ts';
-import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
-import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import { version } from '../../src/model/version.ts';
+import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
+import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import { assigned, gateway, isPidAlive, killServices, script, temporaryDirectory } from '../agent/rig.ts';
 import { type Build, buildOf, currentBuild, isInHistory, releasedCommits } from '../released/build.ts';
 import { freePort } from '../transport/free-port.ts';
-import { projectRoot } from './program.ts';
 import { canRunAs, daemon, nobody } from './other-users.ts';
+import { projectRoot } from './program.ts';
 import { until } from './until.ts';
 
 const commit = releasedCommits['0.2.0'];

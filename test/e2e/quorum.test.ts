@@ -1,8 +1,8 @@
 // A cluster without its majority: it says so, truthfully and in time, and heals by itself.
 
+import { rmSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import type { Setting } from '../../src/model/objects.ts';
-import { rmSync } from 'node:fs';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 

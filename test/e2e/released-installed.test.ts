@@ -3,11 +3,11 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { OrionClient } from '../../src/client/index.ts';
 import { agentArguments, peerArguments, readBox } from '../../src/cli/install/machine.ts';
+import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
-import { restoreBackup } from '../../src/server/offline/restore.ts';
 import { supportedLevel } from '../../src/model/level.ts';
+import { restoreBackup } from '../../src/server/offline/restore.ts';
 import { currentBuild } from '../released/build.ts';
 import { home, takeHome, unpack } from '../released/home.ts';
 import { accessTo, clientFor, Machine } from '../released/installed.ts';

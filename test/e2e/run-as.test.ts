@@ -8,16 +8,16 @@ import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Machine } from '../../agent/fingerprint/machine.ts';
-import { memoryDirectoryOf } from '../../agent/users/memory-directory.ts';
 import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
 import { Versions } from '../../agent/sources/versions.ts';
+import { memoryDirectoryOf } from '../../agent/users/memory-directory.ts';
 import { splitDirectory } from '../../agent/users/split-directory.ts';
 import { commandAs, resolveUsers, type SystemUser } from '../../agent/users/users.ts';
 import { present } from '../../src/lib/assert.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { ArchivePeer } from '../agent/archive-peer.ts';
 import type { FakeGateway } from '../agent/fake-gateway.ts';
 import {

@@ -4,8 +4,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { RevisionView } from '../../src/protocol/api/api.ts';
 import type { Event, Service } from '../../src/model/objects.ts';
+import type { RevisionView } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import type { PeerView } from '../../src/protocol/api/api.ts';
 import type { Setting } from '../../src/model/objects.ts';
+import type { PeerView } from '../../src/protocol/api/api.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { WriteLoad } from './load.ts';

@@ -5,8 +5,8 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RuntimeName } from '../../src/model/services/runtime-names.ts';
 import { image } from '../agent/containers/engine.ts';
-import { echoScript } from '../e2e/services.ts';
 import { projectRoot } from '../e2e/program.ts';
+import { echoScript } from '../e2e/services.ts';
 
 const size = 20;
 

@@ -1,13 +1,13 @@
 // What strangers say first on the ports of a locked peer: handshakes that are broken somewhere, frames, requests and rubbish. The peer hangs
 // up or refuses, serves others meanwhile, and keeps no connection.
 
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Peer } from '../e2e/peer.ts';
 import { startLocked } from '../e2e/locked.ts';
+import type { Peer } from '../e2e/peer.ts';
 
 /** At once: fewer than a peer takes from one address. */
 const togetherMax = 16;

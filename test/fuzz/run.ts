@@ -2,8 +2,8 @@
 // answers with what the document names, never with 500, and goes on serving.
 
 import * as fc from 'fast-check';
-import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { Contract } from '../contract/contract.ts';
 import { exchange, statusIn } from '../contract/raw.ts';
 import { send } from '../contract/wire.ts';

@@ -8,15 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ErrorCode, isOrionError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
 import { parseTolerant } from '../../src/model/capabilities.ts';
-import {
-  joinBodySchema,
-  lockBodySchema,
-  newMachineSchema,
-  offerBodySchema,
-  renewBodySchema,
-} from '../../src/protocol/api/machines.ts';
 import { parseFields } from '../../src/model/documents/parse-fields.ts';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
@@ -26,6 +18,14 @@ import { provedKey, provedMachine } from '../../src/platform/pki/proved-machine.
 import { keyHashOf, parsePublicKey } from '../../src/platform/pki/public-key.ts';
 import { newRecoveryKey, parseRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { newBoxKeys, seal, sealTo, unseal, unsealFrom } from '../../src/platform/pki/sealing.ts';
+import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
+import {
+  joinBodySchema,
+  lockBodySchema,
+  newMachineSchema,
+  offerBodySchema,
+  renewBodySchema,
+} from '../../src/protocol/api/machines.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { testCluster } from '../security/test-cluster.ts';
 

@@ -5,8 +5,8 @@ import { request } from '../e2e/http.ts';
 import { echoScript } from '../e2e/services.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';
-import { readdress, untilFound } from './moving.ts';
 import { canHost, Hosts } from './hosts.ts';
+import { readdress, untilFound } from './moving.ts';
 import { ask } from './replicas.ts';
 
 let opened: Hosts | undefined;

@@ -4,8 +4,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { projectRoot } from '../e2e/program.ts';
-import type { Hosts } from './hosts.ts';
 import type { Box } from './box.ts';
+import type { Hosts } from './hosts.ts';
 import type { LoadOrder, LoadReport } from './load-main.ts';
 
 const loadFile = join(projectRoot, 'dist/test/hosts/load-main.js');

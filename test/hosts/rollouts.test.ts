@@ -5,10 +5,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Outcome } from '../cli/terminal.ts';
-import type { Cluster } from '../e2e/cluster.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
+import type { Outcome } from '../cli/terminal.ts';
+import type { Cluster } from '../e2e/cluster.ts';
 import { versionScript } from '../e2e/services.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';

@@ -4,8 +4,8 @@
 import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
-import type { TLSSocket } from 'node:tls';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
 import { WebSocket } from 'ws';
 import { messageOf } from '../../src/lib/errors.ts';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { variablesOfFile } from '../../src/cli/project/import/variables.ts';
-import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { ManifestService } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 
 /** Absolute; it goes with the test. */
 export function folderWith(files: Readonly<Record<string, string>>, name = 'shop'): string {

@@ -4,7 +4,6 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { loadCluster } from '../../src/platform/config/cluster.ts';
 import {
   beginBox,
   type Box,
@@ -18,6 +17,7 @@ import {
 import { ownName, ownPlace } from '../../src/cli/install/own-name.ts';
 import type { Runner } from '../../src/cli/install/runner.ts';
 import { foundBox } from '../../src/cli/install/set-up.ts';
+import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 

@@ -3,9 +3,9 @@
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Box } from '../../src/cli/install/machine.ts';
 import { examine } from '../../src/cli/install/checks.ts';
 import type { Examined, Finding } from '../../src/cli/install/finding.ts';
+import type { Box } from '../../src/cli/install/machine.ts';
 import { askNeighbours } from '../../src/cli/install/neighbours.ts';
 import type { System } from '../../src/cli/install/system.ts';
 import { testCluster } from '../security/test-cluster.ts';

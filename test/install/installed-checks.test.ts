@@ -3,12 +3,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Box } from '../../src/cli/install/machine.ts';
 import type { Finding } from '../../src/cli/install/finding.ts';
 import { examineInstallation, type Installation } from '../../src/cli/install/installed-checks.ts';
+import type { Box } from '../../src/cli/install/machine.ts';
 import { daemonsOf } from '../../src/cli/install/units.ts';
-import { buildOf, stampFile } from '../../src/platform/build.ts';
 import { version } from '../../src/model/version.ts';
+import { buildOf, stampFile } from '../../src/platform/build.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
 const box: Box = { role: 'founder', name: 'pi-1', cluster: 'home', peers: [] };

@@ -6,8 +6,8 @@
 
 import assert from 'node:assert/strict';
 import type { Finding } from '../../src/cli/install/finding.ts';
-import type { ClusterView } from '../../src/protocol/api/api.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { until } from '../e2e/until.ts';
 import { control, Machine } from './machine.ts';
 import { databasePort } from './writer.ts';

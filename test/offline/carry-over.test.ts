@@ -1,14 +1,14 @@
 // Which rows go on when a cluster begins anew.
 
 import { expect, test } from 'vitest';
-import { carryOver } from '../../src/server/offline/carry-over.ts';
-import type { BackupChunk } from '../../src/protocol/backup.ts';
-import { operationBundle } from '../../src/server/state/operation-codec.ts';
 import type { OperationRow } from '../../src/model/records.ts';
+import type { BackupChunk } from '../../src/protocol/backup.ts';
+import { carryOver } from '../../src/server/offline/carry-over.ts';
+import { operationBundle } from '../../src/server/state/operation-codec.ts';
 import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
 import { keyOf, type Row, type RowKey } from '../../src/server/state/row.ts';
-import { windowBegins } from '../../src/server/state/window.ts';
 import { addDigests, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
+import { windowBegins } from '../../src/server/state/window.ts';
 import { ChunkBuilder, type EncodedRow, readChunk } from '../../src/server/storage/snapshot-chunk.ts';
 import { hashOfRows } from '../state/lab.ts';
 import { setting } from '../storage/state-store-suite.ts';

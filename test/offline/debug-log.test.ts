@@ -7,8 +7,8 @@ import { expect, test } from 'vitest';
 import { asIndex, asTerm, type Entry } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { debugLog } from '../../src/server/offline/debug-log.ts';
-import type { LogItem } from '../../src/server/storage/inspect.ts';
 import { createCommandCodec } from '../../src/server/storage/codec.ts';
+import type { LogItem } from '../../src/server/storage/inspect.ts';
 import { openStorage } from '../../src/server/storage/open.ts';
 import { type Outcome, orion } from '../cli/terminal.ts';
 import {

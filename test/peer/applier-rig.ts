@@ -3,8 +3,8 @@
 import { asIndex, asTerm, type Entry, type Snapshot } from '../../raft/types.ts';
 import { Applier } from '../../src/server/peer/applier.ts';
 import type { StateFlush } from '../../src/server/peer/ports.ts';
-import { State } from '../../src/server/state/state.ts';
 import { emptyStateHash } from '../../src/server/state/state-hash.ts';
+import { State } from '../../src/server/state/state.ts';
 import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { emptyStateImage, MemoryStateStore } from '../storage/memory-state-store.ts';

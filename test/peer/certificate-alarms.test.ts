@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { certificateAlarms } from '../../src/server/peer/certificate-alarms.ts';
-import type { CredentialRow, SecurityRow } from '../../src/model/security/security.ts';
 import type { Certificate } from '../../src/model/objects.ts';
+import type { CredentialRow, SecurityRow } from '../../src/model/security/security.ts';
+import { certificateAlarms } from '../../src/server/peer/certificate-alarms.ts';
 import { SecurityRecords } from '../../src/server/state/security-records.ts';
 
 const cluster: SecurityRow = {

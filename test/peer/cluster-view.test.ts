@@ -3,10 +3,10 @@
 import { expect, test } from 'vitest';
 import type { RaftStatus } from '../../raft/status.ts';
 import type { Member } from '../../raft/types.ts';
-import { AddressBook } from '../../src/server/peer/membership/address-book.ts';
 import { clusterView } from '../../src/server/peer/cluster-view.ts';
 import type { ClusterView } from '../../src/server/peer/control-plane.ts';
 import type { Links } from '../../src/server/peer/links.ts';
+import { AddressBook } from '../../src/server/peer/membership/address-book.ts';
 import { countQuorum } from '../../src/server/peer/quorum.ts';
 import { noPlaces } from './no-places.ts';
 

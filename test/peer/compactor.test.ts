@@ -1,8 +1,8 @@
 // When a log is cut, and up to where.
 
 import { expect, test } from 'vitest';
-import { asIndex, asStoreId, type LogIndex } from '../../raft/types.ts';
 import type { MemberProgress, RaftStatus } from '../../raft/status.ts';
+import { asIndex, asStoreId, type LogIndex } from '../../raft/types.ts';
 import {
   type CompactionBounds,
   Compactor,

@@ -1,8 +1,8 @@
 // The driver and a snapshot: the state first, then the log (R10); and what this peer tells its own core.
 
 import { expect, test } from 'vitest';
-import { asIndex, asOperation, asTerm, type PersistOperation, type Snapshot } from '../../raft/types.ts';
 import type { Raft } from '../../raft/raft.ts';
+import { asIndex, asOperation, asTerm, type PersistOperation, type Snapshot } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Driver } from '../../src/server/peer/driver.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';

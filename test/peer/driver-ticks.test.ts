@@ -2,9 +2,9 @@
 
 import { expect, test, vi } from 'vitest';
 import { asRequestId, asStoreId } from '../../raft/types.ts';
-import type { LogStore } from '../../src/server/peer/ports.ts';
-import { Driver } from '../../src/server/peer/driver.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { Driver } from '../../src/server/peer/driver.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { config, TestNode } from '../raft/node.ts';
 import { b, heartbeat } from '../raft/three.ts';

@@ -6,9 +6,9 @@ import { asPeerId, asStoreId, type PersistOperation } from '../../raft/types.ts'
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { compactionDefaults } from '../../src/server/peer/snapshots/compactor.ts';
 import { diskRollbackReason } from '../../src/server/peer/membership/disk-rollback.ts';
 import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
+import { compactionDefaults } from '../../src/server/peer/snapshots/compactor.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { emptyImage, MemoryLogStore } from '../storage/memory-log-store.ts';
 import { MemoryStateStore } from '../storage/memory-state-store.ts';

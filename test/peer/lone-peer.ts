@@ -2,11 +2,11 @@
 
 import { raftDefaults } from '../../raft/config.ts';
 import { asPeerId } from '../../raft/types.ts';
-import { compactionDefaults } from '../../src/server/peer/snapshots/compactor.ts';
-import { Peer } from '../../src/server/peer/peer.ts';
-import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
-import type { Transport } from '../../src/server/peer/ports.ts';
 import { supportedLevel } from '../../src/model/level.ts';
+import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
+import { Peer } from '../../src/server/peer/peer.ts';
+import type { Transport } from '../../src/server/peer/ports.ts';
+import { compactionDefaults } from '../../src/server/peer/snapshots/compactor.ts';
 import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { MemoryStateStore } from '../storage/memory-state-store.ts';
 import { MemorySeenRuns } from './memory-seen-runs.ts';

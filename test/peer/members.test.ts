@@ -20,8 +20,8 @@ import {
   type ChangeSettlement,
   PendingMemberChanges,
 } from '../../src/server/peer/membership/pending-member-changes.ts';
-import type { PeerAddress } from '../../src/server/peer/ports.ts';
 import { Roster } from '../../src/server/peer/membership/roster.ts';
+import type { PeerAddress } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { noPlaces } from './no-places.ts';
 

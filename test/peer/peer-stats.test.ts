@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asPeerId, asStoreId, type Member, type StoreId } from '../../raft/types.ts';
-import { PeerStatsExchange, type PeerStatsMessage } from '../../src/server/peer/peer-stats.ts';
 import type { PeerStats } from '../../src/protocol/api/watch.ts';
+import { PeerStatsExchange, type PeerStatsMessage } from '../../src/server/peer/peer-stats.ts';
 
 const member = (name: string): Member => ({
   storeId: asStoreId(`disk-${name}`),

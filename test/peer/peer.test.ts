@@ -3,8 +3,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import type { Peer } from '../../src/server/peer/peer.ts';
 import type { PeerOptions } from '../../src/server/peer/peer-options.ts';
+import type { Peer } from '../../src/server/peer/peer.ts';
 import { Overlay } from '../../src/server/state/overlay.ts';
 import { emptyImage, MemoryLogStore } from '../storage/memory-log-store.ts';
 import { LoneTransport, openPeer, peerId } from './lone-peer.ts';

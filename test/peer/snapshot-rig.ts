@@ -1,6 +1,7 @@
 // A sender and receivers of snapshots with a link between each, on one clock that a test moves. What travels is recorded, and
 // can be held back.
 
+import type { RaftStatus } from '../../raft/status.ts';
 import {
   asIndex,
   asStoreId,
@@ -10,7 +11,6 @@ import {
   type StoreId,
   type Term,
 } from '../../raft/types.ts';
-import type { RaftStatus } from '../../raft/status.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { StateStore } from '../../src/server/peer/ports.ts';
 import type {

@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { containerSchema } from '../../src/model/services/container-schema.ts';
-import { checkSchema, healthSchema } from '../../src/model/services/health.ts';
-import { hookActionSchema, hooksSchema } from '../../src/model/services/hooks.ts';
 import { manifestRouteSchema } from '../../src/model/manifest/route-schema.ts';
 import { manifestPortSchema, manifestServiceSchema } from '../../src/model/manifest/schema.ts';
 import { placementSchema } from '../../src/model/scheduling/placement-schema.ts';
+import { containerSchema } from '../../src/model/services/container-schema.ts';
+import { checkSchema, healthSchema } from '../../src/model/services/health.ts';
+import { hookActionSchema, hooksSchema } from '../../src/model/services/hooks.ts';
 import { resourceLimitsSchema } from '../../src/model/services/resource-limits.ts';
 import { rolloutPolicySchema } from '../../src/model/services/rollout-policy.ts';
 import { scaleSchema } from '../../src/model/services/scaling.ts';

@@ -1,7 +1,7 @@
-import { expect, test } from 'vitest';
-import { hostGuard } from '../../src/protocol/api/hosts.ts';
-import { version } from '../../src/model/version.ts';
 import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { version } from '../../src/model/version.ts';
+import { hostGuard } from '../../src/protocol/api/hosts.ts';
 
 const permitted = hostGuard(['http://pi-1:6060', 'Box.lan', 'http://[fd00::1]:6060/']);
 

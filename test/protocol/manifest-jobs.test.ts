@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
+import { lastTicksBetween, ticksBetween } from '../../src/model/jobs/schedule.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { objectSchemas } from '../../src/model/objects.ts';
-import { lastTicksBetween, ticksBetween } from '../../src/model/jobs/schedule.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { applyingJobs, jobsText } from './job-manifests.ts';
 

@@ -1,8 +1,8 @@
 // Likely mistakes: what is warned of, and what is not.
 
 import { expect, test } from 'vitest';
-import { mistakesIn, mistakeText } from '../../src/model/manifest/mistakes.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { mistakesIn, mistakeText } from '../../src/model/manifest/mistakes.ts';
 
 const warningsOf = (fields: object): readonly string[] => {
   const service = { name: 'web', path: '/srv', runtime: 'command', ...fields };

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isOrionError } from '../../src/lib/errors.ts';
 import { present } from '../../src/lib/assert.ts';
+import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { compactYaml } from '../../src/model/documents/compact-yaml.ts';
 import { type DocumentFormat, parseDocument } from '../../src/model/documents/document.ts';

@@ -1,8 +1,8 @@
 // Settings in a manifest: references in `env`, and `files`.
 
 import { expect, test } from 'vitest';
-import { isOrionError, type OrionError } from '../../src/lib/errors.ts';
 import { present } from '../../src/lib/assert.ts';
+import { isOrionError, type OrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import type { DocumentFormat } from '../../src/model/documents/document.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
-import type { ServiceSpec } from '../../src/model/objects.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import type { ServiceSpec } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 
 const head = `apiVersion: orion/v1

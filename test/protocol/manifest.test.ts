@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
 import { isOrionError, type OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { present } from '../../src/lib/assert.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import type { DocumentFormat } from '../../src/model/documents/document.ts';
-import { runtimeSchema } from '../../src/model/objects.ts';
 import { type ParseOptions, parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { runtimeSchema } from '../../src/model/objects.ts';
 
 const header = 'apiVersion: orion/v1\nkind: Config\nmetadata: {name: home}\n';
 const least = '{name: a, path: /srv, runtime: node, entry: s.js}';

@@ -1,8 +1,8 @@
 // Facts about a replica: where the remedy of a failure lies, and when it is ready.
 
 import { expect, test } from 'vitest';
-import { isFaultOfNode, isReady } from '../../src/model/services/replica.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import { isFaultOfNode, isReady } from '../../src/model/services/replica.ts';
 
 const withStatus = (status: Partial<Assignment['status']>): Assignment =>
   ({ status: { sequence: 1, ports: {}, restarts: 0, ...status } }) as Assignment;

@@ -2,11 +2,11 @@
 
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
-import type { Manifest } from '../../src/model/command.ts';
 import { parseCapabilities } from '../../src/model/capabilities.ts';
-import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
+import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { supportedPart } from '../../src/protocol/agent/supported-part.ts';
 

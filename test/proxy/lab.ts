@@ -5,10 +5,10 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import type { NetworkRowOf, NetworkRows } from '../../src/model/network/network-rows.ts';
-import type { FromProxy, ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { readLines } from '../../src/platform/net/lines.ts';
+import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
+import type { FromProxy, ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { Proxy } from '../../src/proxy/proxy.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectSecurely } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { testCluster } from '../security/test-cluster.ts';
 import { Dialler } from '../../src/proxy/dialler.ts';
 import { LocalNodes } from '../../src/proxy/local-nodes.ts';
 import { chooseRelayPort } from '../../src/proxy/relay-port.ts';
@@ -15,6 +14,7 @@ import { RelaySecurity } from '../../src/proxy/relay-security.ts';
 import { Relay } from '../../src/proxy/relay.ts';
 import { NetworkTable } from '../../src/proxy/table.ts';
 import { until } from '../e2e/until.ts';
+import { testCluster } from '../security/test-cluster.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { freePort, type Machine, serviceRow, startMachine, startProgram } from './lab.ts';
 

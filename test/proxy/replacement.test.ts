@@ -7,14 +7,14 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { version } from '../../src/model/version.ts';
 import type * as build from '../../src/platform/build.ts';
 import { readLines } from '../../src/platform/net/lines.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
-import { version } from '../../src/model/version.ts';
 import { until } from '../e2e/until.ts';
-import { tempDirectory } from '../storage/temp-directory.ts';
 import { builtFile } from '../lib/built.ts';
+import { tempDirectory } from '../storage/temp-directory.ts';
 import { freePort, serviceRow, startProgram } from './lab.ts';
 
 const program = builtFile('src/proxy/main.ts');

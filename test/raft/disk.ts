@@ -1,6 +1,5 @@
 // The durable image of one core under test: hard state, base and entries, and what a restart is told of them.
 
-import { assert, present } from '../../src/lib/assert.ts';
 import { firstConfiguration } from '../../raft/configurations.ts';
 import {
   asIndex,
@@ -16,6 +15,7 @@ import {
   type Snapshot,
   type Term,
 } from '../../raft/types.ts';
+import { assert, present } from '../../src/lib/assert.ts';
 
 export function termRunsOf(entries: readonly Entry[]): { from: Entry['index']; term: Entry['term'] }[] {
   return entries

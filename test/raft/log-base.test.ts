@@ -1,8 +1,8 @@
 // A log that was cut short: what is said and asked for at its beginning, and to whom a snapshot is sent (§5.1; R9).
 
 import { describe, expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
 import { asIndex, asTerm, sound } from '../../raft/types.ts';
+import { present } from '../../src/lib/assert.ts';
 import { acceptOf, ackOf, command, leader, TestNode } from './node.ts';
 import { a, accepted, append, b, c, follower, names, received, snapshotOf } from './snapshot-values.ts';
 

@@ -1,7 +1,7 @@
 // A twin of the log made of plain arrays, and the steps that both take: every cursor can be seen to be what it should be.
 
-import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { Configurations, firstConfiguration } from '../../raft/configurations.ts';
 import { entryBytes } from '../../raft/entry-cache.ts';
 import { Log, type Unwritten } from '../../raft/log.ts';

@@ -2,10 +2,10 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
 import { Log } from '../../raft/log.ts';
 import { TermRuns } from '../../raft/term-runs.ts';
 import { asIndex, asTerm, noBase } from '../../raft/types.ts';
+import { present } from '../../src/lib/assert.ts';
 import { termRunsOf } from './disk.ts';
 import { logStep, noChanges, Twins } from './log-twin.ts';
 import { command } from './node.ts';

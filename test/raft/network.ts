@@ -1,7 +1,7 @@
 // Small networks of cores for tests: messages arrive at once, except on links that are cut.
 
-import { present } from '../../src/lib/assert.ts';
 import type { StoreId } from '../../raft/types.ts';
+import { present } from '../../src/lib/assert.ts';
 import { store, TestNode, type NodeOptions } from './node.ts';
 
 /** Sends the snapshot that `from` was asked for first; it does not arrive without `to`, nor where one is being installed. */

@@ -1,13 +1,11 @@
 // One core for tests, with a disk and a state that move only when told to, and the values to talk to it.
 // Owns: the durable image, the write in flight, and checks that every test gets for free (order, R7).
 
-import { assert, present } from '../../src/lib/assert.ts';
 import { raftDefaults, type RaftConfig } from '../../raft/config.ts';
 import { makeGenesis } from '../../raft/genesis.ts';
 import { Raft } from '../../raft/raft.ts';
 import type { VoteCause } from '../../raft/succession.ts';
 import type { TransferOutcome } from '../../raft/transfer.ts';
-import { Disk } from './disk.ts';
 import {
   asIndex,
   asPeerId,
@@ -29,6 +27,8 @@ import {
   sound,
   type StoreId,
 } from '../../raft/types.ts';
+import { assert, present } from '../../src/lib/assert.ts';
+import { Disk } from './disk.ts';
 
 /** Time stands still in most of these tests, so a commit must not wait for a tick. */
 export const config: RaftConfig = { ...raftDefaults, promptCommitsMax: Number.POSITIVE_INFINITY };

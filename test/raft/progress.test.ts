@@ -1,7 +1,7 @@
 // The progress of one follower: what it may be sent, whatever answers come in whatever order.
 
-import { equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
+import { equal, ok } from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import {
   needsSnapshot,

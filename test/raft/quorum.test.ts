@@ -2,10 +2,10 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
 import { Quorum } from '../../raft/quorum.ts';
 import { Rounds } from '../../raft/rounds.ts';
 import type { StoreId } from '../../raft/types.ts';
+import { present } from '../../src/lib/assert.ts';
 import { member, store } from './node.ts';
 
 const letters = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];

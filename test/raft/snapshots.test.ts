@@ -1,8 +1,8 @@
 // A snapshot arrives: what may be said and applied, and when (§5.1; R10).
 
 import { describe, expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
 import { asIndex } from '../../raft/types.ts';
+import { present } from '../../src/lib/assert.ts';
 import { campaign, command, grantOf, leader, TestNode } from './node.ts';
 import { accepted, append, follower, names, received, snapshotOf } from './snapshot-values.ts';
 

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readCertificateFiles } from '../../src/features/certificates/certificate-files.ts';
 import type { OrionError } from '../../src/lib/errors.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
-import { readCertificateFiles } from '../../src/features/certificates/certificate-files.ts';
 import type { Authority } from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 

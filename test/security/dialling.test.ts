@@ -1,7 +1,7 @@
 // Connections to peers over TLS, as agents open them.
 
-import { once } from 'node:events';
 import { lookup } from 'node:dns';
+import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { openWebSocket } from '../../src/platform/net/sockets.ts';

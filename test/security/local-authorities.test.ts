@@ -3,7 +3,6 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { issueHere } from '../../src/platform/pki/certificate.ts';
 import {
   authorityFor,
   isLocalHost,
@@ -11,6 +10,7 @@ import {
   type LocalAuthority,
   newLocalAuthority,
 } from '../../src/features/certificates/local-cas.ts';
+import { issueHere } from '../../src/platform/pki/certificate.ts';
 
 const options = { cluster: 'home', nowMs: Date.now(), issue: issueHere };
 

@@ -11,10 +11,10 @@ import { unknownAuthority } from '../../src/model/security/security.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { connectSecurely } from '../../src/platform/pki/dialling.ts';
 import { joinCluster } from '../../src/platform/pki/joining.ts';
-import { PeerRenewal } from '../../src/server/security/peer-renewal.ts';
 import { presentedBy } from '../../src/platform/pki/presented.ts';
 import { askForRenewal } from '../../src/platform/pki/renewal-call.ts';
 import { fingerprintOf } from '../../src/platform/pki/trust.ts';
+import { PeerRenewal } from '../../src/server/security/peer-renewal.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { labCluster, type LabCluster } from './lab-cluster.ts';
 

@@ -1,7 +1,7 @@
 // Judges a run: takes in every observation, then asks every invariant. The first one that is broken ends the run.
 
-import { Evidence } from './evidence.ts';
 import type { StoreId } from '../../raft/types.ts';
+import { Evidence } from './evidence.ts';
 import { Acknowledged } from './invariants/acknowledged.ts';
 import { Changes } from './invariants/changes.ts';
 import { CommittedDurable } from './invariants/committed-durable.ts';

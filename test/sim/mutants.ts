@@ -21,7 +21,6 @@ import { SimDisk } from './disk.ts';
 import { SimDriver } from './driver.ts';
 import { HonestPromises } from './invariants/honest-promises.ts';
 import type { Invariant } from './invariants/invariant.ts';
-
 import { Pending } from './pending.ts';
 
 /** Says that a write is durable when it was only handed over (fsync forgotten). */

@@ -1,8 +1,8 @@
 // Brings a plan's faults about: crashes and restarts, stalls, cuts. Loss, delays and hangs are the parts' own.
 // Owns: when which peer or link is struck. After `stop` nothing new is struck; what is down is started again.
 
-import { assert, present } from '../../src/lib/assert.ts';
 import type { StoreId } from '../../raft/types.ts';
+import { assert, present } from '../../src/lib/assert.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import { Ambushes, type Link } from './ambushes.ts';
 import type { SimCluster } from './cluster.ts';

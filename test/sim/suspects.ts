@@ -1,8 +1,8 @@
 // Everything that the mutation gate puts back: known bugs as patches of the sources, and parts that lie; for the simulation of
 // cores and for that of whole peers.
 
-import { hunt, rate, seedsMax, simulate, simulateWhole, type Verdict } from './mutation-gate.ts';
 import { mutants } from './mutants.ts';
+import { hunt, rate, seedsMax, simulate, simulateWhole, type Verdict } from './mutation-gate.ts';
 import { mutations } from './mutations/all.ts';
 import { runSeed, type SimResult } from './run.ts';
 import { wholeMutants } from './whole/mutants.ts';

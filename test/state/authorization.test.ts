@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import type { Mount } from '../../src/model/services/container-schema.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
 import {
   checkMountsSetting,
   openToDevelopers,
   permittedDirectories,
 } from '../../src/model/security/privileges.ts';
+import type { Mount } from '../../src/model/services/container-schema.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { applying, Lab, spec } from './lab.ts';
 

@@ -1,12 +1,12 @@
 // Pins of images, and the stop signal of containers, in the replicated state.
 
 import { expect, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
+import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { judgeFit, roomOf } from '../../src/model/scheduling/fit.ts';
+import { withoutStopMarks } from '../../src/model/services/stop-signal.ts';
 import { progressOf } from '../../src/server/control/services/rollout-progress.ts';
 import { slotsOf } from '../../src/server/control/services/slots.ts';
-import type { CommandBody } from '../../src/model/command.ts';
-import { judgeFit, roomOf } from '../../src/model/scheduling/fit.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { withoutStopMarks } from '../../src/model/services/stop-signal.ts';
 import { applying as applyingProcess, Lab, ownCapabilities } from './lab.ts';
 
 function cluster(level: number): Lab {

@@ -10,8 +10,8 @@ import type {
   Origin,
   SeenEvent,
 } from '../../src/model/command.ts';
-import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import type { Assignment, Node, ReplicaReport, Service, ServiceSpec } from '../../src/model/objects.ts';
+import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
 import { rolledOut, rollingOut } from '../../src/model/services/progress.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { keyOf, type Row, type RowKey } from '../../src/server/state/row.ts';

@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { milli } from '../../src/model/scheduling/fit.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import { milli } from '../../src/model/scheduling/fit.ts';
 import { resultOf } from '../../src/model/services/progress.ts';
 import { settingsOf } from '../../src/model/services/references.ts';
 import type { ObjectRow, Row, RowKey } from '../../src/server/state/row.ts';

@@ -1,8 +1,8 @@
 // What apply makes of rollouts that go back: one entry, judged by the state that it finds.
 
 import { expect, test } from 'vitest';
-import type { CommandBody } from '../../src/model/command.ts';
 import { limits } from '../../src/lib/limits.ts';
+import type { CommandBody } from '../../src/model/command.ts';
 import { applying, Lab } from './lab.ts';
 
 const version = (text: string): CommandBody => applying('shop', { web: { args: [text], replicas: 2 } });

@@ -1,7 +1,7 @@
 // Texts of some size are stored deflated.
 
-import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { pointAt, setting, settingKey } from './state-store-suite.ts';

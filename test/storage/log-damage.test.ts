@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
-import type { LogStore } from '../../src/server/peer/ports.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
+import type { LogStore } from '../../src/server/peer/ports.ts';
 import { filled, flip, isAside, isSegment, newestSegment } from './damage.ts';
 import { command, commands, persistOf, readAll, someStore } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';

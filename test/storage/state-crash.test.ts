@@ -1,9 +1,9 @@
 // States and crashes: whatever a process that ends leaves behind, the next one finds a whole state, the one before or the one
 // after what was under way, and goes on.
 
+import * as fc from 'fast-check';
 import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Snapshot } from '../../raft/types.ts';
 import { unreachable } from '../../src/lib/assert.ts';

@@ -1,10 +1,10 @@
 // Rotten bits in every kind of file that a state consists of: what was flushed is served whole, or not at all.
 
+import { ClassicLevel } from 'classic-level';
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { ClassicLevel } from 'classic-level';
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';

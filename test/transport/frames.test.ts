@@ -1,7 +1,7 @@
 // The codec: every value survives every way of cutting the stream, and no damage passes.
 
-import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
+import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { raftDefaults } from '../../raft/config.ts';
 import { EntryCache } from '../../raft/entry-cache.ts';

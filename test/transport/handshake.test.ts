@@ -2,10 +2,10 @@
 
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import type { PeerMessage } from '../../src/server/peer/ports.ts';
 import { parseCompact } from '../../src/server/transport/compact.ts';
 import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
 import { protocol, purposes } from '../../src/server/transport/handshake.ts';
-import type { PeerMessage } from '../../src/server/peer/ports.ts';
 import { append, heartbeat, once, portsFor, received, storeOf, TestPeer } from './rig.ts';
 
 const expanded = (bytes: Uint8Array): object => ({

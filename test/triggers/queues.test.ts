@@ -1,10 +1,10 @@
 // Queues through the HTTP API, the client library and the command line.
 
 import { expect, test, vi } from 'vitest';
-import { Batcher } from '../../src/features/queues/batcher.ts';
-import { LongPolls } from '../../src/features/queues/long-polls.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import type { QueueClient } from '../../src/client/queue.ts';
+import { Batcher } from '../../src/features/queues/batcher.ts';
+import { LongPolls } from '../../src/features/queues/long-polls.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits, queueLimits } from '../../src/lib/limits.ts';

@@ -2,15 +2,15 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
-import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { QueueConsumers } from '../../src/features/queues/job-consumers.ts';
 import { QueueTimers } from '../../src/features/queues/timers.ts';
-import type { Applied, ControlPlane } from '../../src/server/peer/control-plane.ts';
 import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Run } from '../../src/model/objects.ts';
+import { type Api, buildApi } from '../../src/server/api/api.ts';
+import { createBodies } from '../../src/server/api/bodies.ts';
+import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
+import type { Applied, ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noArchives } from '../api/no-archives.ts';
 import { noPlan } from '../api/no-plan.ts';

@@ -1,9 +1,9 @@
 // The peers of the demo's cluster, its figures, and the revisions of its service `api`.
 
+import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/agent/usage.ts';
 import type { ClusterView, LossAnswer, PeerView, RevisionView } from '../../src/protocol/api/api.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Stats } from '../../src/protocol/api/watch.ts';
-import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/agent/usage.ts';
 import { ago, demoMs, demoObjects, GiB, workload } from './demo.ts';
 
 function peer(id: string, index: number, more: Partial<PeerView> = {}): PeerView {

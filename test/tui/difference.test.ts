@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { difference } from '../../tui/difference.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
 import { characters, span, type Ground, type Tone } from '../../src/views/model/cells.ts';
+import { difference } from '../../tui/difference.ts';
 
 const size = { width: 12, height: 4, ascii: false };
 

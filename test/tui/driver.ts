@@ -5,9 +5,9 @@ import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { emptyMemory } from '../../src/views/model/memory.ts';
 import type { Effect, Input, Key } from '../../src/views/model/messages.ts';
+import type { UsageWish } from '../../src/views/model/usage.ts';
 import { Model } from '../../tui/model/model.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
-import type { UsageWish } from '../../src/views/model/usage.ts';
 import {
   demoMoves,
   demoNodeHistory,

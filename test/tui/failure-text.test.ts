@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { ProblemError } from '../../src/protocol/api/problem.ts';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
+import { ProblemError } from '../../src/protocol/api/problem.ts';
 import { failureText } from '../../src/views/live/failure-text.ts';
 
 const problem = (code: ErrorCode, detail: string, help: string): ProblemError =>

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import { emptyMemory } from '../../src/views/model/memory.ts';
 import { KeyNames, mouseOf } from '../../tui/keys.ts';
 import { memoryPath, readMemory, writeMemory } from '../../tui/memory-file.ts';
-import { emptyMemory } from '../../src/views/model/memory.ts';
 import { coloursOf, isAsciiOnly } from '../../tui/theme.ts';
 
 describe('a terminal', () => {

@@ -2,11 +2,11 @@
 
 import { afterEach, expect, test, vi } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
-import { combined, graphOf, newestOf, peakOf } from '../../src/views/model/graph.ts';
+import { UsageFeed } from '../../src/views/live/usage-feed.ts';
 import { glyphsFor } from '../../src/views/model/glyphs.ts';
+import { combined, graphOf, newestOf, peakOf } from '../../src/views/model/graph.ts';
 import type { Effect, Input } from '../../src/views/model/messages.ts';
 import type { UsageWish } from '../../src/views/model/usage.ts';
-import { UsageFeed } from '../../src/views/live/usage-feed.ts';
 import { FakeApi, problem } from '../cli/fake-api.ts';
 import { demoNodeHistory, demoServiceUsage, demoUsage } from './demo-cluster.ts';
 import { Driver } from './driver.ts';

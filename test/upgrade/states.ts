@@ -1,8 +1,8 @@
 // Whether the peers of a running cluster hold the same state: a backup of each names the hash of its rows.
 
+import { type BackupHeader, readBackup } from '../../src/protocol/backup.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import type { Peer } from '../e2e/peer.ts';
-import { type BackupHeader, readBackup } from '../../src/protocol/backup.ts';
 
 /** Headers of backups of all peers at one index. Waits until they have applied the same entries, so nobody may write for long. */
 export function statesAtOneIndex(cluster: Cluster): Promise<readonly BackupHeader[]> {

@@ -1,8 +1,8 @@
 // The system's Chromium, for tests and benchmarks of the dashboard.
 
+import axe from 'axe-core';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import { present } from '../../src/lib/assert.ts';
 

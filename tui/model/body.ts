@@ -6,10 +6,10 @@ import type { Area, Canvas } from '../../src/views/model/canvas.ts';
 import { type Line, lineWidth, span, window, wrapWords } from '../../src/views/model/cells.ts';
 import { highlighted, logLines } from '../../src/views/model/log-session.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
-import { paintTable, type TableLayout } from './table-painting.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import type { Body, TextBody, ViewContext } from '../../src/views/model/view.ts';
 import { describeLines } from '../../src/views/pages/describe.ts';
+import { paintTable, type TableLayout } from './table-painting.ts';
 
 /** Spaces before what goes on in a further line beside a table: those of a field's name. */
 const paneIndent = 14;

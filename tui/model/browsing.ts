@@ -1,14 +1,14 @@
 // Keys and the mouse while somebody looks around: moving, opening, sorting, marking, and the actions on rows.
 
 import { actions } from '../../src/views/model/actions.ts';
-import { editorWith } from './line-editor.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
 import { pauseLog, scrollLog, searchLog } from '../../src/views/model/log-session.ts';
 import type { Mouse } from '../../src/views/model/messages.ts';
 import { say } from '../../src/views/model/outcome.ts';
 import { objectOf, type Ref } from '../../src/views/model/refs.ts';
-import type { State } from './state.ts';
 import type { Row, Shown } from '../../src/views/model/table.ts';
+import { editorWith } from './line-editor.ts';
+import type { State } from './state.ts';
 import type { TableLayout } from './table-painting.ts';
 import { views } from './views.ts';
 

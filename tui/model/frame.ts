@@ -6,12 +6,12 @@ import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from '../
 import { answersTo } from '../../src/views/model/dialog.ts';
 import type { Banner } from '../../src/views/model/freshness.ts';
 import type { Glyphs } from '../../src/views/model/glyphs.ts';
-import { cursorColumn } from './line-editor.ts';
-import type { Mode } from './mode.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
-import { views } from './views.ts';
 import { duration, grouped } from '../../src/views/model/wording.ts';
 import type { World } from '../../src/views/model/world.ts';
+import { cursorColumn } from './line-editor.ts';
+import type { Mode } from './mode.ts';
+import { views } from './views.ts';
 
 /** Rows above the body, without a banner, and below it. */
 export const rowsAbove = 3;

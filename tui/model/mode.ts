@@ -1,8 +1,8 @@
 // What the keyboard is for at this moment: the view, a line that is being typed, or an answer.
 
-import type { Editor } from './line-editor.ts';
 import type { Question } from '../../src/views/model/outcome.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
+import type { Editor } from './line-editor.ts';
 
 export type Mode =
   | { readonly kind: 'browse' }

@@ -7,21 +7,21 @@
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { actions } from '../../src/views/model/actions.ts';
-import { browseKey, browseMouse, targetsOf } from './browsing.ts';
-import { hasPane, paintBody, tableWidth } from './body.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
 import { paintQuestion } from '../../src/views/model/dialog.ts';
-import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
-import { type ModelOptions, State } from './state.ts';
-import { suggestionOf, typeKey } from './typing.ts';
 import { historyOf, isSameWish, type UsageWish } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
-import { viewOf } from './views.ts';
 import { describeWrite } from '../../src/views/model/writes.ts';
+import { hasPane, paintBody, tableWidth } from './body.ts';
+import { browseKey, browseMouse, targetsOf } from './browsing.ts';
+import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
+import { type ModelOptions, State } from './state.ts';
+import { suggestionOf, typeKey } from './typing.ts';
+import { viewOf } from './views.ts';
 
 /** The least that is drawn; smaller terminals get a line that says so. */
 const smallest = { width: 40, height: 8 };

@@ -1,7 +1,8 @@
 // Everything that the screen depends on, and the few ways in which it changes as a whole.
 
+import { unreachable } from '../../src/lib/assert.ts';
+import { logSubjectOf } from '../../src/protocol/agent/logs.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
-import type { Layout } from './body.ts';
 import type { Tone } from '../../src/views/model/cells.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
 import type { Glyphs } from '../../src/views/model/glyphs.ts';
@@ -10,14 +11,13 @@ import { setFilter } from '../../src/views/model/list-state.ts';
 import { newLogSession } from '../../src/views/model/log-session.ts';
 import { commandsMax, type Memory } from '../../src/views/model/memory.ts';
 import type { Effect, Now } from '../../src/views/model/messages.ts';
-import { browse, type Mode } from './mode.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
-import { type Place, Places } from './places.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
-import { unreachable } from '../../src/lib/assert.ts';
-import { logSubjectOf } from '../../src/protocol/agent/logs.ts';
 import { World } from '../../src/views/model/world.ts';
+import type { Layout } from './body.ts';
+import { browse, type Mode } from './mode.ts';
+import { type Place, Places } from './places.ts';
 
 export interface ModelOptions {
   readonly width: number;

@@ -3,12 +3,12 @@
 import { unreachable } from '../../src/lib/assert.ts';
 import { writesOf } from '../../src/views/model/dialog.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
+import { say } from '../../src/views/model/outcome.ts';
+import { runCommand } from '../../src/views/model/verbs.ts';
+import { completions } from './completion.ts';
 import { editorWith, typed } from './line-editor.ts';
 import { browse, type Mode } from './mode.ts';
-import { say } from '../../src/views/model/outcome.ts';
 import type { State } from './state.ts';
-import { completions } from './completion.ts';
-import { runCommand } from '../../src/views/model/verbs.ts';
 import { views } from './views.ts';
 
 type Of<K extends Mode['kind']> = Extract<Mode, { readonly kind: K }>;

@@ -3,9 +3,9 @@
 import './editor.css';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
 import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
+import { printable } from '../../src/views/text.ts';
 import { read } from '../session/session.ts';
 import { CodeField } from './code-field.tsx';
 import { useDraft } from './draft.ts';

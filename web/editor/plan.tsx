@@ -1,10 +1,10 @@
 // The answer to an apply or its dry run: the objects that change, field by field, and where their replicas go.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
+import { collectionOf } from '../../src/model/kinds.ts';
 import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../src/protocol/api/dry-run.ts';
-import { collectionOf } from '../../src/model/kinds.ts';
+import { printable } from '../../src/views/text.ts';
 
 const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
 

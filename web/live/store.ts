@@ -3,8 +3,8 @@
 // S1. Changes enter the model at once, but renders are paced: the busier the cluster, the longer the pause between two.
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
-import type { PeerView } from '../../src/protocol/api/api.ts';
 import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
+import type { PeerView } from '../../src/protocol/api/api.ts';
 import { Feed } from '../../src/views/live/feed.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
 import { glyphsFor } from '../../src/views/model/glyphs.ts';

@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import { levelOf, type LogLevel } from '../../src/protocol/agent/log-level.ts';
 import type { LogLine } from '../../src/protocol/agent/logs.ts';
+import { printable } from '../../src/views/text.ts';
 import type { LogBuffer } from './buffer.ts';
 
 const rowPx = 20;

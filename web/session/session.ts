@@ -4,12 +4,12 @@
 
 import { OrionClient } from '../../src/client/client.ts';
 import { Connection } from '../../src/client/connection.ts';
-import { problemError } from '../../src/protocol/api/problem.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { fetchHttp } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role } from '../../src/model/security/roles.ts';
 import { ticketProtocol } from '../../src/model/security/sessions.ts';
+import { problemError } from '../../src/protocol/api/problem.ts';
 import type { SessionAnswer } from '../../src/protocol/api/tokens.ts';
 import { Signal, useSignal } from '../signal.ts';
 import { originOf, Transport } from './transport.ts';

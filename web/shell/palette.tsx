@@ -2,10 +2,10 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import { objectKinds } from '../../src/model/kinds.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import { objectNames, type Verb, verbs } from '../../src/views/model/verbs.ts';
+import { printable } from '../../src/views/text.ts';
 import { type Command, commandsFor, mayChange } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';

@@ -2,9 +2,9 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { failureText } from '../../src/views/live/failure-text.ts';
+import { printable } from '../../src/views/text.ts';
 import { closeDialog } from './modal.tsx';
 
 /** The submitted value of the field with this name. */

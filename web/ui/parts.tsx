@@ -1,9 +1,9 @@
 // The small building blocks of views.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { Tone } from '../../src/views/model/cells.ts';
 import { loadTone } from '../../src/views/model/glyphs.ts';
+import { printable } from '../../src/views/text.ts';
 import { capitalized } from './text.tsx';
 
 export function Panel(props: {

@@ -1,9 +1,9 @@
 // Text from the cluster. It only ever becomes text nodes, without control characters or changes of the writing direction.
 
 import type { ComponentChildren, VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { Line, Span } from '../../src/views/model/cells.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 

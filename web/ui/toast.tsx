@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import type { Span } from '../../src/views/model/cells.ts';
+import { printable } from '../../src/views/text.ts';
 import { Signal, useSignal } from '../signal.ts';
 import { Icon } from './icon.tsx';
 import { capitalized } from './text.tsx';

@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import type { OperationView } from '../../src/protocol/api/operations.ts';
-import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { span } from '../../src/views/model/cells.ts';
+import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { type Column, rowsOf } from '../../src/views/model/table.ts';
 import { useAnswer } from '../live/responses.ts';
 import { useParam } from '../router.ts';

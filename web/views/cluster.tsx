@@ -1,10 +1,10 @@
 // The control plane: quorum, feature level, alarms, and each peer's lag and disk.
 
 import type { VNode } from 'preact';
-import { bytesOf, printable } from '../../src/views/text.ts';
+import { grouped } from '../../src/views/model/wording.ts';
 import { quorumSpans } from '../../src/views/pages/pulse.ts';
 import { raftView } from '../../src/views/pages/raft.ts';
-import { grouped } from '../../src/views/model/wording.ts';
+import { bytesOf, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { StandbyPeers } from '../session/standby.tsx';
 import { Empty, Panel, Tile } from '../ui/parts.tsx';

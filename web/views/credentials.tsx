@@ -1,13 +1,13 @@
 // Lists of certificates, secret names and tokens, which the terminal UI does not have.
 
 import type { VNode } from 'preact';
-import { bytesOf } from '../../src/views/text.ts';
 import type { ObjectKind } from '../../src/model/kinds.ts';
 import type { Certificate, ObjectOf } from '../../src/model/objects.ts';
 import { secretsOf } from '../../src/model/security/secret-references.ts';
 import { span } from '../../src/views/model/cells.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { type Column, rowsOf } from '../../src/views/model/table.ts';
+import { bytesOf } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { sectionOf } from '../paths.ts';
 import { Table } from '../ui/table.tsx';

@@ -2,12 +2,12 @@
 // heading after an empty line. A plugin has YAML instead of fields.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { Condition } from '../../src/model/objects.ts';
 import type { Line } from '../../src/views/model/cells.ts';
 import { objectOf } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { describeLines } from '../../src/views/pages/describe.ts';
+import { printable } from '../../src/views/text.ts';
 import { useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { Panel } from '../ui/parts.tsx';

@@ -1,10 +1,10 @@
 // Events on a timeline, with a lane for each service, node or peer, and as a table.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { Event } from '../../src/model/objects.ts';
 import { objectOf, type Ref, refOf, refText, serviceOf } from '../../src/views/model/refs.ts';
 import { eventsOf, eventsView, latestFirst, regardingText } from '../../src/views/pages/events.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Empty, Panel } from '../ui/parts.tsx';

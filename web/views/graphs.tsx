@@ -1,11 +1,11 @@
 // The last 15 minutes of a service, a replica or a node.
 
 import type { VNode } from 'preact';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import { combined, newestOf } from '../../src/views/model/graph.ts';
 import { type Ref, serviceOf } from '../../src/views/model/refs.ts';
-import { latestFirst } from '../../src/views/pages/events.ts';
 import { duration } from '../../src/views/model/wording.ts';
+import { latestFirst } from '../../src/views/pages/events.ts';
+import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import { useAnswer } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client } from '../session/session.ts';

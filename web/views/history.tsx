@@ -1,12 +1,12 @@
 // The kept revisions of a service, each with its differences from the one before.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
-import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { span } from '../../src/views/model/cells.ts';
 import { undo } from '../../src/views/model/questions.ts';
+import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';
+import { printable } from '../../src/views/text.ts';
 import { settle } from '../actions/settle.tsx';
 import { useAnswer } from '../live/responses.ts';
 import { store } from '../live/store.ts';

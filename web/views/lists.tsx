@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact';
 import { gpuModels } from '../../src/views/gpu-text.ts';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { View } from '../../src/views/model/view.ts';
+import { pairs } from '../../src/views/model/wording.ts';
 import { assignmentsView } from '../../src/views/pages/assignments.ts';
 import { jobsView } from '../../src/views/pages/jobs.ts';
 import { nodesView } from '../../src/views/pages/nodes.ts';
@@ -15,7 +15,7 @@ import { runsView } from '../../src/views/pages/runs.ts';
 import { servicesView } from '../../src/views/pages/services.ts';
 import { settingsView } from '../../src/views/pages/settings.ts';
 import { topView } from '../../src/views/pages/top.ts';
-import { pairs } from '../../src/views/model/wording.ts';
+import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import { useAnswer, useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client, may } from '../session/session.ts';

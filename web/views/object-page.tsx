@@ -3,8 +3,8 @@
 import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { OrionObject } from '../../src/model/objects.ts';
-import { shownState } from '../../src/model/services/replica.ts';
 import type { Role } from '../../src/model/security/roles.ts';
+import { shownState } from '../../src/model/services/replica.ts';
 import { type Span, span } from '../../src/views/model/cells.ts';
 import { jobSpan, runSpan } from '../../src/views/model/job-state.ts';
 import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';

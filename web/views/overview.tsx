@@ -1,15 +1,15 @@
 // The cluster at a glance: problems first, then totals, the boxes with their replicas, and the latest events.
 
 import type { VNode } from 'preact';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { shownState } from '../../src/model/services/replica.ts';
 import type { Span } from '../../src/views/model/cells.ts';
 import { refOf } from '../../src/views/model/refs.ts';
 import { serviceState } from '../../src/views/model/service-state.ts';
-import { latestFirst } from '../../src/views/pages/events.ts';
 import { grouped, nodeSpan, stateSpan } from '../../src/views/model/wording.ts';
 import { replicaName } from '../../src/views/model/world.ts';
+import { latestFirst } from '../../src/views/pages/events.ts';
+import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { Bar, Empty, Meter, Panel, Tile } from '../ui/parts.tsx';

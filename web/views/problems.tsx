@@ -1,7 +1,6 @@
 // Everything that needs attention: the problems of the terminal UI, and those of routes and certificates.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
 import { routeProblem } from '../../src/views/explain/route-state.ts';
 import { span } from '../../src/views/model/cells.ts';
@@ -9,6 +8,7 @@ import { type Problem, problemsOf } from '../../src/views/model/problems.ts';
 import { refOf, refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { plural } from '../../src/views/model/wording.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
 import { Icon } from '../ui/icon.tsx';

@@ -1,10 +1,10 @@
 // The progress of a service's rollout.
 
 import type { VNode } from 'preact';
-import { printable } from '../../src/views/text.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { serviceState, whyOfService } from '../../src/views/model/service-state.ts';
 import { plural } from '../../src/views/model/wording.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Bar, Panel } from '../ui/parts.tsx';
 

@@ -2,12 +2,12 @@
 
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { printable } from '../../src/views/text.ts';
 import { bindingLines } from '../../src/model/services/binding.ts';
-import { judgePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
 import { whyJob } from '../../src/views/explain/why-job.ts';
+import { judgePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
 import { jobOf, serviceOf } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
+import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Panel } from '../ui/parts.tsx';

@@ -9,8 +9,8 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { limits } from '../../../src/lib/limits.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../../src/model/objects.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 
 export interface ContainerBody {
   readonly Image: string;

@@ -2,8 +2,8 @@
 
 import * as fs from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { replaceFile, writeDurably } from '../../../src/platform/fs/durable-file.ts';
 import type { ImageId } from '../../../src/model/services/image-pin.ts';
+import { replaceFile, writeDurably } from '../../../src/platform/fs/durable-file.ts';
 import type { Handle, ImageCheck } from '../runtime.ts';
 import type { VolumeNames } from './container-body.ts';
 

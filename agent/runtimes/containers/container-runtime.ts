@@ -12,14 +12,14 @@ import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
+import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isErrno } from '../../files.ts';
-import { endGuard, startGuard } from '../process/lease-guard.ts';
-import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
+import { endGuard, startGuard } from '../process/lease-guard.ts';
+import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { usageOf } from '../process/process-usage.ts';
 import {
   type Attached,
@@ -42,15 +42,15 @@ import {
 import { runCommandContainer } from './command-container.ts';
 import { type ContainerRun, readRun, writeRun } from './container-run.ts';
 import { Containers } from './containers.ts';
-import { Engine } from './engine.ts';
 import { EngineChoice } from './engine-choice.ts';
+import { killerOf } from './engine-kill.ts';
+import { Engine } from './engine.ts';
 import { attachInContainer, runInContainer } from './exec.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
 import { LiveContainer } from './live-container.ts';
 import { LogCopy } from './log-copy.ts';
-import { killerOf } from './engine-kill.ts';
 
 export class ContainerRuntime implements Runtime {
   readonly #options: RuntimeOptions;

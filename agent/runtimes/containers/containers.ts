@@ -4,13 +4,13 @@ import * as fs from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
-import { inputOf } from '../../replicas/attempt.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { MountGuard } from '../../mounts/guard.ts';
-import { variablesOf } from '../process/process.ts';
+import { inputOf } from '../../replicas/attempt.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
+import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
 import {
   bodyOf,

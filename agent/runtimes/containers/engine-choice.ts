@@ -13,8 +13,8 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { engineRecordSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import { isErrno, readWhole, writeWhole } from '../../files.ts';
 import { listContainers } from './container-list.ts';
-import { Engine } from './engine.ts';
 import { podmanSocket } from './engine-socket.ts';
+import { Engine } from './engine.ts';
 
 /** How long an engine or systemd may take to respond, in milliseconds. */
 const probeMs = 10_000;

@@ -1,8 +1,8 @@
 // The STOPSIGNAL and HEALTHCHECK of an image, in the agent's terms. They apply to revisions of level 3 and later.
 
 import { constants } from 'node:os';
-import type { Check } from '../../../src/model/services/health.ts';
 import type { Workload } from '../../../src/model/objects.ts';
+import type { Check } from '../../../src/model/services/health.ts';
 import { usesImageSignal } from '../../../src/model/services/stop-signal.ts';
 import type { ImageCheck } from '../runtime.ts';
 import type { ImageFacts } from './images.ts';

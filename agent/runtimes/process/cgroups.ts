@@ -12,9 +12,9 @@
 
 import * as fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { makeDirectories } from '../../../src/platform/fs/directories.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
+import { makeDirectories } from '../../../src/platform/fs/directories.ts';
 import { isWritable } from '../../files.ts';
 
 type Controller = 'cpu' | 'memory';

@@ -4,30 +4,18 @@
 
 import * as fs from 'node:fs';
 import type { Readable } from 'node:stream';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
-import { memoryKillsIn } from './cgroups.ts';
-import { type Entries, programs } from '../entries.ts';
-import { endGuard, startGuard } from './lease-guard.ts';
-import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createDirectoryAs } from '../../mounts/directories.ts';
+import { attachProgram } from '../../tunnels/program.ts';
+import { attachTerminal } from '../../tunnels/terminal.ts';
 import { createFileFor } from '../../users/ownership.ts';
-import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
-import {
-  bootId,
-  type Family,
-  findStarted,
-  isAlive,
-  isFamilyAlive,
-  isReaped,
-  markOf,
-  signalFamily,
-} from './process-table.ts';
-import { exactMemoryOf, usageOf } from './process-usage.ts';
-import { runProgram } from './program.ts';
-import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
+import { invocationAs } from '../../users/unprivileged.ts';
+import { performAs, resultAs } from '../../users/user-files.ts';
+import type { SystemUser } from '../../users/users.ts';
+import { type Entries, programs } from '../entries.ts';
 import type {
   AttachOptions,
   Attached,
@@ -43,12 +31,24 @@ import type {
   Started,
   StartOptions,
 } from '../runtime.ts';
+import { memoryKillsIn } from './cgroups.ts';
+import { endGuard, startGuard } from './lease-guard.ts';
+import {
+  bootId,
+  type Family,
+  findStarted,
+  isAlive,
+  isFamilyAlive,
+  isReaped,
+  markOf,
+  signalFamily,
+} from './process-table.ts';
+import { exactMemoryOf, usageOf } from './process-usage.ts';
+import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
+import { runProgram } from './program.ts';
+import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
-import { attachProgram } from '../../tunnels/program.ts';
-import { attachTerminal } from '../../tunnels/terminal.ts';
-import { invocationAs } from '../../users/unprivileged.ts';
-import { performAs, resultAs } from '../../users/user-files.ts';
-import type { SystemUser } from '../../users/users.ts';
+import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
 /** Between two looks at a relay that writes the last output of a process, in milliseconds. */
 const flushPollMs = 2;

@@ -11,17 +11,17 @@ import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { Workload } from '../../../src/model/objects.ts';
 import { urlVariableOf } from '../../../src/model/network/service-address.ts';
-import { inputOf } from '../../replicas/attempt.ts';
-import type { ControlGroup } from './cgroups.ts';
+import type { Workload } from '../../../src/model/objects.ts';
 import { isErrno } from '../../files.ts';
 import type { Machine } from '../../fingerprint/machine.ts';
-import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
+import { inputOf } from '../../replicas/attempt.ts';
 import { createFileFor } from '../../users/ownership.ts';
-import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
-import type { RunEnd, Started, StartOptions } from '../runtime.ts';
 import { invocationAs, noDirectoryStatus } from '../../users/unprivileged.ts';
+import type { RunEnd, Started, StartOptions } from '../runtime.ts';
+import type { ControlGroup } from './cgroups.ts';
+import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
+import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
 const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'TMPDIR'];
 

@@ -19,14 +19,14 @@
 //
 // With `--run-as`, keeper and relay are root, and only root can write the run file. The process reports to a second file, `userFileOf`.
 
+import { shellNames } from '../../../src/model/manifest/rules.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
-import { shellNames } from '../../../src/model/manifest/rules.ts';
-import type { ControlGroup } from './cgroups.ts';
 import { readBeginning } from '../../files.ts';
-import { bootId, identityOf } from './process-table.ts';
 import { unopenedWord } from '../../secrets/opening.ts';
 import { quote, shellVariablesOf } from '../../users/unprivileged.ts';
+import type { ControlGroup } from './cgroups.ts';
+import { bootId, identityOf } from './process-table.ts';
 
 export interface KeeperOptions {
   /** Program and arguments. */

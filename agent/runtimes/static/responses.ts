@@ -2,11 +2,11 @@
 // Why not `send` or `sirv`: they name files by size and time, so that replicas on different nodes disagree, and a deployment may change a
 // file unnoticed. Neither compresses.
 
+import { lookup } from 'mrmime';
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { extname } from 'node:path';
 import type { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { lookup } from 'mrmime';
 import { isErrno } from '../../files.ts';
 import { acceptedIn, compressorFor, isCompressible } from './encodings.ts';
 import { EntityTags } from './entity-tags.ts';

@@ -4,10 +4,10 @@
 // F2. Names that begin with a dot are as if they were not there, except for `/.well-known`.
 // F3. Folders are not listed: one without an index.html has no page.
 
+import { lookup } from 'mrmime';
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { extname, join, sep } from 'node:path';
-import { lookup } from 'mrmime';
 import { isErrno } from '../../files.ts';
 
 /** The caller closes it. */

@@ -1,8 +1,8 @@
 // How Node is started for an entry in TypeScript: recent versions remove its types themselves.
 
 import { pathToFileURL } from 'node:url';
-import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { compareVersions } from '../../../src/model/services/runtime-versions.ts';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
 
 const isFrom = (version: string, first: string): boolean => compareVersions(version, first) >= 0;
 

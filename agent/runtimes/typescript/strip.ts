@@ -1,10 +1,10 @@
 // TypeScript without its types, for versions of Node that cannot do this themselves. Spaces take the place of what goes, so that lines
 // and columns stay. As in Node itself, syntax that needs more than that (`enum`, `namespace`) is an error.
 
+import { transformSync } from '@swc/wasm-typescript';
 import * as fs from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
-import { transformSync } from '@swc/wasm-typescript';
 
 /** Throws a SyntaxError that names the place. */
 export function strip(source: string, file: string): string {

@@ -3,8 +3,8 @@
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Workload } from '../../../src/model/objects.ts';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Entries } from '../entries.ts';
 
 const pageBytes = 65_536;

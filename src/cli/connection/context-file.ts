@@ -6,10 +6,10 @@
 import { readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { type Contexts, noContexts, parseContexts, withContexts } from '../../platform/config/contexts.ts';
-import { makeDirectories } from '../../platform/fs/directories.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+import { type Contexts, noContexts, parseContexts, withContexts } from '../../platform/config/contexts.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

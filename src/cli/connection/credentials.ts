@@ -5,10 +5,10 @@
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeDirectories } from '../../platform/fs/directories.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { contextFileOf, type Environment } from './context-file.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
 import { textOfFile } from '../project/input-text.ts';
+import { contextFileOf, type Environment } from './context-file.ts';
 
 export interface UserCredentials {
   readonly token?: string;

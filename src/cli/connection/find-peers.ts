@@ -5,11 +5,11 @@
 // the one at home by it.
 
 import { OrionError } from '../../lib/errors.ts';
+import { didYouMean } from '../../views/nearest.ts';
 import { parseUrls } from '../arguments.ts';
+import { readDevState } from '../dev/dev-state.ts';
 import { readContexts } from './context-file.ts';
 import { credentialsFor, type UserCredentials } from './credentials.ts';
-import { readDevState } from '../dev/dev-state.ts';
-import { didYouMean } from '../../views/nearest.ts';
 
 /** Where `orion dev` keeps its cluster, relative to the working directory. */
 export const defaultDevFolder = '.orion/dev';

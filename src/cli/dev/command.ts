@@ -1,21 +1,21 @@
 // `orion dev`: a whole cluster on this machine, real processes and all, to be tried out and broken.
 
+import { Option } from 'clipanion';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';
-import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { parseCount } from '../arguments.ts';
+import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
+import { lookAtRollouts } from '../commands/services/rollout-follow.ts';
+import { defaultDevFolder } from '../connection/find-peers.ts';
+import { OrionCommand } from '../orion-command.ts';
+import { describeError } from '../output/report.ts';
+import { ManifestFiles } from '../project/manifest-file.ts';
 import type { Child } from './child.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { openDevFolder } from './directory.ts';
 import { redeploy, type Versions } from './redeploying.ts';
 import { renderSummary } from './summary.ts';
-import { defaultDevFolder } from '../connection/find-peers.ts';
-import { ManifestFiles } from '../project/manifest-file.ts';
-import { OrionCommand } from '../orion-command.ts';
-import { describeError } from '../output/report.ts';
-import { lookAtRollouts } from '../commands/services/rollout-follow.ts';
 
 /** How long the replicas of `--apply` may take before they are shown as they are, in milliseconds. */
 const replicasMs = 30_000;

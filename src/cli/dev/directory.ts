@@ -3,9 +3,9 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
+import { messageOf, OrionError } from '../../lib/errors.ts';
 import { loadCluster, type ClusterConfig } from '../../platform/config/cluster.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
-import { messageOf, OrionError } from '../../lib/errors.ts';
 import { readDevState } from './dev-state.ts';
 import { isAlive } from './process-identity.ts';
 

@@ -4,8 +4,8 @@ import { OrionClient } from '../../client/client.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Http, HttpRequest } from '../../lib/http.ts';
-import { nodeHttp } from '../../platform/net/node-http.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { type Box, peerFolder } from './machine.ts';
 

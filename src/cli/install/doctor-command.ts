@@ -1,15 +1,15 @@
 // `orion doctor`: finds the faults of this machine, and prints a hint for each.
 
+import { findProxies } from '../../platform/process/proxy-processes.ts';
 import { exitFailed } from '../exit.ts';
 import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../output/table.ts';
-import { findProxies } from '../../platform/process/proxy-processes.ts';
-import { type Box, isSetUpByHand, readBox } from './machine.ts';
 import { examine } from './checks.ts';
 import { askCluster } from './cluster-facts.ts';
 import { type Finding, wrong } from './finding.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
+import { type Box, isSetUpByHand, readBox } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { folderOfServices } from './services.ts';

@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
-import type { Box } from './machine.ts';
 import { MachineCommand } from './machine-command.ts';
+import type { Box } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import type { Runner } from './runner.ts';
 import { assertUsable, Services } from './services.ts';

@@ -1,8 +1,8 @@
 // What commands about this machine share: where its box is, and how they become root.
 
+import { Option } from 'clipanion';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { Option } from 'clipanion';
 import { OrionCommand } from '../orion-command.ts';
 import { folderLeftBehind, folderOfServices } from './services.ts';
 import { type System, thisSystem } from './system.ts';

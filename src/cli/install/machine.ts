@@ -12,8 +12,8 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAddress, type Address } from '../../lib/address.ts';
-import { makeDirectories } from '../../platform/fs/directories.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
 
 /** `founder`: it made the cluster. `member`: its peer joined. `agent`: it has no peer. */
 const roles = ['founder', 'member', 'agent'] as const;

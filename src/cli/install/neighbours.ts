@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { textOf } from '../../lib/http.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
-import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
+import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
 import { agentFolder, type Box } from './machine.ts';
 
 /** For the answer of one peer, in milliseconds. */

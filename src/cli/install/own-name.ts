@@ -3,10 +3,10 @@
 import { lookup } from 'node:dns/promises';
 import { createServer, isIP, isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
-import { isHere, machineAddresses } from '../../platform/discovery/machine-addresses.ts';
 import { formatAddress, isWildcard, parseAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { isHere, machineAddresses } from '../../platform/discovery/machine-addresses.ts';
 import type { Place } from './machine.ts';
 
 const apiPort = 6_060;

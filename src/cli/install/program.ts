@@ -3,8 +3,8 @@
 
 import * as fs from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { makeDirectories } from '../../platform/fs/directories.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
 import type { System } from './system.ts';
 
 export interface Program {

@@ -7,8 +7,8 @@
 import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { moveReplicaGroups } from '../../../agent/runtimes/process/cgroups.ts';
-import { makeDirectories } from '../../platform/fs/directories.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { makeDirectories } from '../../platform/fs/directories.ts';
 import {
   type Account,
   accountOf,
@@ -18,8 +18,8 @@ import {
   proxyUser,
   serviceUser,
 } from './accounts.ts';
-import { type Box, homeFolder, isSetUpByHand, readBox, variablesFile } from './machine.ts';
 import { revokeEngineAccess, rootlessManager } from './engine-access.ts';
+import { type Box, homeFolder, isSetUpByHand, readBox, variablesFile } from './machine.ts';
 import {
   assertOutOfReach,
   handOver,

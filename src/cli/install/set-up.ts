@@ -5,20 +5,20 @@
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { authorityIn } from '../connection/credentials.ts';
-import { openClient } from '../connection/open-client.ts';
 import { formatAddress } from '../../lib/address.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
-import { tokenOfBox } from '../../platform/pki/machine-token.ts';
-import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { foundCluster } from '../../platform/pki/bootstrap.ts';
+import { CredentialFile } from '../../platform/pki/credentials.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { joinCluster, type JoiningMachine } from '../../platform/pki/joining.ts';
+import { tokenOfBox } from '../../platform/pki/machine-token.ts';
 import { ownAddresses } from '../../platform/pki/own-addresses.ts';
 import { newRecoveryKey } from '../../platform/pki/recovery-key.ts';
 import { fingerprintOf } from '../../platform/pki/trust.ts';
+import { authorityIn } from '../connection/credentials.ts';
+import { openClient } from '../connection/open-client.ts';
 import {
   agentFolder,
   beginBox,

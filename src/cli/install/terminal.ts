@@ -4,10 +4,10 @@
 // T2. Until the box is made, the end of either is a failure. Later it is started again, unless somebody has stopped it.
 
 import { join } from 'node:path';
-import { Child } from '../dev/child.ts';
+import { limits } from '../../lib/limits.ts';
 import { boundLog } from '../../platform/fs/bound-log.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
-import { limits } from '../../lib/limits.ts';
+import { Child } from '../dev/child.ts';
 import { agentArguments, type Box, logFolder, peerArguments } from './machine.ts';
 import type { Runner } from './runner.ts';
 

@@ -1,12 +1,12 @@
 // `orion uninstall`: removes from this machine what `orion cluster init` and `orion cluster join` have put there.
 
-import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { Option } from 'clipanion';
-import { confirm } from '../confirm.ts';
+import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { confirm } from '../confirm.ts';
 import { removeAccounts } from './accounts.ts';
-import { agentFolder, clearBox, homeFolder, isUnfinished, readBox, variablesFile } from './machine.ts';
 import { MachineCommand } from './machine-command.ts';
+import { agentFolder, clearBox, homeFolder, isUnfinished, readBox, variablesFile } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import { folderLeftBehind, Services } from './services.ts';
 

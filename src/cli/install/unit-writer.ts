@@ -5,9 +5,9 @@
 
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { writeDurably } from '../../platform/fs/durable-file.ts';
-import { OrionError } from '../../lib/errors.ts';
 import { serviceUser } from './accounts.ts';
 import type { System } from './system.ts';
 import {

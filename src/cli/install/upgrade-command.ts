@@ -1,11 +1,11 @@
 // `orion upgrade`: switches the units and processes of this machine to the build that runs this command.
 
-import { buildOf } from '../../platform/build.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { version } from '../../model/version.ts';
+import { buildOf } from '../../platform/build.ts';
 import { accountOf, peerUser } from './accounts.ts';
-import { installedBox, Services } from './services.ts';
 import { MachineCommand } from './machine-command.ts';
+import { installedBox, Services } from './services.ts';
 import { untilAgentRuns, untilReady } from './set-up.ts';
 import { defaultFolder, installedDaemons, startedUnits } from './units.ts';
 

@@ -1,8 +1,8 @@
 // Colour for people at a terminal, and nowhere else: what is piped, or read by a program, stays plain.
 
 import type { Writable } from 'node:stream';
-import { isTerminal } from '../is-terminal.ts';
 import { escaped } from '../../views/text.ts';
+import { isTerminal } from '../is-terminal.ts';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'faint';
 

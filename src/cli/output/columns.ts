@@ -1,9 +1,5 @@
 // The columns under which objects of each kind are listed.
 
-import type { PeerView } from '../../protocol/api/api.ts';
-import { byCreation } from '../../views/explain/job-text.ts';
-import { shownNodeState } from '../../model/scheduling/node.ts';
-import { machineOfToken } from '../../model/security/machine-tokens.ts';
 import type {
   Assignment,
   Certificate,
@@ -18,16 +14,20 @@ import type {
   Setting,
   Token,
 } from '../../model/objects.ts';
+import { shownNodeState } from '../../model/scheduling/node.ts';
+import { machineOfToken } from '../../model/security/machine-tokens.ts';
 import { isWaiting, shownState } from '../../model/services/replica.ts';
-import type { ServiceOf } from '../../views/explain/route-state.ts';
 import { sleepingReason } from '../../model/services/sleep.ts';
-import type { Tone } from './colour.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
+import { byCreation } from '../../views/explain/job-text.ts';
+import type { ServiceOf } from '../../views/explain/route-state.ts';
 import { gpuModels } from '../../views/gpu-text.ts';
-import { jobColumns, runColumns } from './job-columns.ts';
+import { ageOf, bytesOf } from '../../views/text.ts';
 import { objectName, type KindName } from '../kinds.ts';
+import type { Tone } from './colour.ts';
+import { jobColumns, runColumns } from './job-columns.ts';
 import { routeColumns } from './route-columns.ts';
 import type { Column } from './table.ts';
-import { ageOf, bytesOf } from '../../views/text.ts';
 
 /** What there is a table of. */
 export type Listed = OrionObject | PeerView;

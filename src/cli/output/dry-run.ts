@@ -2,10 +2,10 @@
 
 import type { ApplyAnswer } from '../../protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../protocol/api/dry-run.ts';
-import type { Paint } from './colour.ts';
-import { objectName } from '../kinds.ts';
-import type { TableStyle } from './table.ts';
 import { printable } from '../../views/text.ts';
+import { objectName } from '../kinds.ts';
+import type { Paint } from './colour.ts';
+import type { TableStyle } from './table.ts';
 
 /** A value that takes more is cut: whoever wants it all asks for JSON. */
 const valueCharsMax = 100;

@@ -1,11 +1,7 @@
 // One object as a list of facts, for `orion describe`: what was asked, and what is.
 
-import type { PeerView } from '../../protocol/api/api.ts';
-import { bindingLines } from '../../model/services/binding.ts';
-import { checkText } from '../../views/explain/check-text.ts';
-import type { Health } from '../../model/services/health.ts';
-import { jobStatements, runStatements, shownRunState, type Statement } from '../../views/explain/job-text.ts';
 import { serviceSpecOf } from '../../model/jobs/jobs.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
 import type {
   Assignment,
   Certificate,
@@ -18,20 +14,24 @@ import type {
 } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
 import { placementText } from '../../model/scheduling/placement.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
+import { bindingLines } from '../../model/services/binding.ts';
+import type { Health } from '../../model/services/health.ts';
 import { messageOfReplica, shownState } from '../../model/services/replica.ts';
-import type { ServiceOf } from '../../views/explain/route-state.ts';
 import { runtimesText, runtimeText } from '../../model/services/runtime-versions.ts';
 import { usesImageSignal } from '../../model/services/stop-signal.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
+import { checkText } from '../../views/explain/check-text.ts';
+import { jobStatements, runStatements, shownRunState, type Statement } from '../../views/explain/job-text.ts';
+import type { ServiceOf } from '../../views/explain/route-state.ts';
 import { everyNodeText, limitsText, requestsOf } from '../../views/explain/service-text.ts';
+import { gpuModels } from '../../views/gpu-text.ts';
+import { ageOf, bytesOf, printable } from '../../views/text.ts';
+import { objectName } from '../kinds.ts';
 import type { Tone } from './colour.ts';
 import { renderLabels, renderPorts, toneOf, toneOfReason } from './columns.ts';
-import { gpuModels } from '../../views/gpu-text.ts';
 import { runTones } from './job-columns.ts';
-import { objectName } from '../kinds.ts';
 import { routeFacts } from './route-columns.ts';
 import type { TableStyle } from './table.ts';
-import { ageOf, bytesOf, printable } from '../../views/text.ts';
 
 export interface Fact {
   readonly title: string;

@@ -1,8 +1,8 @@
 // What to do about a refusal, for people at a command line: a peer speaks to programs, of requests, routes and headers.
 // A code without an entry keeps the peer's own words.
 
-import { ProblemError } from '../../protocol/api/problem.ts';
 import type { ErrorCode, OrionError } from '../../lib/errors.ts';
+import { ProblemError } from '../../protocol/api/problem.ts';
 
 const again = 'Run it again in a moment.';
 const whoIsThere = 'Who is there: orion cluster status.';

@@ -1,6 +1,7 @@
 // The columns of jobs and runs.
 
 import type { RunState } from '../../model/jobs/job-schema.ts';
+import type { Job, Run } from '../../model/objects.ts';
 import {
   causesText,
   nodesText,
@@ -11,10 +12,9 @@ import {
   starterText,
   timeZoneOf,
 } from '../../views/explain/job-text.ts';
-import type { Job, Run } from '../../model/objects.ts';
+import { ageOf, untilText } from '../../views/text.ts';
 import type { Tone } from './colour.ts';
 import type { Column } from './table.ts';
-import { ageOf, untilText } from '../../views/text.ts';
 
 export const runTones: Readonly<Record<RunState, Tone | undefined>> = {
   pending: 'warning',

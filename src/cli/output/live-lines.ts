@@ -3,10 +3,10 @@
 // L1. What is written into a file or a pipe holds no control sequence, and no line twice in a row for the same key.
 
 import type { Writable } from 'node:stream';
+import { clipped, printable } from '../../views/text.ts';
+import { isTerminal } from '../is-terminal.ts';
 import { type Paint, plain, type Tone } from './colour.ts';
 import { terminalSize } from './fit.ts';
-import { isTerminal } from '../is-terminal.ts';
-import { clipped, printable } from '../../views/text.ts';
 
 export interface LiveLine {
   /** What the line is about: a line that is shown again under its key takes the place of the one before. */

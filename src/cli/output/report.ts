@@ -1,8 +1,8 @@
 // What a failure looks like on standard error: what happened, every problem with its place, and the way out.
 
 import { messageOf, OrionError, type Issue } from '../../lib/errors.ts';
-import { messageFor } from './hints.ts';
 import { printable } from '../../views/text.ts';
+import { messageFor } from './hints.ts';
 
 /** Several lines, without a trailing newline. A bug is shown with its stack: somebody has to find it. */
 export function describeError(error: unknown): string {

@@ -2,9 +2,9 @@
 
 import type { Route } from '../../model/objects.ts';
 import { readyBehind, routeProblem, type ServiceOf, targetOfRoute } from '../../views/explain/route-state.ts';
+import { ageOf, bytesOf } from '../../views/text.ts';
 import type { Fact } from './facts.ts';
 import type { Column } from './table.ts';
-import { ageOf, bytesOf } from '../../views/text.ts';
 
 /** `serviceOf` undefined: nothing is known of services, and so nothing is said of them. */
 export const routeColumns = (

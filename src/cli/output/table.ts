@@ -1,8 +1,8 @@
 // Tables for people: one row an object, columns two spaces apart. Programs ask for `-o json`.
 
+import { clipped, printable, widthOf } from '../../views/text.ts';
 import { type Paint, plain, type Tone } from './colour.ts';
 import { type Fitting, fitted, gapCells } from './fit.ts';
-import { clipped, printable, widthOf } from '../../views/text.ts';
 
 export interface Column<T> extends Fitting {
   readonly title: string;

@@ -5,15 +5,15 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { decodeText } from '../../lib/text-encoding.ts';
-import { inOrder } from '../../model/manifest/brief-service.ts';
 import type { Manifest } from '../../model/command.ts';
 import { partsOf } from '../../model/documents/document.ts';
+import { inOrder } from '../../model/manifest/brief-service.ts';
 import { askedIn, documentOf, readManifests } from '../../model/manifest/manifest.ts';
 import type { Service } from '../../model/objects.ts';
-import { unreadable } from './input-text.ts';
 import { objectName } from '../kinds.ts';
 import { messageFor } from '../output/hints.ts';
 import { describeIssue } from '../output/report.ts';
+import { unreadable } from './input-text.ts';
 
 const mark = '#:';
 

@@ -9,17 +9,17 @@ import { isOrionError, type Issue, messageOf, OrionError } from '../../lib/error
 import type { Manifest, ManifestJob, ManifestService } from '../../model/command.ts';
 import { parseDocument, partsOf } from '../../model/documents/document.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
-import { issueAt } from '../../model/manifest/rules.ts';
-import { type Mistake, mistakesIn, mistakeText } from '../../model/manifest/mistakes.ts';
 import { type ParseOptions, readManifests, type SourceManifest } from '../../model/manifest/manifest.ts';
+import { type Mistake, mistakesIn, mistakeText } from '../../model/manifest/mistakes.ts';
+import { issueAt } from '../../model/manifest/rules.ts';
+import { printable } from '../../views/text.ts';
 import type { Context } from '../context.ts';
+import { messageFor } from '../output/hints.ts';
+import { describeIssue } from '../output/report.ts';
 import { parseEnvFile } from './env-file.ts';
 import { textOfFile, textOfInput, unreadable } from './input-text.ts';
 import { jsonFile, manifestsIn } from './manifest-directory.ts';
-import { messageFor } from '../output/hints.ts';
-import { describeIssue } from '../output/report.ts';
 import { SourceFiles } from './source-files.ts';
-import { printable } from '../../views/text.ts';
 import { absolutePath } from './working-directory.ts';
 
 /** What `-f` takes for standard input; paths in it are resolved against the working directory. */

@@ -9,19 +9,19 @@ import { resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
-import { checkOut, type GitPlace, gitPlaceOf, withoutPassword } from '../../platform/tar/git-checkout.ts';
+import type { ServiceSpec } from '../../model/objects.ts';
+import type { Source } from '../../model/services/source-schema.ts';
 import { versionOf } from '../../platform/tar/directory-entries.ts';
+import { checkOut, type GitPlace, gitPlaceOf, withoutPassword } from '../../platform/tar/git-checkout.ts';
 import {
   listSource,
   packSource,
   type PackedSource,
   type SourceOptions,
 } from '../../platform/tar/packed-source.ts';
-import type { ServiceSpec } from '../../model/objects.ts';
-import type { Source } from '../../model/services/source-schema.ts';
-import { textOfFile } from './input-text.ts';
 import { isTerminal } from '../is-terminal.ts';
 import { LiveLines } from '../output/live-lines.ts';
+import { textOfFile } from './input-text.ts';
 import { isMap, packageIn } from './project.ts';
 
 type Place = { readonly folder: string } | { readonly git: GitPlace; readonly written: string };

@@ -8,9 +8,9 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
-import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import type { PeerArchives } from './archives.ts';
 

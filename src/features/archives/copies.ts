@@ -3,9 +3,9 @@
 // C1. The peer that is asked has each voter copy it once some peer holds all of it, and counts those that do.
 // C2. Peers that do not answer hold nobody up while the others are a majority.
 
+import type { Clock } from '../../lib/clock.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf } from '../../lib/errors.ts';
-import type { Clock } from '../../lib/clock.ts';
 import type { ArchiveCopies, ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 
 export interface CopiesOptions {

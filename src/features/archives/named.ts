@@ -1,7 +1,7 @@
 // Which archives the state names: those of services and their kept revisions, and of jobs and their attempts.
 
-import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 
 export class NamedArchives {

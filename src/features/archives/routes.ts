@@ -3,13 +3,13 @@
 // A1. The peer keeps the bytes that came, however a request ends: the next one goes on there.
 // A2. A download has no time limit, but ends when its reader takes nothing for `answerStallMs`.
 
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
+import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
 

@@ -6,12 +6,12 @@
 // A3. A window counts only if this leader knew the load throughout.
 // A4. While new replicas are on their way, no more are added.
 
-import { limits } from '../../lib/limits.ts';
-import { LeaderSteps } from '../../server/control/leader-steps.ts';
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
+import { LeaderSteps } from '../../server/control/leader-steps.ts';
 import type { View } from '../../server/state/view.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
 

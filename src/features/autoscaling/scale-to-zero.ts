@@ -15,9 +15,9 @@ import { resultOf } from '../../model/services/progress.ts';
 import { scaleDefaults } from '../../model/services/scaling.ts';
 import { isOnDemand } from '../../model/services/sleep.ts';
 import type { ServiceDemand } from '../../protocol/agent/traffic.ts';
+import { stopping } from '../../server/control/plan.ts';
 import type { View } from '../../server/state/view.ts';
 import { scaling } from './autoscaler.ts';
-import { stopping } from '../../server/control/plan.ts';
 
 interface SleeperOptions {
   readonly view: Pick<View, 'services' | 'assignmentsOfService'>;

@@ -1,12 +1,12 @@
 // The controllers that scale services, connected to the figures that the gateway and the state have.
 
-import type { Log } from '../../lib/log.ts';
-import { Autoscaler } from './autoscaler.ts';
-import { Sleeper } from './scale-to-zero.ts';
-import type { Gateway } from '../../server/dispatcher/dispatcher.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
+import type { Gateway } from '../../server/dispatcher/dispatcher.ts';
 import type { Peer } from '../../server/peer/peer.ts';
+import { Autoscaler } from './autoscaler.ts';
+import { Sleeper } from './scale-to-zero.ts';
 
 export function createScalers(
   peer: Peer,

@@ -8,15 +8,15 @@
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { acmeSetting } from '../../model/network/acme-options.ts';
 import { orderedType } from '../../model/network/certificate-schema.ts';
-import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { dnsSetting } from '../../model/network/dns-zones.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { Certificate, Condition } from '../../model/objects.ts';
-import { factsOfChain } from './certificate-files.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
+import { factsOfChain } from './certificate-files.ts';
 import { explained, retryInMs } from './failures.ts';
 import { type Step, stepsFor } from './plan.ts';
 import { Signer, type SignerOptions } from './signer.ts';

@@ -17,8 +17,8 @@ import {
   validity,
 } from '../../platform/pki/issuing.ts';
 import { newKeyPair } from '../../platform/pki/key-pairs.ts';
-import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import { permits } from '../../platform/pki/name-constraints.ts';
+import type { KeptTexts } from '../../server/security/kept-texts.ts';
 
 export interface LocalAuthority extends Authority {
   readonly permitted: Permitted;

@@ -2,9 +2,9 @@
 // few times a year.
 
 import { fork } from 'node:child_process';
-import { helperPath } from '../../platform/helper-programs.ts';
 import { limits } from '../../lib/limits.ts';
 import type { AcmeOptions } from '../../model/network/acme-options.ts';
+import { helperPath } from '../../platform/helper-programs.ts';
 
 export type ChallengeType = NonNullable<AcmeOptions['challenge']>;
 

@@ -1,8 +1,8 @@
 // The steps of an order, with the library that speaks with the authority.
 
+import { type Authorization, axios, Client, crypto } from 'acme-client';
 import { Agent } from 'node:https';
 import { rootCertificates } from 'node:tls';
-import { type Authorization, axios, Client, crypto } from 'acme-client';
 import { unreachable } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { type AcmeOrder, type Answer, OrderError, type PlaceOrder, type Refusal } from './order.ts';

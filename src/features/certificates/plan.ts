@@ -5,8 +5,8 @@
 // P3. One that no route needs is not renewed. It stays for a while: the same name may come back, and authorities sign few for it.
 
 import { limits } from '../../lib/limits.ts';
-import type { Certificate, Route } from '../../model/objects.ts';
 import { nameOfRoute } from '../../model/network/route-names.ts';
+import type { Certificate, Route } from '../../model/objects.ts';
 import { isLocalHost } from './local-cas.ts';
 
 export type Step =

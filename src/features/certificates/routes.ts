@@ -1,9 +1,9 @@
 // Certificates from files. Their private keys are in no answer.
 
 import type { FastifyInstance } from 'fastify';
-import { certificateBodySchema } from '../../protocol/api/certificate-body.ts';
-import { namePattern, nameRule } from '../../model/names.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
+import { namePattern, nameRule } from '../../model/names.ts';
+import { certificateBodySchema } from '../../protocol/api/certificate-body.ts';
 import { type ApiContext, sendWritten } from '../../server/api/context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
 import { submit } from '../../server/api/submit.ts';

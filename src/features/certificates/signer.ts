@@ -4,14 +4,15 @@
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import type { Certificate } from '../../model/objects.ts';
 import { accountSecret, localAuthoritiesSecret } from '../../model/security/own-secrets.ts';
-import type { ChallengeRecords } from '../dns-records/challenge-records.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { newKeyPair } from '../../platform/pki/key-pairs.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
+import type { View } from '../../server/state/view.ts';
+import type { ChallengeRecords } from '../dns-records/challenge-records.ts';
 import {
   authorityFor,
   issueLocal,
@@ -19,7 +20,6 @@ import {
   newLocalAuthority,
   readLocalAuthorities,
 } from './local-cas.ts';
-import type { View } from '../../server/state/view.ts';
 import { type Answer, type ChallengeType, OrderError, type PlaceOrder } from './order.ts';
 
 export interface SignerOptions {

@@ -1,15 +1,15 @@
 // The keeper of certificates for routes, as a peer has it.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Log } from '../../lib/log.ts';
-import { CertificateKeeper } from './controller.ts';
-import { orderElsewhere } from './order.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Peer } from '../../server/peer/peer.ts';
-import type { DnsZones } from '../dns-records/zones.ts';
 import type { ClusterSecurity } from '../../server/security/cluster-security.ts';
 import { KeptTexts } from '../../server/security/kept-texts.ts';
+import type { DnsZones } from '../dns-records/zones.ts';
+import { CertificateKeeper } from './controller.ts';
+import { orderElsewhere } from './order.ts';
 
 export function createCertificateKeeper(options: {
   readonly peer: Peer;

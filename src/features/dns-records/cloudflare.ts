@@ -4,8 +4,8 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import { ProviderError, type RecordSet } from './provider.ts';
 import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import { ProviderError, type RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
 import { quoted, unquoted } from './text-values.ts';

@@ -5,8 +5,8 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import type { RecordSet } from './provider.ts';
 import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import type { RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
 import { tooMany } from './too-many.ts';

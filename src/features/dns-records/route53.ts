@@ -5,8 +5,8 @@
 
 import { limits } from '../../lib/limits.ts';
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
-import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
 import { type LinkAnswer, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
 import { changeBatch, elementsOf, recordSetOf, textOf } from './route53-xml.ts';
 import { tooMany } from './too-many.ts';
 

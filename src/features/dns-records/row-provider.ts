@@ -1,7 +1,7 @@
 // Providers for which each record is a row of its own: what they have in common.
 
-import type { DnsProvider, RecordSet, RecordType } from './provider.ts';
 import type { ProviderLink } from './provider-link.ts';
+import type { DnsProvider, RecordSet, RecordType } from './provider.ts';
 import { type RecordRow, type RowChanges, rowChanges, setsOf } from './record-rows.ts';
 
 export abstract class RowProvider implements DnsProvider {

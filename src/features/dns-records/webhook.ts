@@ -1,8 +1,8 @@
 // A program of the user that keeps the records: docs/network.md, "DNS records", describes what it is asked.
 
 import { z } from 'zod';
-import { type DnsProvider, type RecordSet, type RecordType, recordTypes } from './provider.ts';
 import { jsonOf, type ProviderLink } from './provider-link.ts';
+import { type DnsProvider, type RecordSet, type RecordType, recordTypes } from './provider.ts';
 
 const answerSchema = z.object({
   records: z.array(

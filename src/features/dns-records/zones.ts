@@ -8,8 +8,8 @@ import type { View } from '../../server/state/view.ts';
 import type { ChallengeRecords } from './challenge-records.ts';
 import { Cloudflare, cloudflareUrl } from './cloudflare.ts';
 import { Digitalocean, digitaloceanUrl } from './digitalocean.ts';
-import type { DnsProvider } from './provider.ts';
 import { type LinkOptions, ProviderLink } from './provider-link.ts';
+import type { DnsProvider } from './provider.ts';
 import { Route53, route53Url } from './route53.ts';
 import { Webhook } from './webhook.ts';
 

@@ -5,13 +5,13 @@
 // G3. An object that this leader's file lacks is kept as `missing`, with its cursor, until a user deletes it.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Log } from '../../lib/log.ts';
-import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import { pluginLimits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import { type CommandBody, commandLevels } from '../../model/command.ts';
 import type { Plugin } from '../../model/objects.ts';
+import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type {
   NodeScores,
   PluginRequest,

@@ -1,9 +1,9 @@
 // The program behind a [[plugin]]: its command line, and its environment with settings and secrets filled in.
 
-import type { PluginConfig } from '../../platform/config/plugins.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { helperPath } from '../../platform/helper-programs.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';
+import type { PluginConfig } from '../../platform/config/plugins.ts';
+import { helperPath } from '../../platform/helper-programs.ts';
 
 export interface Program {
   readonly command: readonly string[];

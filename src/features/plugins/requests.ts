@@ -6,8 +6,8 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import type { PluginRequest, PluginResponse } from '../../protocol/plugin-messages.ts';
 import type { Role } from '../../model/security/roles.ts';
+import type { PluginRequest, PluginResponse } from '../../protocol/plugin-messages.ts';
 import { admitAs } from '../../server/api/callers.ts';
 import type { ClientSocket } from '../../server/api/clients.ts';
 import { accessTo, answersJson } from '../../server/api/spec/table.ts';

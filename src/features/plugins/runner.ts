@@ -5,13 +5,13 @@
 // R3. Input that waits is bounded: the events of the feed, `pluginLimits.questionsMax` questions, and one response.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Log } from '../../lib/log.ts';
-import type { PluginConfig } from '../../platform/config/plugins.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { eventLimits, pluginLimits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
+import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type {
   FromPlugin,
   NodeScores,

@@ -8,9 +8,9 @@ import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits, queueLimits } from '../../lib/limits.ts';
-import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { QueueStep, StepOutcome } from '../../model/jobs/queue-records.ts';
 import { accepted } from '../../server/api/context.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
 
 interface AppliedStep {
   readonly outcome: StepOutcome;

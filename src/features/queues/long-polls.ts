@@ -7,8 +7,8 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { randomId } from '../../lib/hash.ts';
-import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { MessageRow } from '../../model/jobs/queue-records.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import type { Batcher } from './batcher.ts';
 
 interface Poll {

@@ -6,13 +6,13 @@ import { queueLimits } from '../../lib/limits.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { type MessageRow, type MessageState, messageStates } from '../../model/jobs/queue-records.ts';
 import { requeueBodySchema } from '../../protocol/api/queues.ts';
-import type { View } from '../../server/state/view.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
+import { count, optionalBodyOf, queryOf } from '../../server/api/request.ts';
 import { sendItems } from '../../server/api/resources/list-text.ts';
 import { viewAs, viewFor } from '../../server/api/resources/reading.ts';
-import { count, optionalBodyOf, queryOf } from '../../server/api/request.ts';
 import { allowAnswer } from '../../server/api/serving.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
+import type { View } from '../../server/state/view.ts';
 import { messageView, noSuch, type OfQueue, queueOf } from './requests.ts';
 
 const messagesIn = (

@@ -4,12 +4,12 @@
 //     of the wall clock has no effect.
 // T2. Followers keep time too, so a new leader continues the timers. A restarted peer starts them again.
 
-import { isOrionError, passingCodes } from '../../lib/errors.ts';
-import { LeaderSteps } from '../../server/control/leader-steps.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { present } from '../../lib/assert.ts';
+import { isOrionError, passingCodes } from '../../lib/errors.ts';
+import { queueLimits } from '../../lib/limits.ts';
 import { type MessageRow, type QueueStep, timerOf } from '../../model/jobs/queue-records.ts';
 import type { ControlOptions } from '../../server/control/control.ts';
+import { LeaderSteps } from '../../server/control/leader-steps.ts';
 
 type Options = Pick<ControlOptions, 'view' | 'propose' | 'nowMs' | 'onError'>;
 

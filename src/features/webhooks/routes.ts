@@ -12,11 +12,11 @@ import { hash128, randomId } from '../../lib/hash.ts';
 import { jobLimits } from '../../lib/limits.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
-import type { View } from '../../server/state/view.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
-import { provenDelivery } from './signatures.ts';
 import { alwaysContinue, queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
+import type { View } from '../../server/state/view.ts';
+import { provenDelivery } from './signatures.ts';
 
 type HookCommand = Extract<CommandBody, { kind: 'job.hook' }>;
 

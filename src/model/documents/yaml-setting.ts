@@ -2,8 +2,8 @@
 
 import type { z } from 'zod';
 import { OrionError } from '../../lib/errors.ts';
-import { parseDocument } from './document.ts';
 import { inWords, schemaIssues } from '../manifest/manifest.ts';
+import { parseDocument } from './document.ts';
 
 /** `text` by `schema`. Throws MALFORMED, or INVALID with every problem and its line. */
 export function parseYamlSetting<Schema extends z.ZodType>(

@@ -1,7 +1,7 @@
 // The commands of jobs and runs: a part of `CommandBody` (command.ts).
 
-import type { MissedTick, Period } from './job-schema.ts';
 import type { Run } from '../objects.ts';
+import type { MissedTick, Period } from './job-schema.ts';
 
 export type JobUserCommand =
   | ({ readonly kind: 'job.run'; readonly name: string } & Pick<Run['spec'], 'env' | 'args'>)

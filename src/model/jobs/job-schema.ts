@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';
-import { bindingsSchema } from '../services/data-schema.ts';
 import { nameSchema } from '../name-schema.ts';
+import { bindingsSchema } from '../services/data-schema.ts';
 import { triggerSchema } from './trigger-schema.ts';
 
 const timestamp = z.iso.datetime();

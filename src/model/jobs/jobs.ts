@@ -5,8 +5,8 @@
 // collide: no real service has a slash in its name.
 
 import type { Manifest, ManifestService } from '../command.ts';
-import type { Attempt, MissedTick, RunState } from './job-schema.ts';
 import type { Assignment, Job, JobSpec, Run, Service, ServiceSpec } from '../objects.ts';
+import type { Attempt, MissedTick, RunState } from './job-schema.ts';
 
 export const jobDefaults = { timeZone: 'UTC', retries: 0, parallel: 1, keep: 10 } as const;
 

@@ -1,7 +1,7 @@
 // Facts about the triggers of jobs that apply, the controllers and the API share.
 
-import { jobDefaults, overlapOf } from './jobs.ts';
 import type { Job } from '../objects.ts';
+import { jobDefaults, overlapOf } from './jobs.ts';
 
 export const queuesOf = ({ spec }: Job): readonly string[] =>
   spec.triggers?.flatMap(({ queue }) => queue ?? []) ?? [];

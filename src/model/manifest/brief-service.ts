@@ -1,7 +1,7 @@
 // Manifests for people: without what applies anyway.
 
-import { manifestServiceSchema } from './schema.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
+import { manifestServiceSchema } from './schema.ts';
 
 /** `service`, as a manifest has it, without fields that stand at their defaults. */
 export function briefService(service: Raw): Raw {

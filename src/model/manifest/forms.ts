@@ -6,19 +6,19 @@
 
 import type { Issue } from '../../lib/errors.ts';
 import type { SourceDocument } from '../documents/document.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import type { ValuePath } from '../documents/yaml-value.ts';
+import { routeSpecSchema } from '../network/route-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
+import { rolloutPolicySchema } from '../services/rollout-policy.ts';
+import { scaleSchema } from '../services/scaling.ts';
 import { type FormTools, hookForms } from './hooks.ts';
 import { jobForms } from './jobs.ts';
 import { routeForms } from './routes.ts';
 import { issueAt } from './rules.ts';
-import { isRaw, type Raw } from '../documents/raw.ts';
-import { rolloutPolicySchema } from '../services/rollout-policy.ts';
-import { routeSpecSchema } from '../network/route-schema.ts';
-import { scaleSchema } from '../services/scaling.ts';
 import { splitShellWords } from './shell-words.ts';
 import { completed } from './workload-rules.ts';
-import type { ValuePath } from '../documents/yaml-value.ts';
 
 /** The keys that a manifest may have, by what they are keys of: one that is left empty counts as absent. */
 export interface KnownKeys {

@@ -5,6 +5,8 @@
 //   beforeStart: { command: node migrate.js, retries: 2 }
 //   beforeStart: [{ command: node migrate.js }, { http: https://example.org/ready }]   several, one after the other
 
+import { isRaw, type Raw } from '../documents/raw.ts';
+import type { ValuePath } from '../documents/yaml-value.ts';
 import {
   type HookAction,
   hookDefaults,
@@ -13,9 +15,7 @@ import {
   type Hooks,
   methodDefault,
 } from '../services/hooks.ts';
-import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from './service-rules.ts';
-import type { ValuePath } from '../documents/yaml-value.ts';
 
 type Form = (value: unknown, path: ValuePath) => unknown;
 

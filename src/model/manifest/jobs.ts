@@ -1,12 +1,12 @@
 // `spec.jobs` of a manifest: the short forms, rules and defaults of the fields that services do not have.
 
 import { jobLimits } from '../../lib/limits.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
 import { jobShape } from '../jobs/job-schema.ts';
 import { isolationOf, jobDefaults, overlapOf } from '../jobs/jobs.ts';
-import type { FormTools } from './hooks.ts';
-import type { JobSpec } from '../objects.ts';
-import { isRaw, type Raw } from '../documents/raw.ts';
 import { scheduleProblem, timeZoneProblem } from '../jobs/schedule.ts';
+import type { JobSpec } from '../objects.ts';
+import type { FormTools } from './hooks.ts';
 import type { RuleIssue } from './service-rules.ts';
 
 type OwnFields = Pick<JobSpec, keyof typeof jobShape>;

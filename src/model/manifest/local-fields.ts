@@ -3,9 +3,9 @@
 
 import { isOrionError, type Issue } from '../../lib/errors.ts';
 import type { SourceDocument } from '../documents/document.ts';
-import { issueAt, programsOf } from './rules.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { Source } from '../services/source-schema.ts';
+import { issueAt, programsOf } from './rules.ts';
 
 /** What the command line does for them. Each throws an OrionError for what it cannot read. */
 export interface LocalReader {

@@ -10,30 +10,30 @@ import { isOrionError, type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { oddCharacterIn, withoutOddCharacters } from '../../lib/odd-characters.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
-import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
 import { compactYaml } from '../documents/compact-yaml.ts';
-import type { Mount } from '../services/container-schema.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
+import { storedPorts, writtenPorts } from '../network/published-ports.ts';
+import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
+import { storedPlacement } from '../scheduling/placement.ts';
+import { storedFields, writtenFields } from '../security/secret-references.ts';
+import type { Mount } from '../services/container-schema.ts';
+import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
+import { rolloutDefaults } from '../services/rollout-policy.ts';
+import { scaleDefaults } from '../services/scaling.ts';
+import { storedStop, writtenStop } from '../services/stop-signal.ts';
 import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
 import { longFormOf } from './forms.ts';
-import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
 import { storedHooks } from './hooks.ts';
-import { issueAt, programsOf, ruleIssues } from './rules.ts';
-import { type LocalReader, resolveLocalFields } from './local-fields.ts';
 import { storedJobFields } from './jobs.ts';
+import { type LocalReader, resolveLocalFields } from './local-fields.ts';
 import { resolvePages, storedRoute, writtenRoute } from './routes.ts';
+import { issueAt, programsOf, ruleIssues } from './rules.ts';
 import {
   manifestJobSchema,
   type manifestMountSchema,
   manifestSchema,
   manifestServiceSchema,
 } from './schema.ts';
-import { storedPlacement } from '../scheduling/placement.ts';
-import { storedPorts, writtenPorts } from '../network/published-ports.ts';
-import { rolloutDefaults } from '../services/rollout-policy.ts';
-import { scaleDefaults } from '../services/scaling.ts';
-import { storedFields, writtenFields } from '../security/secret-references.ts';
-import { storedStop, writtenStop } from '../services/stop-signal.ts';
 import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
 /** Leaves room for the command around it. */

@@ -1,10 +1,10 @@
 // Likely mistakes in services that are valid: what they say is possible, and hardly what somebody means. They are warnings, each with
 // its remedy, and refuse nothing.
 
-import type { Manifest, ManifestService } from '../command.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
-import { programsIn } from '../jobs/jobs.ts';
+import type { Manifest, ManifestService } from '../command.ts';
 import type { ValuePath } from '../documents/yaml-value.ts';
+import { programsIn } from '../jobs/jobs.ts';
 
 export interface Mistake {
   readonly service: string;

@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import { describedAs, sizeSchema, textSchema, withoutProto } from './values.ts';
 import { nameSchema } from '../name-schema.ts';
-import { clientAddressProblem, hostProblem, pathProblem, redirectProblem } from './route-rules.ts';
 import { routeSpecSchema } from '../network/route-schema.ts';
+import { clientAddressProblem, hostProblem, pathProblem, redirectProblem } from './route-rules.ts';
+import { describedAs, sizeSchema, textSchema, withoutProto } from './values.ts';
 
 const stored = routeSpecSchema.shape;
 

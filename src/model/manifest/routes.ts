@@ -3,12 +3,12 @@
 import { isOrionError, type Issue } from '../../lib/errors.ts';
 import type { ManifestRoute } from '../command.ts';
 import type { SourceDocument } from '../documents/document.ts';
-import type { FormTools } from './hooks.ts';
-import type { WrittenRoute } from './route-schema.ts';
-import { issueAt, routesOf } from './rules.ts';
 import { isRaw } from '../documents/raw.ts';
 import { nameOfRoute } from '../network/route-names.ts';
 import type { RouteSpec } from '../network/route-schema.ts';
+import type { FormTools } from './hooks.ts';
+import type { WrittenRoute } from './route-schema.ts';
+import { issueAt, routesOf } from './rules.ts';
 
 /** Fields at their defaults are not stored. */
 export function storedRoute({ name, ...written }: WrittenRoute): ManifestRoute {

@@ -5,17 +5,17 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { pathText, type SourceDocument } from '../documents/document.ts';
-import { hookIssues } from './hooks.ts';
-import { jobIssues } from './jobs.ts';
-import { notWritable } from './values.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
-import { routeIssues } from './route-rules.ts';
-import { limitIssues } from '../services/resource-limits.ts';
-import { scaleIssues } from '../services/scaling.ts';
 import { urlVariableOf } from '../network/service-address.ts';
-import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
 import { partsOf } from '../services/reference-parts.ts';
 import { malformedReference } from '../services/references.ts';
+import { limitIssues } from '../services/resource-limits.ts';
+import { scaleIssues } from '../services/scaling.ts';
+import { hookIssues } from './hooks.ts';
+import { jobIssues } from './jobs.ts';
+import { routeIssues } from './route-rules.ts';
+import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
+import { notWritable } from './values.ts';
 import { workloadIssues } from './workload-rules.ts';
 
 /** By these variables an agent finds the processes that it started, also after a restart of its own. */

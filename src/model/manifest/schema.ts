@@ -3,19 +3,19 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import { jobShape } from '../jobs/job-schema.ts';
+import { nameSchema } from '../name-schema.ts';
+import { publishedPortSchema } from '../network/published-port-schema.ts';
+import { labelsSchema, serviceSpecSchema, sharedWithJobs } from '../objects.ts';
+import { manifestPlacementShape } from '../scheduling/placement-schema.ts';
 import { mountSchema } from '../services/container-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
-import { jobShape } from '../jobs/job-schema.ts';
-import { manifestRouteSchema } from './route-schema.ts';
-import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
-import { nameSchema } from '../name-schema.ts';
-import { labelsSchema, serviceSpecSchema, sharedWithJobs } from '../objects.ts';
-import { manifestPlacementShape } from '../scheduling/placement-schema.ts';
-import { publishedPortSchema } from '../network/published-port-schema.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
 import { sourceSchema } from '../services/source-schema.ts';
+import { manifestRouteSchema } from './route-schema.ts';
 import { splitShellWords } from './shell-words.ts';
+import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
 
 const commandForm = 'a text, or a list of texts: [node, server.js]';
 

@@ -1,7 +1,7 @@
 // Rules of a manifest that join fields of `health`, `rollout` and `everyNode` with each other and with the rest of the service.
 
-import { checkDefaults, checkMethods } from '../services/health.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
+import { checkDefaults, checkMethods } from '../services/health.ts';
 
 export interface RuleIssue {
   /** From the service. */

@@ -6,9 +6,9 @@
 // N3. A node with data of the service gets the index that wrote it, since image volumes belong to an index.
 
 import { present } from '../../lib/assert.ts';
-import { meetsPlacement } from './fit.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { isLive } from '../services/replica.ts';
+import { meetsPlacement } from './fit.ts';
 
 type Asking = Pick<Service, 'spec' | 'status'>;
 type ServiceNode = NonNullable<Service['status']['nodes']>[number];

@@ -2,15 +2,15 @@
 // Cpu is counted in thousandths of a core, so that sums are whole numbers and the same on every peer.
 
 import { limits } from '../../lib/limits.ts';
-import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
-import { isSchedulable } from './node.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
-import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 import { mebibytes } from '../quantity.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
+import { demandingFields, unsupportedFields } from './field-capabilities.ts';
+import { isSchedulable } from './node.ts';
+import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 
 /** What is left of a node. May be negative: a node that returns can hold more than it has. */
 export interface Room {

@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { isOrionError } from '../../lib/errors.ts';
-import { labelKeyPattern, parseLabelSelector } from './label-selector.ts';
 import { describedAs } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
+import { labelKeyPattern, parseLabelSelector } from './label-selector.ts';
 
 export const placementSchema = z.strictObject({
   labels: z

@@ -7,9 +7,9 @@
 import { z } from 'zod';
 import { OrionError } from '../../lib/errors.ts';
 import { acmeSetting } from '../network/acme-options.ts';
-import type { Mount, MountRules } from '../services/container-schema.ts';
 import { dnsSetting } from '../network/dns-zones.ts';
 import type { Job, Metadata, Service, Setting, Workload } from '../objects.ts';
+import type { Mount, MountRules } from '../services/container-schema.ts';
 
 export const mountsSetting = 'orion-mounts';
 

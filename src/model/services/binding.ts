@@ -6,9 +6,9 @@
 // B3. A released binding is only a preference, until the next replica binds again.
 // B4. A replica that may use the same data as its successor ends before the successor starts.
 
+import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
-import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import { isHeld, isReady } from './replica.ts';
 
 type Storage = Pick<ServiceSpec, 'mounts' | 'image'>;

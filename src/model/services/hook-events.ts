@@ -1,8 +1,8 @@
 // How the end of a hook is told: one event for each run, with the last lines that it wrote.
 
 import { eventLimits } from '../../lib/limits.ts';
-import type { HookEnd, HookName } from './hooks.ts';
 import type { Event } from '../objects.ts';
+import type { HookEnd, HookName } from './hooks.ts';
 
 type Service = Pick<Event['spec']['regarding'], 'name' | 'uid'>;
 

@@ -1,9 +1,9 @@
 // Replicas that must not run at the same time: those of `strategy: recreate`, those that use the same data (binding.ts), and a held
 // replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
 
-import { sharesData } from './binding.ts';
-import { misfitOfCapacity, roomOf } from '../scheduling/fit.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
+import { misfitOfCapacity, roomOf } from '../scheduling/fit.ts';
+import { sharesData } from './binding.ts';
 import { isHeld, isReserving } from './replica.ts';
 
 export const isRecreated = (service: Service | undefined): boolean =>

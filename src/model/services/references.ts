@@ -16,9 +16,9 @@ import { utf8Bytes } from '../../lib/utf8.ts';
 import { firstLevel } from '../level.ts';
 import { namePattern, nameRule } from '../names.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
+import { type SecretFacts, secretsOf, usedSecrets } from '../security/secret-references.ts';
 import { opening, partsOf } from './reference-parts.ts';
 import { workloadOf } from './replica.ts';
-import { type SecretFacts, secretsOf, usedSecrets } from '../security/secret-references.ts';
 
 type Using = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
 

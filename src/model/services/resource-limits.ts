@@ -1,9 +1,9 @@
 // What a replica may use at most: `resources.limits` of a service. The reservation (`resources`) is no limit: replicas may use more.
 
 import { z } from 'zod';
-import { bytesOf } from '../quantity.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from '../manifest/service-rules.ts';
+import { bytesOf } from '../quantity.ts';
 
 /** As the cluster stores them; at least one is there. */
 export const resourceLimitsSchema = z.strictObject({

@@ -2,8 +2,8 @@
 
 import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
-import { settingsOf } from './references.ts';
 import { secretsOf } from '../security/secret-references.ts';
+import { settingsOf } from './references.ts';
 
 /**
  * The last complete revision before the current one of `service`, if the cluster can still run it as it ran then; otherwise a

@@ -6,8 +6,8 @@
 // R3. Only the condition Progressing tells whether a rollout has failed. The result of the revision is recorded from the same condition,
 //     so that all readers learn of a failure at the same time.
 
-import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
 import type { Assignment, Service } from '../objects.ts';
+import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
 import { isRevert } from './progress.ts';
 import { holdsSlot, isEnded, isUnknown, messageOfReplica } from './replica.ts';
 import { isAsleep, sleepText } from './sleep.ts';

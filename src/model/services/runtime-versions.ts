@@ -1,7 +1,7 @@
 // Versions of runtimes: which one a service asks for, what nodes have, and how a missing one is installed.
 
-import type { RuntimeVersion } from '../scheduling/machine-facts.ts';
 import type { Node, Runtime } from '../objects.ts';
+import type { RuntimeVersion } from '../scheduling/machine-facts.ts';
 
 const partsOf = (version: string): readonly number[] =>
   version.split('.', 3).map((part) => Number.parseInt(part, 10));

@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import { nameSchema } from '../name-schema.ts';
-import { bytesOf } from '../quantity.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from '../manifest/service-rules.ts';
+import { nameSchema } from '../name-schema.ts';
+import { bytesOf } from '../quantity.ts';
 
 const replicas = z.int().min(0).max(limits.replicasMax);
 const windowSeconds = z.int().min(0).max(3_600);

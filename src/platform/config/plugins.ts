@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { pluginLimits } from '../../lib/limits.ts';
 import { objectKinds } from '../../model/kinds.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import { roles } from '../../model/security/roles.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';
 import { malformedReference } from '../../model/services/references.ts';
-import { roles } from '../../model/security/roles.ts';
 
 /** Text that may contain `${secrets.NAME}` and `${settings.NAME}`. */
 const withReferences = z.string().superRefine((text, context) => {

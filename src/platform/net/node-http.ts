@@ -5,10 +5,10 @@
 
 import { Agent, type IncomingMessage, request as requestHttp, type RequestOptions } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { connectSecurely } from '../pki/dialling.ts';
 import { addressOfUrl } from '../../lib/address.ts';
 import { type ApiEndpoint, authorization, type Security } from '../../lib/endpoint.ts';
 import { fetchHttp, type Http, type HttpRequest, type StreamAnswer, textOf } from '../../lib/http.ts';
+import { connectSecurely } from '../pki/dialling.ts';
 
 export interface NodeStreamAnswer extends StreamAnswer {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;

@@ -2,9 +2,9 @@
 
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
-import { connectSecurely } from '../pki/dialling.ts';
 import { addressOfUrl } from '../../lib/address.ts';
 import type { ApiEndpoint, RaftEndpoint } from '../../lib/endpoint.ts';
+import { connectSecurely } from '../pki/dialling.ts';
 
 export type { LookupFunction };
 

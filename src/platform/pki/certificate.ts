@@ -1,7 +1,6 @@
 // One certificate, made with a library that costs 26 MB of memory: peers load it in a process of its own (issuing-main.ts).
 
 import 'reflect-metadata';
-import { createPrivateKey, createPublicKey, type KeyObject, webcrypto } from 'node:crypto';
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -15,6 +14,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509';
+import { createPrivateKey, createPublicKey, type KeyObject, webcrypto } from 'node:crypto';
 import type { CertificateOrder } from './issuing.ts';
 import { constraintsOf, constraintsTo } from './name-constraints.ts';
 

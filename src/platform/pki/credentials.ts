@@ -7,9 +7,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeDurably } from '../fs/durable-file.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { SecurityRow } from '../../model/security/security.ts';
+import { writeDurably } from '../fs/durable-file.ts';
 import type { BoxKeys } from './sealing.ts';
 
 export interface Credentials {

@@ -3,9 +3,9 @@
 
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeDurably } from '../fs/durable-file.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { writeDurably } from '../fs/durable-file.ts';
 
 export type FirstCommand = CommandBody & { readonly kind: 'security.found' | 'machine.restore' };
 

@@ -4,9 +4,7 @@
 // J1. The box believes a peer by the hash of the authority in the token alone.
 // J2. It asks with the same keys again when no answer came: the cluster takes a repeated request of the same machine.
 
-import { problemError } from '../../protocol/api/problem.ts';
 import { parseAddress } from '../../lib/address.ts';
-import { makeDirectories } from '../fs/directories.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import {
@@ -15,6 +13,8 @@ import {
   type JoinBody,
   type NewMachine,
 } from '../../protocol/api/machines.ts';
+import { problemError } from '../../protocol/api/problem.ts';
+import { makeDirectories } from '../fs/directories.ts';
 import { newMachineKeys } from './certify.ts';
 import { CredentialFile, newCredentials } from './credentials.ts';
 import { type Invitation, parseInvitation } from './invitation.ts';

@@ -1,9 +1,9 @@
 // Access for people on the box of a peer: its credentials allow their reader everything that the peer can do. So the first token
 // of a cluster is made, and another one when all are lost.
 
-import { problemError } from '../../protocol/api/problem.ts';
 import { addressOfUrl } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { problemError } from '../../protocol/api/problem.ts';
 import { newTokenSchema } from '../../protocol/api/tokens.ts';
 import { CredentialFile } from './credentials.ts';
 import { callPeer } from './peer-call.ts';

@@ -1,10 +1,10 @@
 // A machine asks the peers of its cluster for another certificate. They decide whether it needs one: their clocks count, and only they
 // know of another authority.
 
-import { problemError } from '../../protocol/api/problem.ts';
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import { type RenewAnswer, renewAnswerSchema } from '../../protocol/api/machines.ts';
+import { problemError } from '../../protocol/api/problem.ts';
 import { type CredentialFile, type Credentials, withTrust } from './credentials.ts';
 import { callPeer } from './peer-call.ts';
 import { Trust } from './trust.ts';

@@ -5,9 +5,9 @@
 // E2. Name and version are bound to both: neither can take the place of another one.
 
 import { randomBytes } from 'node:crypto';
+import type { SealedSecret } from '../../model/security/security.ts';
 import type { DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { SecretKey } from '../../protocol/api/secrets.ts';
-import type { SealedSecret } from '../../model/security/security.ts';
 import { type BoxKeys, seal, type Sealed, sealTo, unseal, unsealFrom } from './sealing.ts';
 
 type Known = Pick<SealedSecret, 'name' | 'version'>;

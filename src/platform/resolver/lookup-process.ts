@@ -8,8 +8,8 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import type { LookupAddress } from 'node:dns';
-import { helperPath } from '../helper-programs.ts';
 import { limits } from '../../lib/limits.ts';
+import { helperPath } from '../helper-programs.ts';
 import { lookupError } from './resolver.ts';
 
 export type LookupAnswer =

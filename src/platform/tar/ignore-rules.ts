@@ -6,9 +6,9 @@
 //     packs `dist` wants its files.
 // G3. Nothing else of this machine counts, as git's own exclude files: the same files give the same archive everywhere.
 
+import ignore, { type Ignore } from 'ignore';
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import ignore, { type Ignore } from 'ignore';
 import type { Selection } from './directory-entries.ts';
 
 interface Rules {

@@ -4,8 +4,8 @@
 // T2. An archive is made while it is read, from any offset, and never held: memory stays flat however large it is.
 // T3. A file that changed since the folder was listed ends the reading with an error. So no archive mixes two states of a file.
 
-import { archiveOf, lengthOf } from './file-contents.ts';
 import { entriesOf, type ListOptions } from './directory-entries.ts';
+import { archiveOf, lengthOf } from './file-contents.ts';
 import { blockBytes } from './tar-header.ts';
 import { Unpacking, type UnpackLimits, type Unpacked } from './unpacking.ts';
 

@@ -5,9 +5,9 @@ import type { WebSocket } from 'ws';
 import { type ApiEndpoint, authorization } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { openWebSocket } from '../net/sockets.ts';
-import type { TerminalSize, TunnelRequest } from '../../protocol/agent/tunnel.ts';
 import type { TunnelFrame } from '../../protocol/agent/tunnel-frames.ts';
+import type { TerminalSize, TunnelRequest } from '../../protocol/agent/tunnel.ts';
+import { openWebSocket } from '../net/sockets.ts';
 import { FrameSocket, writeTo } from './frame-socket.ts';
 
 export interface Tunnel {

@@ -4,9 +4,9 @@
 //     process is started (`launching`), so that no process is ever without a record.
 
 import { z } from 'zod';
-import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
-import { hookEndSchema } from '../../model/services/hooks.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
+import { hookEndSchema } from '../../model/services/hooks.ts';
+import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
 
 /** A process, told from any later one with the same pid. */
 const processIdentitySchema = z.strictObject({

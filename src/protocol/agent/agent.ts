@@ -6,14 +6,6 @@
 // A3. Any message may be lost with its connection: on a new one the agent reports everything again.
 
 import { z } from 'zod';
-import { replicaDataSchema } from '../../model/services/data-schema.ts';
-import { mountRulesSchema } from '../../model/services/container-schema.ts';
-import { healthSchema } from '../../model/services/health.ts';
-import { hookEndSchema, hookRunSchema, hooksSchema } from '../../model/services/hooks.ts';
-import { replicaPinSchema } from '../../model/services/image-pin.ts';
-import { logSelectionSchema } from './log-selection.ts';
-import { newMachineSchema, nonceSchema } from '../api/machines.ts';
-import { gpuUsageSchema, machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
 import {
@@ -23,6 +15,14 @@ import {
   runtimeSchema,
   workloadSchema,
 } from '../../model/objects.ts';
+import { gpuUsageSchema, machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
+import { mountRulesSchema } from '../../model/services/container-schema.ts';
+import { replicaDataSchema } from '../../model/services/data-schema.ts';
+import { healthSchema } from '../../model/services/health.ts';
+import { hookEndSchema, hookRunSchema, hooksSchema } from '../../model/services/hooks.ts';
+import { replicaPinSchema } from '../../model/services/image-pin.ts';
+import { newMachineSchema, nonceSchema } from '../api/machines.ts';
+import { logSelectionSchema } from './log-selection.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 import { tunnelRequestSchema } from './tunnel.ts';
 import { diskSchema, measuredReplicaSchema, nodeHistorySchema, replicaHistorySchema } from './usage.ts';

@@ -12,9 +12,9 @@
 // may enter. It writes its log to standard output, and ends at once if another proxy answers there.
 
 import { z } from 'zod';
-import { deliveredSecretSchema, setVersionSchema } from './agent.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
+import { deliveredSecretSchema, setVersionSchema } from './agent.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 
 const credentialsSchema = z.strictObject({

@@ -2,11 +2,11 @@
 // write it, and the client, which reads it. Fields may be added; none changes its meaning.
 // Types are inferred from schemas, which `GET /api/openapi.json` shows as they are.
 
-import { imageIdSchema } from '../../model/services/image-pin.ts';
 import { z } from 'zod';
 import type { Origin } from '../../model/command.ts';
-import { objectDiff, plannedReplica } from './dry-run.ts';
 import { serviceSpecSchema, timestampSchema } from '../../model/objects.ts';
+import { imageIdSchema } from '../../model/services/image-pin.ts';
+import { objectDiff, plannedReplica } from './dry-run.ts';
 import type { problemSchema } from './problem-schema.ts';
 
 export interface List<T> {

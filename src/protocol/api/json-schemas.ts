@@ -5,6 +5,11 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import { rolloutActions } from '../../model/command.ts';
+import { manifestSchema } from '../../model/manifest/schema.ts';
+import { objectSchemas } from '../../model/objects.ts';
+import { unbindBodySchema } from '../../model/services/data-schema.ts';
+import { nodeHistorySchema, serviceUsageSchema, usageSchema } from '../agent/usage.ts';
 import {
   applyAnswerSchema,
   clusterViewSchema,
@@ -20,8 +25,6 @@ import {
 } from './api.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { certificateBodySchema } from './certificate-body.ts';
-import { rolloutActions } from '../../model/command.ts';
-import { unbindBodySchema } from '../../model/services/data-schema.ts';
 import {
   inviteAnswerSchema,
   inviteBodySchema,
@@ -35,16 +38,13 @@ import {
   offerBodySchema,
   securityAnswerSchema,
 } from './machines.ts';
-import { manifestSchema } from '../../model/manifest/schema.ts';
 import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
-import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
 import { addSchema } from './members.ts';
 import { auditAnswerSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
 import { queueAnswers, queueBodies } from './queues.ts';
-import { objectSchemas } from '../../model/objects.ts';
+import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
-import { nodeHistorySchema, serviceUsageSchema, usageSchema } from '../agent/usage.ts';
 import { secretBodySchema } from './secrets.ts';
 import {
   loginLinkSchema,

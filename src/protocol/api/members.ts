@@ -3,9 +3,9 @@
 import { z } from 'zod';
 import { apiAddress, isDialable, parseAddress } from '../../lib/address.ts';
 import { type Issue, OrionError } from '../../lib/errors.ts';
-import type { MemberRequest } from './api.ts';
 import type { SourceDocument } from '../../model/documents/document.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { MemberRequest } from './api.ts';
 
 export const addSchema = z.strictObject({
   id: nameSchema,

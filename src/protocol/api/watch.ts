@@ -2,8 +2,8 @@
 // reads it. Over server-sent events `event` and `id` are fields of their own, and `data` is JSON; over a WebSocket each
 // message is one JSON text.
 
-import type { ClusterView, Problem } from './api.ts';
 import type { OrionObject } from '../../model/objects.ts';
+import type { ClusterView, Problem } from './api.ts';
 
 /** One object that an entry changed, as a watcher with that selection sees it; one that went is as it was last. */
 export interface WatchChange {

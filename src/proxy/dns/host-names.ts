@@ -1,7 +1,7 @@
 // Hosts of routes in a zone that the cluster itself serves (provider `local` of the setting orion-dns): every node answers for them.
 
-import { isIPv4, isIPv6 } from 'node:net';
 import type { Answer } from 'dns-packet';
+import { isIPv4, isIPv6 } from 'node:net';
 import type { NetworkTable } from '../table.ts';
 import { type Question, rcodes, type Reply } from './messages.ts';
 

@@ -2,9 +2,9 @@
 
 import { constants, createGzip, type Gzip } from 'node:zlib';
 import { acceptsGzip } from '../../lib/accept-encoding.ts';
-import type { AnswerHead } from './response-head.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
+import type { AnswerHead } from './response-head.ts';
 
 /** Takes the body of an answer. */
 export interface BodySink {

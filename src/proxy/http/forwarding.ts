@@ -6,8 +6,6 @@
 import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
 import { splice } from '../splice.ts';
-import { changedAnswer, switchingHead } from './response-changes.ts';
-import type { AnswerHead } from './response-head.ts';
 import type { BodySink } from './compression.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
@@ -15,6 +13,8 @@ import { type Destination, Passage, type Traffic } from './passage.ts';
 import type { Receiver, ReplicaConnection } from './replica-connection.ts';
 import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
+import { changedAnswer, switchingHead } from './response-changes.ts';
+import type { AnswerHead } from './response-head.ts';
 import type { Watched } from './under-way.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);

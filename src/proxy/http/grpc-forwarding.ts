@@ -8,8 +8,8 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import type { Backend } from '../backends.ts';
-import type { Exchange } from './exchange.ts';
 import { collected, Exchange2 } from './exchange-2.ts';
+import type { Exchange } from './exchange.ts';
 import type { GrpcSessions } from './grpc-sessions.ts';
 import { type Destination, Passage, type Traffic } from './passage.ts';
 import { passedHeaders } from './request-head.ts';

@@ -4,9 +4,9 @@
 // C2. A connection goes back to its pool only when both its request and its answer have ended.
 
 import type { Duplex } from 'node:stream';
-import { type AnswerHead, parseAnswerHead } from './response-head.ts';
 import { ChunkedBody } from './chunked-body.ts';
 import { httpLimits } from './limits.ts';
+import { type AnswerHead, parseAnswerHead } from './response-head.ts';
 
 /** Gets an answer as it arrives. */
 export interface Receiver {

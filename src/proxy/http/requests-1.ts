@@ -5,8 +5,8 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Observer } from '../observer.ts';
 import type { ClientConnection } from './client-connection.ts';
-import type { Exchange, RequestLine } from './exchange.ts';
 import { Exchange1, type Switching } from './exchange-1.ts';
+import type { Exchange, RequestLine } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 import { refuse } from './pages.ts';
 

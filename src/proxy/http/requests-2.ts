@@ -9,8 +9,8 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { ClientConnection } from './client-connection.ts';
-import type { RequestLine } from './exchange.ts';
 import { Exchange2, type Request2 } from './exchange-2.ts';
+import type { RequestLine } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 import { refuse } from './pages.ts';
 import type { RequestsOptions } from './requests-1.ts';

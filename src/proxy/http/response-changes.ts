@@ -1,10 +1,10 @@
 // What a route changes in the answers of its service.
 
-import type { AnswerHead } from './response-head.ts';
 import { stickyCookie } from './client-cookies.ts';
 import { type BodySink, compressedHeaders, compressTo } from './compression.ts';
 import type { Exchange } from './exchange.ts';
 import type { Destination } from './passage.ts';
+import type { AnswerHead } from './response-head.ts';
 import type { AnswerChanges, Route } from './route.ts';
 
 interface Changed {

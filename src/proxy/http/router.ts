@@ -3,7 +3,6 @@
 import { hostNamesFor, isBelow } from '../../model/network/route-choice.ts';
 import type { NetworkTable } from '../table.ts';
 import { httpLimits } from './limits.ts';
-
 import { compileRoute, type Route } from './route.ts';
 
 /** What a host header leads to. */

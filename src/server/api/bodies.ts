@@ -15,10 +15,10 @@ import { Tinypool } from 'tinypool';
 import { unreachable } from '../../lib/assert.ts';
 import { type Issue, type ErrorCode, isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { MemberRequest } from '../../protocol/api/api.ts';
 import type { Manifest } from '../../model/command.ts';
 import { linesOf, parseDocument } from '../../model/documents/document.ts';
 import { parseManifests } from '../../model/manifest/manifest.ts';
+import type { MemberRequest } from '../../protocol/api/api.ts';
 import { parseAddRequest } from '../../protocol/api/members.ts';
 import { type BodyText, type FieldNames, fieldsOf, leftMs } from './request.ts';
 

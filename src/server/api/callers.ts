@@ -10,10 +10,10 @@
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits, servingLimits } from '../../lib/limits.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
-import { includes, type Access, type Role, roles } from '../../model/security/roles.ts';
 import type { Token } from '../../model/objects.ts';
+import { includes, type Access, type Role, roles } from '../../model/security/roles.ts';
 import { hasEnded } from '../../model/security/sessions.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import {
   type Credential,
   type CredentialForm,

@@ -8,8 +8,8 @@
 import { OrionError } from '../../lib/errors.ts';
 import { hash128, randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
-import type { Applied } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import type { ApiRequest } from './exchange.ts';

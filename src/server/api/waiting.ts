@@ -7,8 +7,8 @@
 import Fastify, { type FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { servingLimits } from '../../lib/limits.ts';
-import type { ClusterView, ReadyAnswer } from '../../protocol/api/api.ts';
 import { firstLevel, supportedLevel } from '../../model/level.ts';
+import type { ClusterView, ReadyAnswer } from '../../protocol/api/api.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
 import { sendJson } from './context.ts';
 import { problemOf, unknownHere } from './errors.ts';

@@ -24,15 +24,15 @@ import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import type { RowChange, View } from '../state/view.ts';
-import { isAvailable } from './services/dependencies.ts';
 import { stepOfDrain } from './drains.ts';
 import { JobReconciler } from './jobs/job-reconciler.ts';
 import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
 import type { PluginScores } from './scheduler/plugin-scores.ts';
 import { type Claim, type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
-import { reconcileService } from './services/service-reconciler.ts';
 import { Standings } from './scheduler/standings.ts';
+import { isAvailable } from './services/dependencies.ts';
+import { reconcileService } from './services/service-reconciler.ts';
 
 export interface ControlOptions {
   readonly view: View;

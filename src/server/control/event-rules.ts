@@ -4,9 +4,8 @@
 // secrets). Changes of settings and events cause no events.
 
 import { unreachable } from '../../lib/assert.ts';
-import { orderedType } from '../../model/network/certificate-schema.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
-import { shownNodeState } from '../../model/scheduling/node.ts';
+import { orderedType } from '../../model/network/certificate-schema.ts';
 import type {
   Assignment,
   Certificate,
@@ -17,6 +16,7 @@ import type {
   Run,
   Service,
 } from '../../model/objects.ts';
+import { shownNodeState } from '../../model/scheduling/node.ts';
 import { isRevert, progressingType } from '../../model/services/progress.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { filesMissingReason } from '../../views/explain/why.ts';

@@ -6,14 +6,14 @@
 // V3. One change is under way at a time, and one that fails is tried again with a later look.
 
 import { isOrionError, messageOf } from '../../lib/errors.ts';
-import type { Log } from '../../lib/log.ts';
-import { LeaderSteps } from './leader-steps.ts';
 import { limits } from '../../lib/limits.ts';
-import { ownOrigin } from '../../model/own-origin.ts';
-import type { ClusterView, MemberRequest, PeerView } from '../../protocol/api/api.ts';
+import type { Log } from '../../lib/log.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
 import type { CredentialRow, JoiningPeer } from '../../model/security/security.ts';
+import type { ClusterView, MemberRequest, PeerView } from '../../protocol/api/api.ts';
 import type { View } from '../state/view.ts';
+import { LeaderSteps } from './leader-steps.ts';
 
 export interface JoiningPeersOptions {
   readonly view: Pick<View, 'security'>;

@@ -5,9 +5,9 @@
 // V2. One command is in flight. One that fails is proposed again with a later tick.
 
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
-import { LeaderSteps } from './leader-steps.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { View } from '../state/view.ts';
+import { LeaderSteps } from './leader-steps.ts';
 
 export interface LevelRaiseOptions {
   readonly view: Pick<View, 'level'>;

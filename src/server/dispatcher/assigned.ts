@@ -2,8 +2,8 @@
 //
 // A row counts while it is in the set of its node: not `lost`, since then its replica runs elsewhere or will.
 
-import type { Assigned, AgentDown } from '../../protocol/agent/agent.ts';
 import type { Assignment } from '../../model/objects.ts';
+import type { Assigned, AgentDown } from '../../protocol/agent/agent.ts';
 import type { RowChange } from '../state/view.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;

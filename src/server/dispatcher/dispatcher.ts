@@ -16,9 +16,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { Pacer } from '../../lib/pacer.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
 import {
   announcedCapabilities,
   capabilitiesHeader,
@@ -28,21 +26,23 @@ import {
   relayHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
-import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
 import type { Event, Resources } from '../../model/objects.ts';
-import type { NodeStats } from '../../protocol/api/watch.ts';
+import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
+import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
+import type { NodeStats } from '../../protocol/api/watch.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { changesByNode } from './assigned.ts';
 import { FleetDemand } from './demand.ts';
 import { type AgentLocking, Equipping } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
-import { ServiceLogs } from './service-logs.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
-import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
 import { Relay, type Upgrade } from './relay.ts';
 import { removedAttempts } from './run-logs.ts';
+import { type Deliver, secretDelivery, type WithSecrets } from './secrets.ts';
+import { ServiceLogs } from './service-logs.ts';
 import { Session, type AgentIdentity, type SessionHost } from './session.ts';
 import { nodeOf } from './speaking-for.ts';
 import { FleetTraffic } from './traffic.ts';

@@ -6,10 +6,10 @@
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
-import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+import type { Event, Service } from '../../model/objects.ts';
 import { hookEvent } from '../../model/services/hook-events.ts';
 import type { HookRun } from '../../model/services/hooks.ts';
-import type { Event, Service } from '../../model/objects.ts';
+import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
 import type { SessionHost } from './session.ts';
 

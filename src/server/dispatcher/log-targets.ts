@@ -2,8 +2,8 @@
 
 import { jobLimits } from '../../lib/limits.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
-import { logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { AssignmentState } from '../../model/objects.ts';
+import { logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { View } from '../state/view.ts';
 
 export interface LogTarget {

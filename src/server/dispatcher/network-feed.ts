@@ -10,10 +10,10 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
-import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import type { NetworkKey } from '../../model/network/network-rows.ts';
+import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';

@@ -7,8 +7,8 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange, View } from '../state/view.ts';
 import type { Deliver } from './secrets.ts';
 import type { Session } from './session.ts';

@@ -1,15 +1,15 @@
 // What proxies need to know of the cluster: pure functions from the state to the rows of src/model/network/network-rows.ts.
 
-import type { Assigned } from '../../protocol/agent/agent.ts';
 import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import { parseNetworkKey } from '../../model/network/network-rows.ts';
+import { servicePorts } from '../../model/network/published-ports.ts';
+import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { resultOf } from '../../model/services/progress.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
 import { isReady } from '../../model/services/replica.ts';
-import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 type Row = NetworkRowOf[NetworkKind];

@@ -3,12 +3,12 @@
 // P1. The newest report counts. One that the state has already is not written again.
 // P2. At most one command for each node within `proxyReportMs`, however often a proxy changes.
 
-import type { Log } from '../../lib/log.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Log } from '../../lib/log.ts';
 import type { NodeProxy } from '../../model/network/network-rows.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 
 interface ReportingHost {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;

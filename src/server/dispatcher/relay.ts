@@ -8,7 +8,6 @@
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Security } from '../../lib/endpoint.ts';
 import { limits } from '../../lib/limits.ts';
-import { type LookupFunction, openWebSocket } from '../../platform/net/sockets.ts';
 import {
   buildHeaders,
   capabilitiesHeader,
@@ -16,6 +15,7 @@ import {
   relayedNodeHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
+import { type LookupFunction, openWebSocket } from '../../platform/net/sockets.ts';
 import { passMessages } from '../../platform/tunnels/joining.ts';
 
 type UpgradeArguments = Parameters<WebSocketServer['handleUpgrade']>;

@@ -10,8 +10,8 @@ import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { AssignmentReport, CommandResult } from '../../model/command.ts';
+import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { View } from '../state/view.ts';
 
 export interface ReportQueueOptions {

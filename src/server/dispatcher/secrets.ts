@@ -2,9 +2,9 @@
 
 import { isOrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { passOnKey } from '../../platform/pki/secrets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ClusterSecurity } from '../security/cluster-security.ts';
-import { passOnKey } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 
 /** A secret for the agent of `node`; undefined if the cluster has none of that name, or the agent no box. */

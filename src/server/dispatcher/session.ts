@@ -14,11 +14,13 @@
 import type { WebSocket } from 'ws';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Log } from '../../lib/log.ts';
-import type { Pacer } from '../../lib/pacer.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
+import type { Log } from '../../lib/log.ts';
+import type { Pacer } from '../../lib/pacer.ts';
+import { type Capability, parseTolerant } from '../../model/capabilities.ts';
+import type { Event, Resources } from '../../model/objects.ts';
+import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import {
   agentProtocolVersion,
   agentUpSchema,
@@ -26,11 +28,9 @@ import {
   type AgentUp,
   type Assigned,
 } from '../../protocol/agent/agent.ts';
-import { type Capability, parseTolerant } from '../../model/capabilities.ts';
-import type { NewMachine } from '../../protocol/api/machines.ts';
 import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
-import type { Event, Resources } from '../../model/objects.ts';
-import { isFirstRuntime } from '../../model/services/runtime-names.ts';
+import type { NewMachine } from '../../protocol/api/machines.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
 import type { FleetDemand } from './demand.ts';
 import { HistoryRequests } from './history-requests.ts';

@@ -9,18 +9,18 @@
 
 import { randomBytes } from 'node:crypto';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { OrionError } from '../../lib/errors.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
-import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
-import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
-import type { View } from '../state/view.ts';
 import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
+import type { AgentDown } from '../../protocol/agent/agent.ts';
+import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
+import { type TunnelRequest, tunnelRequestSchema, type TunnelTarget } from '../../protocol/agent/tunnel.ts';
+import type { View } from '../state/view.ts';
 import type { Upgrade } from './relay.ts';
 
 interface AgentSession {

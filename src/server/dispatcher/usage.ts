@@ -2,9 +2,9 @@
 // Owns: the newest figures of each node. They are never written to the log.
 
 import { limits } from '../../lib/limits.ts';
-import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { Assignment, Resources } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
+import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type {
   MeasuredReplica,
   NodeHistory,

@@ -6,8 +6,8 @@
 // whoever tries a write again over a restore is answered when it is in the backup, and is heard when it is not.
 
 import { OrionError } from '../../lib/errors.ts';
-import type { BackupChunk } from '../../protocol/backup.ts';
 import type { OperationRow } from '../../model/records.ts';
+import type { BackupChunk } from '../../protocol/backup.ts';
 import { operationBundle } from '../state/operation-codec.ts';
 import { encodeRow } from '../state/row-codec.ts';
 import { keyOf } from '../state/row.ts';

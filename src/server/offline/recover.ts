@@ -10,13 +10,13 @@
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import { membersOf, removedMax } from '../../../raft/membership.ts';
 import { asPeerId, type Configuration, type Genesis, type StoreId } from '../../../raft/types.ts';
-import { loadCluster } from '../../platform/config/cluster.ts';
 import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { loadCluster } from '../../platform/config/cluster.ts';
+import type { RecoverOptions, Recovery } from '../../protocol/recovery.ts';
 import { namesOf } from '../peer/membership/member-note.ts';
 import type { RestoredLog } from '../peer/ports.ts';
 import { chunksOf } from '../peer/snapshots/ports.ts';
-import type { RecoverOptions, Recovery } from '../../protocol/recovery.ts';
 import { openStorage, type Storage } from '../storage/open.ts';
 import { beginBehind } from './begin.ts';
 import { replay } from './replay.ts';

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import type { Genesis, Membership } from '../../../raft/types.ts';
 import { OrionError } from '../../lib/errors.ts';
-import type { StoreIdentity } from '../peer/ports.ts';
 import type { Survivor } from '../../protocol/recovery.ts';
-import { isMismatchFlagSet } from '../storage/mismatch-flag.ts';
+import type { StoreIdentity } from '../peer/ports.ts';
 import { inspectLog } from '../storage/inspect.ts';
 import { lockDirectory } from '../storage/lock.ts';
+import { isMismatchFlagSet } from '../storage/mismatch-flag.ts';
 import { nodeDisk } from '../storage/node-disk.ts';
 
 /** Throws NOT_FOUND for a directory without a cluster, DIRECTORY_LOCKED while its peer runs, or DISK_FAILED. */

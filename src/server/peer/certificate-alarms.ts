@@ -1,7 +1,7 @@
 // Certificates that end soon, though they should have been renewed long before. They follow from the state: no peer raises them.
 
-import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Certificate } from '../../model/objects.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
 import type { SecurityView } from '../state/view.ts';
 
 type Alarms = ClusterView['alarms'];

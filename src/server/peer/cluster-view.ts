@@ -3,9 +3,9 @@
 import { membersOf } from '../../../raft/membership.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
 import type { Member, PeerId, StoreId } from '../../../raft/types.ts';
-import type { AddressBook } from './membership/address-book.ts';
 import type { ClusterView, PeerView } from './control-plane.ts';
 import type { Links } from './links.ts';
+import type { AddressBook } from './membership/address-book.ts';
 import type { LogStore } from './ports.ts';
 import { countQuorum } from './quorum.ts';
 

@@ -1,9 +1,9 @@
 // What a peer offers to those who work through it: API, gateway and controllers see this and the view, nothing else.
 
-import type { ClusterView, MemberRequest, MembersAnswer, TransferAnswer } from '../../protocol/api/api.ts';
-import type { BackupChunk, BackupHeader } from '../../protocol/backup.ts';
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
+import type { ClusterView, MemberRequest, MembersAnswer, TransferAnswer } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
+import type { BackupChunk, BackupHeader } from '../../protocol/backup.ts';
 import type { RowChange, View } from '../state/view.ts';
 
 export type { ClusterView, PeerView } from '../../protocol/api/api.ts';

@@ -15,14 +15,13 @@ import type { RowChange } from '../state/view.ts';
 import { type Alarms, ownTroubles } from './alarms.ts';
 import { Applier } from './applier.ts';
 import { Barriers } from './barriers.ts';
-import { type CompactionBounds, Compactor } from './snapshots/compactor.ts';
 import { Driver } from './driver.ts';
 import { answerForward } from './forwarding.ts';
-import type { MismatchFlag } from './mismatch-flag.ts';
+import { PendingMemberChanges } from './membership/pending-member-changes.ts';
 import { MismatchFlagWriter } from './mismatch-flag-writer.ts';
+import type { MismatchFlag } from './mismatch-flag.ts';
 import { PeerRequests } from './peer-requests.ts';
 import { PeerStatsExchange, statsOf } from './peer-stats.ts';
-import { PendingMemberChanges } from './membership/pending-member-changes.ts';
 import type {
   CallAnswer,
   CommandCodec,
@@ -33,6 +32,7 @@ import type {
   Transport,
 } from './ports.ts';
 import { Proposals } from './proposals.ts';
+import { type CompactionBounds, Compactor } from './snapshots/compactor.ts';
 import { SnapshotExchange } from './snapshots/exchange.ts';
 import { StateCheck } from './state-check.ts';
 import type { Standing } from './state-comparison.ts';

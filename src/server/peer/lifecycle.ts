@@ -14,6 +14,11 @@ import { Raft } from '../../../raft/raft.ts';
 import { asIndex, type Genesis, type Member, type PeerId, type StoreId } from '../../../raft/types.ts';
 import { present, unreachable } from '../../lib/assert.ts';
 import type { State } from '../state/state.ts';
+import { Alarms } from './alarms.ts';
+import { Core, type CoreOptions } from './core.ts';
+import { handOver } from './hand-over.ts';
+import { LeadershipTracker } from './leadership-tracker.ts';
+import { Links } from './links.ts';
 import { AddressBook } from './membership/address-book.ts';
 import {
   committedRemovals,
@@ -22,19 +27,14 @@ import {
   refusalOf,
   supersededReason,
 } from './membership/admission.ts';
-import { Alarms } from './alarms.ts';
-import { Core, type CoreOptions } from './core.ts';
-import { diskRollbackReason, noteRun, reportsDiskRollback, retire } from './membership/disk-rollback.ts';
 import { Founding, isOfLeader, isPristine } from './membership/bootstrap.ts';
-import { handOver } from './hand-over.ts';
+import { diskRollbackReason, noteRun, reportsDiskRollback, retire } from './membership/disk-rollback.ts';
 import { identityOf } from './membership/identity.ts';
-import { LeadershipTracker } from './leadership-tracker.ts';
-import { Links } from './links.ts';
+import { Readdressing } from './membership/readdressing.ts';
+import { Roster } from './membership/roster.ts';
 import type { PeerOptions } from './peer-options.ts';
 import { catchUp, type Phase, type Running } from './phase.ts';
 import type { PeerIdentity, PeerMessage, PeerRun, RestoredLog } from './ports.ts';
-import { Readdressing } from './membership/readdressing.ts';
-import { Roster } from './membership/roster.ts';
 
 /** Events for the peer around this lifecycle. */
 type LifecycleEvents = Pick<CoreOptions, 'onChanges' | 'onReset' | 'onCall'>;

@@ -4,11 +4,11 @@ import type { RaftConfig } from '../../../raft/config.ts';
 import type { PeerId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { CompactionBounds } from './snapshots/compactor.ts';
-import type { MismatchFlag } from './mismatch-flag.ts';
-import type { CommandCodec, LogStore, StateStore, Transport } from './ports.ts';
 import type { SavedPlaces } from './membership/saved-places.ts';
 import type { SeenRuns } from './membership/seen-runs.ts';
+import type { MismatchFlag } from './mismatch-flag.ts';
+import type { CommandCodec, LogStore, StateStore, Transport } from './ports.ts';
+import type { CompactionBounds } from './snapshots/compactor.ts';
 
 export interface PeerOptions {
   /** From cluster.toml. */

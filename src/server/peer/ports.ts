@@ -19,8 +19,8 @@ import type {
   Term,
 } from '../../../raft/types.ts';
 import type { ErrorCode } from '../../lib/errors.ts';
-import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { Command } from '../../model/command.ts';
+import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { Row, RowKey } from '../state/row.ts';
 import type { PeerStatsMessage } from './peer-stats.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './snapshots/ports.ts';

@@ -5,8 +5,8 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import type { ClusterView } from '../../protocol/api/api.ts';
 import { firstLevel } from '../../model/level.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { countQuorum } from './quorum.ts';
 import { busy } from './writer.ts';

@@ -6,10 +6,10 @@
 
 import { isOrionError } from '../../lib/errors.ts';
 import { recipientOf, type SecurityRow } from '../../model/security/security.ts';
-import type { View } from '../state/view.ts';
 import type { Signer } from '../../platform/pki/certify.ts';
 import { type OpenSecret, openSecrets, openSigner } from '../../platform/pki/cluster-secret.ts';
 import type { CredentialFile, Credentials } from '../../platform/pki/credentials.ts';
+import type { View } from '../state/view.ts';
 
 export interface ClusterSecurityOptions {
   readonly view: Pick<View, 'security'>;

@@ -6,9 +6,7 @@
 
 import { createPublicKey } from 'node:crypto';
 import { OrionError } from '../../lib/errors.ts';
-import type { NewMachine } from '../../protocol/api/machines.ts';
 import { recipientOf } from '../../model/security/security.ts';
-import type { View } from '../state/view.ts';
 import { certify } from '../../platform/pki/certify.ts';
 import { openSecrets, openSigner } from '../../platform/pki/cluster-secret.ts';
 import { type CredentialFile, newCredentials, trustOf } from '../../platform/pki/credentials.ts';
@@ -16,6 +14,8 @@ import type { Issue } from '../../platform/pki/issuing.ts';
 import { NextKeys } from '../../platform/pki/next-keys.ts';
 import { provedMachine, secretOfOffer } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
+import type { NewMachine } from '../../protocol/api/machines.ts';
+import type { View } from '../state/view.ts';
 
 export interface EquipmentOptions {
   /** Id of this peer. */

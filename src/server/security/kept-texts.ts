@@ -1,10 +1,10 @@
 // Texts that the cluster keeps sealed for itself, as secrets of services are (secrets.ts): every peer can open them.
 
 import type { SealedSecret } from '../../model/security/security.ts';
+import { sealSecretFor } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { openOwnSecret } from './own-secret.ts';
-import { sealSecretFor } from '../../platform/pki/secrets.ts';
 
 export interface KeptTextsOptions {
   readonly view: Pick<View, 'security'>;

@@ -12,29 +12,29 @@ import { OrionError, messageOf } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import { nodeHttp } from '../../platform/net/node-http.ts';
-import { problemError } from '../../protocol/api/problem.ts';
-import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
-import { ownOrigin } from '../../model/own-origin.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
+import { type JoinedMachine, type MachineRole, recipientOf } from '../../model/security/security.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import { certify, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
+import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import { trustOf } from '../../platform/pki/credentials.ts';
+import { newDomain } from '../../platform/pki/identity.ts';
+import { type Issue, newAuthority } from '../../platform/pki/issuing.ts';
+import { provedKey, secretOfOffer } from '../../platform/pki/proved-machine.ts';
+import { keyHashOf } from '../../platform/pki/public-key.ts';
 import {
   type LockBody,
   type NewMachine,
   newMachineSchema,
   type RenewAnswer,
 } from '../../protocol/api/machines.ts';
-import { type JoinedMachine, type MachineRole, recipientOf } from '../../model/security/security.ts';
-import { certify, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
-import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import { problemError } from '../../protocol/api/problem.ts';
+import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import { trustOf } from '../../platform/pki/credentials.ts';
 import type { Equipment } from './enrolment.ts';
-import { newDomain } from '../../platform/pki/identity.ts';
-import { type Issue, newAuthority } from '../../platform/pki/issuing.ts';
 import { isHere, plainMachines, speaksPlain } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
-import { provedKey, secretOfOffer } from '../../platform/pki/proved-machine.ts';
-import { keyHashOf } from '../../platform/pki/public-key.ts';
 
 export interface LockingOptions {
   /** Id of this peer. */

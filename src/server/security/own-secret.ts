@@ -1,9 +1,9 @@
 // Secrets of services that the cluster itself uses, as tokens of DNS providers: opened on the leader, which needs them.
 
 import { isOrionError } from '../../lib/errors.ts';
+import { openSecret } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import { openSecret } from '../../platform/pki/secrets.ts';
 
 /** Undefined: there is none, or this peer has not the key that opens it. */
 export function openOwnSecret(

@@ -11,16 +11,16 @@ import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
-import { ownOrigin } from '../../model/own-origin.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { ownOrigin } from '../../model/own-origin.ts';
 import type { IssuedCertificate } from '../../model/security/security.ts';
 import { certify, issuedOf } from '../../platform/pki/certify.ts';
-import type { ClusterSecurity } from './cluster-security.ts';
 import { type CredentialFile, type Credentials, trustOf, withTrust } from '../../platform/pki/credentials.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import { askForRenewal } from '../../platform/pki/renewal-call.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
 import { isGood } from './validity.ts';
 
 export interface PeerRenewalOptions {

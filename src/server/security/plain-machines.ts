@@ -1,9 +1,9 @@
 // The machines that still speak plain text in a cluster that is being locked, and would be cut off if that ended now.
 
-import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
-import type { SecurityAnswer } from '../../protocol/api/machines.ts';
 import type { Node } from '../../model/objects.ts';
 import type { MachineRole } from '../../model/security/security.ts';
+import type { SecurityAnswer } from '../../protocol/api/machines.ts';
+import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
 import type { View } from '../state/view.ts';
 
 type Plain = Pick<SecurityAnswer['plain'][number], 'reason' | 'isComing'>;

@@ -1,8 +1,8 @@
 // Commands about the security of the cluster, as the parts of a peer propose them.
 
 import { OrionError } from '../../lib/errors.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 
 /** Throws what the state refuses; BUSY where it has moved on: another machine joined, or there is another secret. */
 export async function proposeSecurity(

@@ -9,22 +9,17 @@
 
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
+import {
+  type CertificateFiles,
+  readCertificateFiles,
+} from '../../features/certificates/certificate-files.ts';
+import { readLocalAuthorities } from '../../features/certificates/local-cas.ts';
 import { addressOfUrl, formatAddress } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
-import type { ControlPlane } from '../peer/control-plane.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
-import {
-  type InviteAnswer,
-  type JoinAnswer,
-  type JoinBody,
-  type NewMachine,
-  type RenewAnswer,
-  type SecurityAnswer,
-} from '../../protocol/api/machines.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
-import type { SecretKey } from '../../protocol/api/secrets.ts';
 import {
   type CredentialRow,
   type JoinedMachine,
@@ -34,13 +29,8 @@ import {
   recipientOf,
   type SealedSecret,
 } from '../../model/security/security.ts';
-import {
-  type CertificateFiles,
-  readCertificateFiles,
-} from '../../features/certificates/certificate-files.ts';
 import { certify, issuedOf, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
 import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
-import type { ClusterSecurity } from './cluster-security.ts';
 import { trustOf } from '../../platform/pki/credentials.ts';
 import {
   encodeInvitation,
@@ -49,14 +39,24 @@ import {
   newInvitation,
 } from '../../platform/pki/invitation.ts';
 import { crossCertificate, type Issue, newAuthority } from '../../platform/pki/issuing.ts';
-import { KeptTexts } from './kept-texts.ts';
-import { readLocalAuthorities } from '../../features/certificates/local-cas.ts';
 import { presentedBy } from '../../platform/pki/presented.ts';
-import { plainMachines } from './plain-machines.ts';
-import { proposeSecurity } from './proposal.ts';
 import { provedKey } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
+import {
+  type InviteAnswer,
+  type JoinAnswer,
+  type JoinBody,
+  type NewMachine,
+  type RenewAnswer,
+  type SecurityAnswer,
+} from '../../protocol/api/machines.ts';
+import type { SecretKey } from '../../protocol/api/secrets.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
+import type { ClusterSecurity } from './cluster-security.ts';
+import { KeptTexts } from './kept-texts.ts';
+import { plainMachines } from './plain-machines.ts';
+import { proposeSecurity } from './proposal.ts';
 import { isGood } from './validity.ts';
 
 export interface RegistrarOptions {

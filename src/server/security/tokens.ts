@@ -3,8 +3,8 @@
 // A signature proves that the cluster made the token. Whether it still counts, and for which role, its object in the state says: so each
 // peer refuses a revoked token as soon as it has applied that.
 
-import type { KeyObject } from 'node:crypto';
 import { jwtVerify, SignJWT } from 'jose';
+import type { KeyObject } from 'node:crypto';
 import { hash128 } from '../../lib/hash.ts';
 
 export interface TokenKeys {

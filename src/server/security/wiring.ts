@@ -1,24 +1,24 @@
 // The parts of a peer that protect its cluster, put together: invitations and joining, certificates and their renewal, and the founding.
 
-import type { Log } from '../../lib/log.ts';
-import type { CallerFacts } from '../api/callers.ts';
-import { JoiningPeers } from '../control/joining-peers.ts';
 import { present } from '../../lib/assert.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import type { Peer } from '../peer/peer.ts';
+import type { Log } from '../../lib/log.ts';
 import type { Token } from '../../model/objects.ts';
+import type { CredentialFile } from '../../platform/pki/credentials.ts';
+import { ownAddresses } from '../../platform/pki/own-addresses.ts';
+import { judgementOf } from '../../platform/pki/tls.ts';
+import type { CallerFacts } from '../api/callers.ts';
+import { JoiningPeers } from '../control/joining-peers.ts';
+import type { Peer } from '../peer/peer.ts';
 import { ClusterSecurity } from './cluster-security.ts';
 import { Conversion, type ConversionOptions } from './conversion.ts';
-import type { CredentialFile } from '../../platform/pki/credentials.ts';
 import { Equipment } from './enrolment.ts';
 import { FirstProposal } from './first-proposal.ts';
 import { Locking } from './locking.ts';
-import { ownAddresses } from '../../platform/pki/own-addresses.ts';
 import { PeerRenewal } from './peer-renewal.ts';
 import { Registrar } from './registrar.ts';
 import { SessionSeal } from './session-seal.ts';
-import { judgementOf } from '../../platform/pki/tls.ts';
 import { AccessTokens } from './tokens.ts';
 
 export interface PeerSecurity {

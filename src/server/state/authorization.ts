@@ -16,8 +16,8 @@ import {
   privilegeOf,
   type Program,
 } from '../../model/security/privileges.ts';
-import { settingsOf } from '../../model/services/references.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
+import { settingsOf } from '../../model/services/references.ts';
 import { refused } from './apply/validate.ts';
 import { same } from './same.ts';
 import type { RowChange, View } from './view.ts';

@@ -12,8 +12,8 @@ import { Operations } from './operations.ts';
 import { Queues } from './queues.ts';
 import { Revisions } from './revisions.ts';
 import { type BundleRow, type HeadRow, keyOf, type Row, type RowKey, specKey, type SpecRow } from './row.ts';
-import { joined, rowsOfObject } from './stored.ts';
 import { SecurityRecords } from './security-records.ts';
+import { joined, rowsOfObject } from './stored.ts';
 import { makeTables, putRow, type Tables } from './table.ts';
 import { ChangeWindow } from './window.ts';
 

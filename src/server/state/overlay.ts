@@ -9,6 +9,8 @@
 
 import { assert } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';
+import { byRunNumber } from '../../model/jobs/jobs.ts';
+import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
 import type {
   Assignment,
   Event,
@@ -22,10 +24,8 @@ import type {
   Token,
 } from '../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../model/records.ts';
-import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
-import { byRunNumber } from '../../model/jobs/jobs.ts';
-import { settingsOf } from '../../model/services/references.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
+import { settingsOf } from '../../model/services/references.ts';
 import type { Contents } from './contents.ts';
 import { QueueOverlay } from './queue-overlay.ts';
 import { byCodeUnits, type ObjectRow } from './row.ts';

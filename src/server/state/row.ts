@@ -3,9 +3,9 @@
 // Keys sort by table, then by name, in UTF-16 code units: the same order on every machine, whatever its locale.
 
 import type { Brand } from '../../lib/brand.ts';
+import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
 import { type TableName, tableOf } from '../../model/kinds.ts';
 import type { Assignment, OrionObject, Service } from '../../model/objects.ts';
-import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
 import type { LevelRow, RevisionRow } from '../../model/records.ts';
 import type { SecurityRecord } from '../../model/security/security.ts';
 

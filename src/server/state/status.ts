@@ -1,11 +1,11 @@
 // Derived status: that of a service follows from its assignments, that of a node from the replicas placed on it.
 // The entry that changes any of these rows also updates the status, so that readers never see them disagree.
 
+import type { Assignment, Node, Service } from '../../model/objects.ts';
 import { askedOf, nodesFor } from '../../model/scheduling/every-node.ts';
 import { allocated } from '../../model/scheduling/fit.ts';
-import type { Assignment, Node, Service } from '../../model/objects.ts';
-import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { stoppedReason } from '../../model/services/progress.ts';
+import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, sleepingReason, sleepText } from '../../model/services/sleep.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
 import { same } from './same.ts';

@@ -1,10 +1,10 @@
 // The read-only view of the state: all that controllers, the gateway and the API ever see of it.
 // What it answers is as of `appliedIndex`; rows are never changed in place, so that a row once read stays as it was.
 
-import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../../model/jobs/queue-records.ts';
-import type { OperationRow, RevisionRow } from '../../model/records.ts';
 import type { RowOf, TableName } from '../../model/kinds.ts';
+import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
+import type { OperationRow, RevisionRow } from '../../model/records.ts';
 import type {
   CredentialRow,
   InviteRow,

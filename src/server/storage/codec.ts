@@ -5,8 +5,8 @@
 import { Packr } from 'msgpackr';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { pack } from '../../lib/packing.ts';
-import type { CommandCodec } from '../peer/ports.ts';
 import { type Command, commandLevels, commandSchemaVersion } from '../../model/command.ts';
+import type { CommandCodec } from '../peer/ports.ts';
 import { isInOrder } from '../state/row-codec.ts';
 
 export function createCommandCodec(): CommandCodec {

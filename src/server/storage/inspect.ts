@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import type { EntryPayload, Genesis, HardState, LogBase, Membership, StoreId } from '../../../raft/types.ts';
-import type { StoreIdentity } from '../peer/ports.ts';
 import type { Command } from '../../model/command.ts';
+import type { StoreIdentity } from '../peer/ports.ts';
 import { type BaseRecord, isBase, readBase } from './base-file.ts';
 import { createCommandCodec } from './codec.ts';
 import { type Disk, readWhole } from './disk.ts';

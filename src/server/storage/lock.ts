@@ -5,8 +5,8 @@
 // K1. Nothing is ever written to it. Damaged files in it are removed and created anew, except the one that carries the lock: a process
 //     that locked a new file in its place would not notice the holder of the old one.
 
-import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { join } from 'node:path';
 import { OrionError } from '../../lib/errors.ts';
 import { diskFailed } from './faults.ts';
 import { nodeDisk } from './node-disk.ts';

@@ -16,8 +16,8 @@ import type { Disk } from './disk.ts';
 import type { EntryIndex } from './entry-index.ts';
 import { EntryReader } from './entry-reader.ts';
 import { onDisk } from './faults.ts';
-import { isReplaced, type PlacedBatch, replacedOf, type Segment } from './segment.ts';
 import type { SegmentWriter } from './segment-writer.ts';
+import { isReplaced, type PlacedBatch, replacedOf, type Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
 export interface LogChange {

@@ -24,8 +24,8 @@ import { matchLogToState, type StatePosition } from './log-state-match.ts';
 import { Meter } from './meter.ts';
 import { OpenLog } from './open-log.ts';
 import { firstRecord } from './recovery.ts';
-import { findSegments, type PlacedBatch } from './segment.ts';
 import { SegmentWriter } from './segment-writer.ts';
+import { findSegments, type PlacedBatch } from './segment.ts';
 import { SpaceWatch } from './space-watch.ts';
 import { Superblock } from './superblock.ts';
 

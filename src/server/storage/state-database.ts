@@ -19,11 +19,11 @@
 import { ClassicLevel, type Snapshot as LevelSnapshot } from 'classic-level';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Snapshot } from '../../../raft/types.ts';
-import { formatAt, supportedLevel } from '../../model/level.ts';
-import { levelKey, type RowKey } from '../state/row.ts';
-import { decodeRow } from '../state/row-codec.ts';
-import { addDigests, hashOf, rowDigest } from '../state/state-hash.ts';
 import { assert } from '../../lib/assert.ts';
+import { formatAt, supportedLevel } from '../../model/level.ts';
+import { decodeRow } from '../state/row-codec.ts';
+import { levelKey, type RowKey } from '../state/row.ts';
+import { addDigests, hashOf, rowDigest } from '../state/state-hash.ts';
 import type { Disk } from './disk.ts';
 import { formatTooNew, stateTooOld } from './faults.ts';
 import type { EncodedRow } from './snapshot-chunk.ts';

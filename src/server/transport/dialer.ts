@@ -3,8 +3,8 @@
 // D1. At most one try is under way; it is one opening for each purpose, with one attempt number, and they fail together.
 // D2. Every pause is jittered and bounded, so that a peer that is back is reached within about a second.
 
-import type { Clock } from '../../lib/clock.ts';
 import { backoffMs } from '../../lib/backoff.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Connection } from './connection.ts';
 import type { Opening } from './opening.ts';

@@ -6,8 +6,8 @@
 //     complement is for.
 // F3. A decoder holds less than one frame and one chunk.
 
-import { crc32 } from 'node:zlib';
 import { Packr } from 'msgpackr';
+import { crc32 } from 'node:zlib';
 import { assert, present } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';

@@ -2,8 +2,8 @@
 
 import type { Configuration, Genesis, Learner, Member, Membership, Snapshot } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';
-import type { PeerIdentity } from '../peer/ports.ts';
 import { firstLevel } from '../../model/level.ts';
+import type { PeerIdentity } from '../peer/ports.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -24,8 +24,8 @@ import { Encryption, isEncrypted } from './encryption.ts';
 import { encodeFrame } from './frames.ts';
 import { type HandshakeFrame, purposes } from './handshake.ts';
 import type { Link } from './link.ts';
-import { probe } from './probe.ts';
 import { Opening, type Dial } from './opening.ts';
+import { probe } from './probe.ts';
 import { Refusals } from './refusals.ts';
 import { Remote } from './remote.ts';
 

@@ -2,8 +2,8 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Assignment } from '../../model/objects.ts';
-import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 
 export const isReplacement = (
   { service, index, to, assignment }: PlannedMove,

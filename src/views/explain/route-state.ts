@@ -1,7 +1,7 @@
 // What a route leads to right now, for people. The command line and the terminal UI use the same functions, so that they agree.
 
-import type { Route, Service } from '../../model/objects.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
+import type { Route, Service } from '../../model/objects.ts';
 import { isAsleep } from '../../model/services/sleep.ts';
 
 /** Finds a service by its name. */

@@ -1,7 +1,6 @@
 // The explanation of a job: why it runs, waits or does not run. Pure, and computed from objects of the API, as why.ts is for services.
 
 import { jobLimits } from '../../lib/limits.ts';
-import { bindingLines } from '../../model/services/binding.ts';
 import {
   asService,
   byRunNumber,
@@ -13,6 +12,7 @@ import {
   serviceNameOf,
 } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
+import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { judgeNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 

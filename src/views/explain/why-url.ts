@@ -1,13 +1,13 @@
 // The explanation of a URL that answers with an error, or not at all: what it leads to, and what is wrong on the way.
 // Pure, from objects of the API, as why.ts.
 
-import { proxyType } from '../../model/scheduling/node.ts';
-import type { Certificate, Node, Route, Service } from '../../model/objects.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
 import { coversHost } from '../../model/network/route-names.ts';
-import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
+import type { Certificate, Node, Route, Service } from '../../model/objects.ts';
+import { proxyType } from '../../model/scheduling/node.ts';
 import { isAsleep, sleepText } from '../../model/services/sleep.ts';
+import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
 
 export interface WhyUrl {
   /** What answers, in one sentence. */

@@ -4,12 +4,12 @@
 // W1. The filters are those of the scheduler (fit.ts). Two facts are missing, since only the leader knows them: whether a ready node has
 //     a session at this moment, and which commands are planned but not applied yet.
 
+import type { Assignment, Condition, Event, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
-import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
 import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';
-import type { Assignment, Condition, Event, Node, Service } from '../../model/objects.ts';
 import { proxyType } from '../../model/scheduling/node.ts';
+import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
 import {
   holdsSlot,
   isReady,

@@ -1,9 +1,9 @@
 // What a failure says on the screen: what happened, and what to do about it there. A peer speaks to programs, of requests and
 // routes; one of a later version may know codes that are not known here, and keeps its own words.
 
-import { ProblemError } from '../../protocol/api/problem.ts';
 import { type ErrorCode, messageOf } from '../../lib/errors.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
+import { ProblemError } from '../../protocol/api/problem.ts';
 
 type Screen = 'terminal' | 'page';
 type Advice = Readonly<Record<Screen, string>>;

@@ -4,9 +4,9 @@
 // U2. Nothing here throws: a failure is an answer, too.
 
 import type { OrionClient } from '../../client/client.ts';
-import { failureText } from './failure-text.ts';
 import type { Input } from '../model/messages.ts';
 import type { UsageWish } from '../model/usage.ts';
+import { failureText } from './failure-text.ts';
 
 /** How often there are new figures of what is used now, and new values in a history, in milliseconds. */
 const freshMs = { now: 5_000, history: 10_000 };

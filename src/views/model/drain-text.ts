@@ -1,8 +1,8 @@
 // The drain of a node in words: what is left on it, what blocks that, and when it is stopped.
 
-import { untilText } from '../text.ts';
-import { drainedType, partsOfDrain } from '../../model/scheduling/node.ts';
 import type { Node } from '../../model/objects.ts';
+import { drainedType, partsOfDrain } from '../../model/scheduling/node.ts';
+import { untilText } from '../text.ts';
 
 interface DrainText {
   /** `2 replicas are left` */

@@ -1,8 +1,8 @@
 // The states of jobs and runs, with their tones.
 
-import { shownRunState } from '../explain/job-text.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
+import { shownRunState } from '../explain/job-text.ts';
 import { type Span, span, type Tone } from './cells.ts';
 import type { World } from './world.ts';
 

@@ -1,16 +1,16 @@
 // What the model takes and what it asks for: the whole of its dealings with the outside.
 
-import type { ClusterView, LossAnswer, RevisionView } from '../../protocol/api/api.ts';
 import type { RolloutAction } from '../../model/command.ts';
 import type { Collection } from '../../model/kinds.ts';
-import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { OrionObject } from '../../model/objects.ts';
-import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
+import type { ClusterView, LossAnswer, RevisionView } from '../../protocol/api/api.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
-import type { Answer } from './response.ts';
 import type { PeerEvent } from './freshness.ts';
 import type { Memory } from './memory.ts';
+import type { Answer } from './response.ts';
 import type { UsageWish } from './usage.ts';
 import type { Change } from './world.ts';
 

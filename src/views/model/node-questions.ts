@@ -2,13 +2,13 @@
 
 import { parseDuration } from '../../lib/duration.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { parseLabelChanges } from '../explain/label-changes.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { isReserving } from '../../model/services/replica.ts';
-import { valueOf } from './response.ts';
+import { parseLabelChanges } from '../explain/label-changes.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, say, type Text } from './outcome.ts';
 import { lossText, movesText } from './plans.ts';
+import { valueOf } from './response.ts';
 import { pairs, plural } from './wording.ts';
 import type { World } from './world.ts';
 

@@ -2,9 +2,9 @@
 
 import type { LossAnswer } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import type { Answer } from './response.ts';
 import type { Text } from './outcome.ts';
 import { Rebalance } from './rebalance.ts';
+import type { Answer } from './response.ts';
 import { moveText, plural } from './wording.ts';
 
 type Placement = LossAnswer['placement'];

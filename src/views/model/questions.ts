@@ -1,8 +1,8 @@
 // What is asked before a write: its target by name, and its effect in figures. What touches the quorum says how many
 // voters may be lost before and after.
 
-import type { ClusterView } from '../../protocol/api/api.ts';
 import type { RolloutAction } from '../../model/command.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Tone } from './cells.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, type Question, say } from './outcome.ts';

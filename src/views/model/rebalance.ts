@@ -5,10 +5,10 @@
 // B3. It lasts as long as this screen. The cluster completes the move that is under way.
 
 import { messageOf } from '../../lib/errors.ts';
-import { assertReplacement, isReplacement } from '../explain/move-progress.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import type { Answer } from './response.ts';
+import { assertReplacement, isReplacement } from '../explain/move-progress.ts';
 import { type Outcome, say } from './outcome.ts';
+import type { Answer } from './response.ts';
 import { moveText, plural } from './wording.ts';
 import type { World } from './world.ts';
 

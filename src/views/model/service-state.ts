@@ -1,7 +1,7 @@
 // How a service is, for people: one word, and one line for what is wrong or what it waits for.
 
-import { progressingType } from '../../model/services/progress.ts';
 import type { Assignment, Condition, Service } from '../../model/objects.ts';
+import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReady, messageOfReplica } from '../../model/services/replica.ts';
 import { isAsleep, sleepText } from '../../model/services/sleep.ts';
 import type { Tone } from './cells.ts';

@@ -1,8 +1,8 @@
 // What replicas and nodes use, as far as the screen shows it now: the leader is asked for nothing else.
 
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
-import { type Answer, valueOf } from './response.ts';
 import { type Ref, serviceOf } from './refs.ts';
+import { type Answer, valueOf } from './response.ts';
 import type { World } from './world.ts';
 
 /** What to ask the leader for, again and again. */

@@ -1,9 +1,9 @@
 // Words and figures as every view writes them: states with their tones, ages, sizes, shares.
 
-import { shownNodeState, type ShownNodeState } from '../../model/scheduling/node.ts';
 import type { Assignment, Node } from '../../model/objects.ts';
-import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import { shownNodeState, type ShownNodeState } from '../../model/scheduling/node.ts';
 import type { ShownState } from '../../model/services/replica.ts';
+import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import { ageOf, bytesOf, coresOf } from '../text.ts';
 import type { Span, Tone } from './cells.ts';
 

@@ -1,8 +1,5 @@
 // Describe: one object in sentences and figures, with what belongs to it and what happened to it.
 
-import { checkText } from '../explain/check-text.ts';
-import type { Health } from '../../model/services/health.ts';
-import { jobStatements, runStatements, type Statement } from '../explain/job-text.ts';
 import type {
   Assignment,
   Condition,
@@ -15,19 +12,21 @@ import type {
   Setting,
 } from '../../model/objects.ts';
 import { placementText } from '../../model/scheduling/placement.ts';
+import type { Health } from '../../model/services/health.ts';
 import { messageOfReplica, shownState } from '../../model/services/replica.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
+import { usesImageSignal } from '../../model/services/stop-signal.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
+import { checkText } from '../explain/check-text.ts';
+import { jobStatements, runStatements, type Statement } from '../explain/job-text.ts';
 import { everyNodeText, limitsText, requestsOf } from '../explain/service-text.ts';
 import { gpuLoads } from '../gpu-text.ts';
-import { bytesOf } from '../text.ts';
-import type { PeerView } from '../../protocol/api/api.ts';
-import { usesImageSignal } from '../../model/services/stop-signal.ts';
-import { valueOf } from '../model/response.ts';
 import { type Line, type Span, span, type Tone } from '../model/cells.ts';
 import { drainText } from '../model/drain-text.ts';
 import { jobSpan, runSpan } from '../model/job-state.ts';
 import { objectOf, type Ref, refText } from '../model/refs.ts';
+import { valueOf } from '../model/response.ts';
 import { reasonText, serviceState } from '../model/service-state.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import {
@@ -43,6 +42,7 @@ import {
 } from '../model/wording.ts';
 import { replicaName } from '../model/world.ts';
 import { yamlLines } from '../model/yaml-text.ts';
+import { bytesOf } from '../text.ts';
 import { eventsOf, latestFirst } from './events.ts';
 import { rolloutBar } from './services.ts';
 import { settingBytes, usersOf } from './settings.ts';

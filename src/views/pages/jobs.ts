@@ -1,14 +1,14 @@
 // Jobs: what starts each one, how its last run ended, and when the next one is due.
 
-import { untilText } from '../text.ts';
-import { causesText, runReason } from '../explain/job-text.ts';
 import type { Job } from '../../model/objects.ts';
+import { causesText, runReason } from '../explain/job-text.ts';
 import { span } from '../model/cells.ts';
 import { jobSpan, troubledRun } from '../model/job-state.ts';
 import { refOf } from '../model/refs.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { age, ageSeconds } from '../model/wording.ts';
+import { untilText } from '../text.ts';
 
 export const jobsView: View = {
   id: 'jobs',

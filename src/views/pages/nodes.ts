@@ -2,7 +2,6 @@
 
 import type { Node } from '../../model/objects.ts';
 import { isReserving } from '../../model/services/replica.ts';
-import { bytesOf } from '../text.ts';
 import { type Line, span } from '../model/cells.ts';
 import { drainText } from '../model/drain-text.ts';
 import { bar, loadTone, sparkline } from '../model/glyphs.ts';
@@ -10,6 +9,7 @@ import { refOf } from '../model/refs.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { age, ageSeconds, nodeSpan, pairs } from '../model/wording.ts';
+import { bytesOf } from '../text.ts';
 
 const barWidth = 5;
 const sparkWidth = 6;

@@ -1,9 +1,9 @@
 // Plan: where the replicas of a node would go without it, those without a place first.
 
 import type { PlannedReplica } from '../../protocol/api/dry-run.ts';
-import { emptyText, valueOf } from '../model/response.ts';
 import { span } from '../model/cells.ts';
 import type { Ref } from '../model/refs.ts';
+import { emptyText, valueOf } from '../model/response.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 

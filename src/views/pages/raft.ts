@@ -2,12 +2,12 @@
 
 import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
-import { bytesOf } from '../text.ts';
 import { span, type Span } from '../model/cells.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { duration, grouped } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
+import { bytesOf } from '../text.ts';
 
 export const raftView: View = {
   id: 'raft',

@@ -1,5 +1,6 @@
 // Runs: of all jobs or of one, the newest first.
 
+import type { Run } from '../../model/objects.ts';
 import {
   byCreation,
   nodesText,
@@ -8,7 +9,6 @@ import {
   secondsText,
   starterText,
 } from '../explain/job-text.ts';
-import type { Run } from '../../model/objects.ts';
 import { span } from '../model/cells.ts';
 import { runSpan } from '../model/job-state.ts';
 import { refOf } from '../model/refs.ts';

@@ -2,12 +2,12 @@
 
 import type { Setting } from '../../model/objects.ts';
 import { settingsOf } from '../../model/services/references.ts';
-import { bytesOf } from '../text.ts';
 import { refOf } from '../model/refs.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { age, ageSeconds } from '../model/wording.ts';
 import type { World } from '../model/world.ts';
+import { bytesOf } from '../text.ts';
 
 export const settingsView: View = {
   id: 'settings',

@@ -1,14 +1,14 @@
 // Top: what replicas use now, the busiest first. About a service, also each replica's last 15 minutes.
 
 import type { ReplicaUsage, ServiceUsage } from '../../protocol/agent/usage.ts';
-import { bytesOf, coresOf } from '../text.ts';
-import { emptyText, valueOf } from '../model/response.ts';
 import { type Line, span } from '../model/cells.ts';
-import { graphOf, peakOf } from '../model/graph.ts';
 import { loadTone } from '../model/glyphs.ts';
+import { graphOf, peakOf } from '../model/graph.ts';
+import { emptyText, valueOf } from '../model/response.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { duration } from '../model/wording.ts';
+import { bytesOf, coresOf } from '../text.ts';
 
 /** Later than this is felt by those who wait for an answer, in milliseconds. */
 const lateMs = 100;

@@ -1,11 +1,11 @@
 // The last 15 minutes of a service, a replica or a node, as lines of its description.
 
 import type { Assignment, Node } from '../../model/objects.ts';
-import { bytesOf, coresOf } from '../text.ts';
 import { type Line, span } from '../model/cells.ts';
 import { combined, graphOf, newestOf, peakOf, type Series } from '../model/graph.ts';
 import type { ViewContext } from '../model/view.ts';
 import { duration } from '../model/wording.ts';
+import { bytesOf, coresOf } from '../text.ts';
 
 type Context = Pick<ViewContext, 'world' | 'glyphs' | 'width'>;
 

@@ -1,7 +1,7 @@
 // The name server of a namespace network. Arguments: its own address, and the addresses by name as JSON.
 
-import { createSocket } from 'node:dgram';
 import dns from 'dns-packet';
+import { createSocket } from 'node:dgram';
 
 const [address, table = '{}'] = process.argv.slice(2);
 const addresses = JSON.parse(table) as Readonly<Record<string, string>>;

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '../../../src/lib/assert.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
-import type { Problem } from '../../../src/protocol/api/api.ts';
 import type { Setting } from '../../../src/model/objects.ts';
+import type { Problem } from '../../../src/protocol/api/api.ts';
 import { type Entry, nowMs } from '../history.ts';
 import type { Connections } from '../http.ts';
 import type { Client, Workload } from './client.ts';

@@ -1,3 +1,4 @@
+import { type Answer, decode, encode, type Packet } from 'dns-packet';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -5,7 +6,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Answer, decode, encode, type Packet } from 'dns-packet';
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { nameLimits } from '../../../src/lib/limits.ts';

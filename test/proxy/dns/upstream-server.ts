@@ -1,11 +1,11 @@
 // A name server of another owner, which tests let behave as they like.
 
+import { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
 import { createSocket, type RemoteInfo } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
-import { framed, Frames } from '../../../src/proxy/dns/tcp-frames.ts';
 import type { ServerAddress } from '../../../src/proxy/dns/system-servers.ts';
+import { framed, Frames } from '../../../src/proxy/dns/tcp-frames.ts';
 
 export interface Asked {
   readonly by: 'udp' | 'tcp';

@@ -1,7 +1,7 @@
 // Which route a request takes, and what the options of routes do.
 
-import { gunzipSync } from 'node:zlib';
 import http from 'node:http';
+import { gunzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
 import { parsePath } from '../../../src/proxy/http/paths.ts';
 import { UnderWay } from '../../../src/proxy/http/under-way.ts';

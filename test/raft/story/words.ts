@@ -1,9 +1,10 @@
 // The core's inputs and effects in words, for golden stories: short, stable, and readable without the code at hand.
 // An entry is named by index and term, as `3/2`: index 3, written in term 2.
 
-import type { RaftStatus } from '../../../raft/status.ts';
 import type { LoadRequest } from '../../../raft/loads.ts';
+import type { RaftStatus } from '../../../raft/status.ts';
 import type { VoteCause } from '../../../raft/succession.ts';
+import type { TransferOutcome } from '../../../raft/transfer.ts';
 import {
   type ChangeOutcome,
   type Entry,
@@ -18,9 +19,8 @@ import {
   type Snapshot,
   sound,
 } from '../../../raft/types.ts';
-import type { TransferOutcome } from '../../../raft/transfer.ts';
-import type { Disk } from '../disk.ts';
 import { unreachable } from '../../../src/lib/assert.ts';
+import type { Disk } from '../disk.ts';
 
 /** Names a read that a follower passed on: its real number is drawn by chance. */
 export type NameRead = (requestId: RequestId) => string;

@@ -10,8 +10,8 @@ import { present } from '../../../src/lib/assert.ts';
 import { digestOf } from '../digest.ts';
 import type { Observation } from '../observation.ts';
 import { isSticky, type MakeOpenCore, roundOf, textOf } from './open-core.ts';
-import { namings } from './symmetry.ts';
 import { type LocalEvent, Running, type Start, written } from './running.ts';
+import { namings } from './symmetry.ts';
 
 /** One peer at one moment. */
 export interface LocalState {

@@ -4,11 +4,11 @@
 // when something broke. It says whether that was all within the bounds; with the default ones it is not.
 
 import { parseArgs } from 'node:util';
+import { assert } from '../../../src/lib/assert.ts';
 import { Explorer, issueBounds, type Root } from './explore.ts';
 import type { Bounds } from './moves.ts';
 import { openCore } from './open-core.ts';
 import { roundsMax } from './running.ts';
-import { assert } from '../../../src/lib/assert.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 

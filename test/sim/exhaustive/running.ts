@@ -21,8 +21,8 @@ import {
 } from '../../../raft/types.ts';
 import { assert, present } from '../../../src/lib/assert.ts';
 import { digestOf, emptyDigest, mix } from '../digest.ts';
-import { genesisOf } from '../restored.ts';
 import type { Observation } from '../observation.ts';
+import { genesisOf } from '../restored.ts';
 import { encodeCommand } from '../state-machine.ts';
 import { isSticky, type MakeOpenCore } from './open-core.ts';
 

@@ -1,10 +1,10 @@
 // The session of a simulated agent with the leader: found by the agent's own book of peers (agent/session/peers.ts), held as agent/session/session.ts
 // does, whose rules (E) it cites.
 
+import { PeerBook } from '../../../agent/session/peers.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { AgentDown, AgentUp } from '../../../src/protocol/agent/agent.ts';
-import { PeerBook } from '../../../agent/session/peers.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Wire, WireOptions } from './wire.ts';
 

@@ -5,21 +5,21 @@
 // A2. An agent that cannot reach the leader is connected with it by a peer that can (src/server/dispatcher/relay.ts).
 // A3. An agent that was away while all peers that it knew were replaced needs other `--peers`.
 
-import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
-import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent/agent.ts';
-import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
+import { createSequence } from '../../../agent/replicas/status.ts';
+import { DesiredSet } from '../../../agent/session/desired.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import { DesiredSet } from '../../../agent/session/desired.ts';
-import { createSequence } from '../../../agent/replicas/status.ts';
+import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
+import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
+import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent/agent.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
 import type { SimBox } from './box.ts';
 import type { SimLinks } from './links.ts';
 import type { Situations } from './situations.ts';
 import { SimSupervisor } from './supervisor.ts';
-import { Wire } from './wire.ts';
 import type { WholePeer } from './whole-peer.ts';
+import { Wire } from './wire.ts';
 
 const wallStartMs = 1_700_000_000_000;
 const capabilities = parseCapabilities(announcedCapabilities);

@@ -5,11 +5,11 @@
 //     succeeds soon.
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
+import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { versionOf } from './workload.ts';

@@ -13,8 +13,8 @@ import { Violation } from '../observation.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Registers, Seen } from './registers.ts';
 import type { Situations } from './situations.ts';
-import { originOf } from './workload.ts';
 import type { WholePeer } from './whole-peer.ts';
+import { originOf } from './workload.ts';
 
 const patienceMs = 3_000;
 const burstMax = 6;

@@ -5,8 +5,8 @@ import { asPeerId, type Message, type StoreId } from '../../../raft/types.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { PeerMessage } from '../../../src/server/peer/ports.ts';
 import type { RowChange } from '../../../src/server/state/view.ts';
-import { calmNetwork } from '../faults.ts';
 import { digestOf, mix } from '../digest.ts';
+import { calmNetwork } from '../faults.ts';
 import { Violation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import { VirtualTime } from '../virtual-time.ts';
@@ -16,16 +16,16 @@ import { WholeClient } from './client.ts';
 import { Copies } from './copies.ts';
 import { WholeJudge } from './judge.ts';
 import { type LinkWatch, SimLinks } from './links.ts';
-import { MessageSituations } from './message-situations.ts';
 import type { WholeParts } from './machine.ts';
-import type { WholePlan } from './plan.ts';
+import { MessageSituations } from './message-situations.ts';
 import { Numbers } from './numbers.ts';
+import type { WholePlan } from './plan.ts';
 import { Registers } from './registers.ts';
 import { Situations } from './situations.ts';
 import { User } from './user.ts';
-import { checkSlots } from './workload.ts';
-import { WholePeer } from './whole-peer.ts';
 import type { Listed } from './whole-peer-options.ts';
+import { WholePeer } from './whole-peer.ts';
+import { checkSlots } from './workload.ts';
 
 const listed = (place: number): Listed => ({
   peerId: asPeerId(`sim-${place}`),

@@ -6,8 +6,8 @@
 // O2. A command that names a term changes nothing as an entry of another one: its sender may have been deposed meanwhile.
 
 import type { Entry } from '../../../raft/types.ts';
-import type { CommandCodec } from '../../../src/server/peer/ports.ts';
 import type { Command } from '../../../src/model/command.ts';
+import type { CommandCodec } from '../../../src/server/peer/ports.ts';
 import { Violation } from '../observation.ts';
 
 export class Commands {

@@ -1,8 +1,8 @@
 // The controllers of one process, tied to its peer as the composition root ties them: at work while it may control.
 
+import { limits } from '../../../src/lib/limits.ts';
 import { Control } from '../../../src/server/control/control.ts';
 import { LevelRaise } from '../../../src/server/control/level-raise.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
 import { Decisions } from './decisions.ts';
 import type { SimProcess } from './process.ts';

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { Prng } from '../../../src/lib/prng.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Node } from '../../../src/model/objects.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { assignmentRow } from '../../api/fake-rows.ts';
 import { Lab } from '../../state/lab.ts';
 import { VirtualTime } from '../virtual-time.ts';

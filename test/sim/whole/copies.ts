@@ -7,8 +7,8 @@
 // C4. An attempt of a run starts once, and runs of the jobs `forbid` and `replace` never overlap.
 
 import { present } from '../../../src/lib/assert.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isLive } from '../../../src/model/services/replica.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { RowChange } from '../../../src/server/state/view.ts';
 import { Violation } from '../observation.ts';
 import type { Program, SimBox } from './box.ts';

@@ -2,8 +2,8 @@
 // beyond that.
 // Owns: when which. Does not own: that lost disks are replaced (operator.ts).
 
-import type { StoreId } from '../../../raft/types.ts';
 import { membersOf } from '../../../raft/membership.ts';
+import type { StoreId } from '../../../raft/types.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { drawFrom, type Span } from '../faults.ts';

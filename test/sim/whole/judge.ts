@@ -4,6 +4,7 @@
 // V1. What ports show is judged by the invariants of the cores' simulation: a leader's commit is what it says of it.
 // V2. At most one peer may control at any moment.
 
+import type { RaftConfig } from '../../../raft/config.ts';
 import {
   asIndex,
   asTerm,
@@ -13,13 +14,12 @@ import {
   type StoreId,
   type Term,
 } from '../../../raft/types.ts';
-import type { Peer } from '../../../src/server/peer/peer.ts';
 import { assert } from '../../../src/lib/assert.ts';
-import type { RaftConfig } from '../../../raft/config.ts';
 import type { Command } from '../../../src/model/command.ts';
-import { createCommandCodec } from '../../../src/server/storage/codec.ts';
+import type { Peer } from '../../../src/server/peer/peer.ts';
 import { State } from '../../../src/server/state/state.ts';
 import type { RowChange, View } from '../../../src/server/state/view.ts';
+import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import { Checker } from '../checker.ts';
 import { CommittedDurable } from '../invariants/committed-durable.ts';
 import { Electable } from '../invariants/electable.ts';

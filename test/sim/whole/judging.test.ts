@@ -13,17 +13,17 @@ import {
   type Member,
   type Message,
 } from '../../../raft/types.ts';
-import type { MembersAnswer } from '../../../src/protocol/api/api.ts';
 import type { Command } from '../../../src/model/command.ts';
+import type { MembersAnswer } from '../../../src/protocol/api/api.ts';
 import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import { Reached } from '../invariants/reached.ts';
 import { a, b, c, committed, second, started, testInvariants, written } from '../made-up.ts';
 import type { Observation } from '../observation.ts';
 import { Commands } from './commands.ts';
-import { originOf } from './workload.ts';
 import { MemberAnswers } from './member-answers.ts';
 import { Numbers } from './numbers.ts';
 import { Queues } from './queues.ts';
+import { originOf } from './workload.ts';
 
 const member = (name: string, disk = name): Member => ({
   storeId: asStoreId(disk),

@@ -1,7 +1,7 @@
 // Whole peers with one part that lies: each must be found, or the simulation proves nothing about that part.
 
-import type { DiskFile } from '../../../src/server/storage/disk.ts';
 import type { LogStore, StateStore, Transport } from '../../../src/server/peer/ports.ts';
+import type { DiskFile } from '../../../src/server/storage/disk.ts';
 import { slowDisk, soundWholeParts, type WholeParts } from './machine.ts';
 
 interface WholeMutant {

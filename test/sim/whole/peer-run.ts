@@ -3,18 +3,18 @@
 
 import { raftDefaults } from '../../../raft/config.ts';
 import { asIndex } from '../../../raft/types.ts';
+import { hash128 } from '../../../src/lib/hash.ts';
+import { firstLevel } from '../../../src/model/level.ts';
 import type { Control } from '../../../src/server/control/control.ts';
 import { createGateway, type Gateway } from '../../../src/server/dispatcher/dispatcher.ts';
-import { hash128 } from '../../../src/lib/hash.ts';
-import { Peer } from '../../../src/server/peer/peer.ts';
 import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
+import { Peer } from '../../../src/server/peer/peer.ts';
 import type {
   CommandCodec,
   LoadedState,
   RestoredLog,
   StoreIdentity,
 } from '../../../src/server/peer/ports.ts';
-import { firstLevel } from '../../../src/model/level.ts';
 import { emptyStateHash } from '../../../src/server/state/state-hash.ts';
 import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import type { Disk } from '../../../src/server/storage/disk.ts';

@@ -2,8 +2,8 @@
 // Times are in virtual milliseconds; chances are in [0, 1].
 
 import { raftDefaults } from '../../../raft/config.ts';
-import { type CompactionBounds, compactionDefaults } from '../../../src/server/peer/snapshots/compactor.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { type CompactionBounds, compactionDefaults } from '../../../src/server/peer/snapshots/compactor.ts';
 import { drawFaults } from '../draw-faults.ts';
 import { calmDisk, calmNetwork, drawFrom, type FaultPlan } from '../faults.ts';
 import { segmentBytesMax } from './stores.ts';

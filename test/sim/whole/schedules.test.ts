@@ -11,12 +11,12 @@ import { applyingJobs } from '../../protocol/job-manifests.ts';
 import { Trace } from '../trace.ts';
 import { AgentNemesis } from './agent-nemesis.ts';
 import { WholeCluster } from './cluster.ts';
-import { originOf } from './workload.ts';
 import { soundWholeParts } from './machine.ts';
 import { WholeNemesis } from './nemesis.ts';
 import { drawWholePlan, quiet } from './plan.ts';
 import { wallStartMs } from './process.ts';
 import { runUntil } from './run.ts';
+import { originOf } from './workload.ts';
 
 const ticks = Number(process.env['TICKS'] ?? 30);
 const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 1) }, (_, at) => at + 1);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { ClusterId, Entry, LogIndex, PeerId, PersistOperation } from '../../../raft/types.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
+import type { MismatchFlag } from '../../../src/server/peer/mismatch-flag.ts';
 import type {
   LoadedState,
   LogStats,
@@ -12,12 +13,11 @@ import type {
   RestoredLog,
   StateStore,
 } from '../../../src/server/peer/ports.ts';
-import type { MismatchFlag } from '../../../src/server/peer/mismatch-flag.ts';
 import type { Disk } from '../../../src/server/storage/disk.ts';
 import { openMismatchFlag } from '../../../src/server/storage/mismatch-flag.ts';
 import { openSeenRuns } from '../../../src/server/storage/seen-runs.ts';
-import { openStateStore } from '../../../src/server/storage/state-store.ts';
 import { openSegmentLog } from '../../../src/server/storage/segment-log.ts';
+import { openStateStore } from '../../../src/server/storage/state-store.ts';
 import { simLevelAt } from '../../crash/sim-level.ts';
 import type { Drive } from './drive.ts';
 

@@ -3,11 +3,6 @@
 
 import { isAttempt } from '../../../agent/replicas/attempt.ts';
 import { LaunchGate } from '../../../agent/replicas/launch-gate.ts';
-import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { backoffMs } from '../../../src/lib/backoff.ts';
-import { limits } from '../../../src/lib/limits.ts';
-import type { Prng } from '../../../src/lib/prng.ts';
 import {
   newReplica,
   processOf,
@@ -17,6 +12,11 @@ import {
 } from '../../../agent/replicas/replica.ts';
 import { type Status, statusOf, withIsolation } from '../../../agent/replicas/status.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
+import { backoffMs } from '../../../src/lib/backoff.ts';
+import { limits } from '../../../src/lib/limits.ts';
+import type { Prng } from '../../../src/lib/prng.ts';
+import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Program, SimBox } from './box.ts';

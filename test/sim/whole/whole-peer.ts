@@ -8,11 +8,11 @@
 
 import type { StoreId } from '../../../raft/types.ts';
 import { assert } from '../../../src/lib/assert.ts';
-import type { Control } from '../../../src/server/control/control.ts';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
+import { firstLevel, supportedLevel } from '../../../src/model/level.ts';
+import type { Control } from '../../../src/server/control/control.ts';
 import type { SeenRun } from '../../../src/server/peer/membership/seen-runs.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
-import { firstLevel, supportedLevel } from '../../../src/model/level.ts';
 import { calmDisk, type DiskFaults, drawFrom } from '../faults.ts';
 import { Drive } from './drive.ts';
 import type { MachineOptions } from './machine.ts';

@@ -1,7 +1,7 @@
 // Help: every view and every key, from the same tables that make them work.
 
-import { type Line, span } from '../../../src/views/model/cells.ts';
 import { actions } from '../../../src/views/model/actions.ts';
+import { type Line, span } from '../../../src/views/model/cells.ts';
 import { verbs } from '../../../src/views/model/verbs.ts';
 import type { View } from '../../../src/views/model/view.ts';
 

@@ -1,14 +1,14 @@
 // Schedule: the jobs that are due in the next 24 hours, each on a time axis, with its ticks below it.
 // The only view that loads the cron library.
 
-import { untilText } from '../../../src/views/text.ts';
-import { timeZoneOf } from '../../../src/views/explain/job-text.ts';
-import type { Job } from '../../../src/model/objects.ts';
 import { ticksBetween } from '../../../src/model/jobs/schedule.ts';
+import type { Job } from '../../../src/model/objects.ts';
+import { timeZoneOf } from '../../../src/views/explain/job-text.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { refOf } from '../../../src/views/model/refs.ts';
 import { type Column, lineRow, type Row, rowsOf } from '../../../src/views/model/table.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { untilText } from '../../../src/views/text.ts';
 
 const dayMs = 24 * 3_600_000;
 /** Of one job. */

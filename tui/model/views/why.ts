@@ -1,13 +1,13 @@
 // Why: what every node says to one more replica, filter by filter; for a replica, also why it is how it is.
 // For a job or a run: what starts the job, and what prevents that.
 
-import { bindingLines } from '../../../src/model/services/binding.ts';
 import { asService } from '../../../src/model/jobs/jobs.ts';
 import type { Assignment, Job, Service } from '../../../src/model/objects.ts';
-import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
 import { placementText } from '../../../src/model/scheduling/placement.ts';
-import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
+import { bindingLines } from '../../../src/model/services/binding.ts';
+import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
 import { whyJob } from '../../../src/views/explain/why-job.ts';
+import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { jobOf, objectOf, type Ref, refText } from '../../../src/views/model/refs.ts';
 import { serviceState, whyOfService } from '../../../src/views/model/service-state.ts';

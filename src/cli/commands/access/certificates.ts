@@ -3,9 +3,9 @@
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
-import { unreadable } from '../../project/input-text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { unreadable } from '../../project/input-text.ts';
 
 const category = 'Settings';
 

@@ -1,8 +1,8 @@
 // `orion context ls|use|add|rm`: clusters by name, so that nobody types addresses.
 
 import { Option } from 'clipanion';
-import type { Contexts } from '../../../platform/config/contexts.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import type { Contexts } from '../../../platform/config/contexts.ts';
 import { parseUrls } from '../../arguments.ts';
 import { readContexts, writeContexts } from '../../connection/context-file.ts';
 import { keepCredentials } from '../../connection/credentials.ts';

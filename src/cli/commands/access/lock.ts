@@ -1,12 +1,12 @@
 // `orion cluster lock`: an open cluster gets certificates and tokens while it works on, and later ends plain text.
 
+import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
 import { newRecoveryKey } from '../../../platform/pki/recovery-key.ts';
+import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
 import { confirm } from '../../confirm.ts';
 import { authorityIn } from '../../connection/credentials.ts';
 import { keepAccess } from '../../connection/keep-access.ts';

@@ -1,18 +1,18 @@
 // `orion login URL`: keeps a token for a locked cluster, under a context.
 
-import type { Readable, Writable } from 'node:stream';
-import { createInterface } from 'node:readline/promises';
 import { Option } from 'clipanion';
+import { createInterface } from 'node:readline/promises';
+import type { Readable, Writable } from 'node:stream';
 import { OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { parseUrls } from '../../arguments.ts';
-import type { Context } from '../../context.ts';
 import { authorityIn, credentialsFor } from '../../connection/credentials.ts';
-import { textOfInput } from '../../project/input-text.ts';
-import { isTerminal } from '../../is-terminal.ts';
 import { keepAccess } from '../../connection/keep-access.ts';
 import { openClient } from '../../connection/open-client.ts';
+import type { Context } from '../../context.ts';
+import { isTerminal } from '../../is-terminal.ts';
 import { OrionCommand } from '../../orion-command.ts';
+import { textOfInput } from '../../project/input-text.ts';
 
 export class LoginCommand extends OrionCommand {
   static override paths = [['login']];

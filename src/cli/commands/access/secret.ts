@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { unreadable } from '../../project/input-text.ts';
-import { KindCommand } from '../inspect/kind-command.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { unreadable } from '../../project/input-text.ts';
+import { KindCommand } from '../inspect/kind-command.ts';
 
 const category = 'Settings';
 

@@ -2,10 +2,10 @@
 
 import { Option } from 'clipanion';
 import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
-import { listViews } from '../inspect/kind-command.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
+import { listViews } from '../inspect/kind-command.ts';
 
 type Machine = SecurityAnswer['machines'][number];
 

@@ -3,12 +3,12 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { type InputText, textOfFile, textOfInput } from '../../project/input-text.ts';
+import { escaped } from '../../../views/text.ts';
 import { isTerminal } from '../../is-terminal.ts';
-import { KindCommand, oneViews } from '../inspect/kind-command.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { escaped } from '../../../views/text.ts';
+import { type InputText, textOfFile, textOfInput } from '../../project/input-text.ts';
+import { KindCommand, oneViews } from '../inspect/kind-command.ts';
 
 const category = 'Settings';
 const settingViews = oneViews({ name: 'Setting', singular: 'setting' });

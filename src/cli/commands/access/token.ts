@@ -1,13 +1,13 @@
 // `orion token create|ls|revoke`, `orion whoami`: access to a locked cluster.
 
-import { randomBytes } from 'node:crypto';
 import { Option } from 'clipanion';
+import { randomBytes } from 'node:crypto';
+import { parseLifetime } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { roles } from '../../../model/security/roles.ts';
-import { parseLifetime } from '../../../lib/duration.ts';
-import { KindCommand } from '../inspect/kind-command.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { KindCommand } from '../inspect/kind-command.ts';
 
 const category = 'Access';
 

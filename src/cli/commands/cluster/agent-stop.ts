@@ -1,7 +1,7 @@
 // `orion agent stop`: ends the agent of a directory on this machine, with its services if the machine shuts down.
 
-import { resolve } from 'node:path';
 import { Option } from 'clipanion';
+import { resolve } from 'node:path';
 import { OrionCommand } from '../../orion-command.ts';
 
 export class AgentStopCommand extends OrionCommand {

@@ -3,9 +3,9 @@
 // B1. The file appears only once it is whole and on disk: a download that breaks off leaves none, and an older backup of
 //     that name as it was.
 
+import { Option } from 'clipanion';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { Option } from 'clipanion';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { type BackupHeader, readBackup } from '../../../protocol/backup.ts';
 import { ClientCommand } from '../../orion-command.ts';

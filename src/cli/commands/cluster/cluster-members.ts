@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
-import type { ClusterView, MembersAnswer } from '../../../protocol/api/api.ts';
 import { tokensOfMachine } from '../../../model/security/machine-tokens.ts';
+import type { ClusterView, MembersAnswer } from '../../../protocol/api/api.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';

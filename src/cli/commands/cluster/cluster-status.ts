@@ -5,11 +5,11 @@ import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
-import { peerColumns } from '../../output/columns.ts';
+import { bytesOf, printable } from '../../../views/text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { peerColumns } from '../../output/columns.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
-import { bytesOf, printable } from '../../../views/text.ts';
 
 export class ClusterStatusCommand extends OutputCommand {
   static override paths = [['cluster', 'status']];

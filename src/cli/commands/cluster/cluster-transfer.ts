@@ -1,10 +1,10 @@
 // `orion cluster transfer [ID]`: another peer shall lead, before work on the one that does.
 
 import { Option } from 'clipanion';
-import { memberOf } from './cluster-members.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { memberOf } from './cluster-members.ts';
 
 export class ClusterTransferCommand extends OutputCommand {
   static override paths = [['cluster', 'transfer']];

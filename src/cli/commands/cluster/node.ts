@@ -1,15 +1,15 @@
 // `orion node …`: maintenance of one node.
 
 import { Option } from 'clipanion';
-import { activeBindings, unbindHint } from '../../../model/services/binding.ts';
-import type { Node, Service } from '../../../model/objects.ts';
-import { parseLabelChanges } from '../../../views/explain/label-changes.ts';
 import { parseDuration } from '../../../lib/duration.ts';
-import { followDrain } from './drain-follow.ts';
+import type { Node, Service } from '../../../model/objects.ts';
+import { activeBindings, unbindHint } from '../../../model/services/binding.ts';
+import { parseLabelChanges } from '../../../views/explain/label-changes.ts';
 import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { followDrain } from './drain-follow.ts';
 
 abstract class NodeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });

@@ -1,8 +1,8 @@
 // `orion peer start`: one peer of the control plane, in the foreground, until it is told to stop.
 
+import { Option } from 'clipanion';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Option } from 'clipanion';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseUrls } from '../../arguments.ts';

@@ -1,9 +1,9 @@
 // `orion version`: of this program, and of every peer, agent and proxy. It warns of mismatches, and of what holds the level back.
 
-import { buildOf } from '../../../platform/build.ts';
-import type { ClusterView } from '../../../protocol/api/api.ts';
 import { supportedLevel } from '../../../model/level.ts';
 import { version } from '../../../model/version.ts';
+import { buildOf } from '../../../platform/build.ts';
+import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { LeaderStats } from '../../../protocol/api/watch.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';

@@ -2,16 +2,16 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { Assignment, Event, OrionObject, Run, Service } from '../../../model/objects.ts';
-import { columnsOf, inOrder } from '../../output/columns.ts';
-import { factsOf, peerFacts, renderFacts } from '../../output/facts.ts';
+import { printable } from '../../../views/text.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { columnsOf, inOrder } from '../../output/columns.ts';
+import { factsOf, peerFacts, renderFacts } from '../../output/facts.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
-import { printable } from '../../../views/text.ts';
 
 interface Description {
   readonly object: OrionObject;

@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
-import { KindCommand } from './kind-command.ts';
 import { parseTarget } from '../../kinds.ts';
+import { KindCommand } from './kind-command.ts';
 
 export class EventsCommand extends KindCommand {
   static override paths = [['events']];

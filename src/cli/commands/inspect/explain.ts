@@ -2,10 +2,10 @@
 
 import { Option } from 'clipanion';
 import { jsonSchemas, type SchemaName } from '../../../protocol/api/json-schemas.ts';
+import { type Explained, explainPath } from '../../../views/schema-path.ts';
 import { parseKind } from '../../kinds.ts';
 import { OrionCommand } from '../../orion-command.ts';
 import { outputOption, parseOutputFormat, rendered } from '../../output/output.ts';
-import { type Explained, explainPath } from '../../../views/schema-path.ts';
 import type { TableStyle } from '../../output/table.ts';
 
 /** Cells of a line of text. */

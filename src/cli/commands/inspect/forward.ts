@@ -10,8 +10,8 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Service } from '../../../model/objects.ts';
 import { ClientCommand } from '../../orion-command.ts';
-import { parseReplica, type ReplicaName } from './replica-argument.ts';
 import { describeError } from '../../output/report.ts';
+import { parseReplica, type ReplicaName } from './replica-argument.ts';
 
 interface Forwarded {
   /** 0: a free one. */

@@ -1,11 +1,11 @@
 // `orion get KIND [NAME]`: what is, as of now, and with `-w` what becomes of it.
 
 import { Option } from 'clipanion';
-import { collectionOf } from '../../../model/kinds.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { KindCommand, listViews, oneViews } from './kind-command.ts';
+import { collectionOf } from '../../../model/kinds.ts';
 import { type Kind, parseTarget } from '../../kinds.ts';
 import type { OutputFormat } from '../../output/output.ts';
+import { KindCommand, listViews, oneViews } from './kind-command.ts';
 
 export class GetCommand extends KindCommand {
   static override paths = [['get']];

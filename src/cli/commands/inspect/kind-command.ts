@@ -3,12 +3,12 @@
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { List } from '../../../protocol/api/api.ts';
 import type { ServiceOf } from '../../../views/explain/route-state.ts';
-import { columnsOf, inOrder, type Listed, nameOf } from '../../output/columns.ts';
-import { followObjects } from './follow.ts';
 import { type Kind, objectName } from '../../kinds.ts';
 import { ListCommand } from '../../orion-command.ts';
+import { columnsOf, inOrder, type Listed, nameOf } from '../../output/columns.ts';
 import type { OutputFormat, Views } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
+import { followObjects } from './follow.ts';
 
 export abstract class KindCommand extends ListCommand {
   /** All objects of `kind` that are selected, or with `-w` those and what becomes of them. */

@@ -8,12 +8,12 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { withZone } from '../../../lib/moment.ts';
 import { type LogLevel, levelOf, logLevels } from '../../../protocol/agent/log-level.ts';
+import { escaped } from '../../../views/text.ts';
 import { parseCount } from '../../arguments.ts';
-import { type Tone, withoutColours } from '../../output/colour.ts';
 import { exitFailed } from '../../exit.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { ClientCommand } from '../../orion-command.ts';
-import { escaped } from '../../../views/text.ts';
+import { type Tone, withoutColours } from '../../output/colour.ts';
 
 const tones: Readonly<Record<LogLevel, Tone | undefined>> = {
   trace: 'faint',

@@ -1,10 +1,10 @@
 // `orion plan --lose NODE`: where the replicas of a node would go, and which would find no room.
 
 import { Option } from 'clipanion';
-import { placeText } from '../../output/dry-run.ts';
 import { exitFailed } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { placeText } from '../../output/dry-run.ts';
 
 export class PlanCommand extends OutputCommand {
   static override paths = [['plan']];

@@ -1,20 +1,20 @@
 // `orion top`: what replicas or nodes use, the hungriest first. On a terminal it goes on until Ctrl-C.
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'clipanion';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
 import { gpuLoads } from '../../../views/gpu-text.ts';
+import { didYouMean } from '../../../views/nearest.ts';
+import { bytesOf, coresOf } from '../../../views/text.ts';
 import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
-import { LiveLines } from '../../output/live-lines.ts';
-import { didYouMean } from '../../../views/nearest.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
-import { bytesOf, coresOf } from '../../../views/text.ts';
 import { plain } from '../../output/colour.ts';
+import { LiveLines } from '../../output/live-lines.ts';
+import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 
 const refreshMs = 2_000;
 

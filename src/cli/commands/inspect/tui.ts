@@ -1,7 +1,7 @@
 // `orion tui`: the screen on which the cluster is seen as it is, and handled.
 
-import { ReadStream, WriteStream } from 'node:tty';
 import { Option } from 'clipanion';
+import { ReadStream, WriteStream } from 'node:tty';
 import { OrionError } from '../../../lib/errors.ts';
 import { findPeers } from '../../connection/find-peers.ts';
 import { openClient } from '../../connection/open-client.ts';

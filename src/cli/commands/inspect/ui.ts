@@ -1,8 +1,8 @@
 // `orion ui`: opens the dashboard in a browser, logged in.
 
+import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Option } from 'clipanion';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Context } from '../../context.ts';
 import { ClientCommand } from '../../orion-command.ts';

@@ -1,16 +1,16 @@
 // `orion wait KIND NAME --for GOAL`: until an object is as it shall be, or is gone.
 
 import { Option } from 'clipanion';
-import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { WatchUpdate } from '../../../client/watch.ts';
-import { OrionError } from '../../../lib/errors.ts';
-import type { OrionObject } from '../../../model/objects.ts';
 import { parseDuration } from '../../../lib/duration.ts';
+import { OrionError } from '../../../lib/errors.ts';
+import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
+import type { OrionObject } from '../../../model/objects.ts';
 import { exitFailed } from '../../exit.ts';
-import { type Goal, isReached, parseGoal } from './goal.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
+import { type Goal, isReached, parseGoal } from './goal.ts';
 
 interface Waited {
   readonly kind: ObjectKind;

@@ -6,15 +6,15 @@ import type { Job } from '../../../model/objects.ts';
 import { isRevert, stoppedReason } from '../../../model/services/progress.ts';
 import { isWaiting } from '../../../model/services/replica.ts';
 import { sleepingReason } from '../../../model/services/sleep.ts';
-import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../../../views/explain/why.ts';
 import { type JobWhy, whyJob } from '../../../views/explain/why-job.ts';
 import { type WhyUrl, whyUrl } from '../../../views/explain/why-url.ts';
-import { findObject, objectsNow } from './observe.ts';
+import { type NodeVerdict, type ReplicaState, type Why, whyOf } from '../../../views/explain/why.ts';
+import { ageOf, printable } from '../../../views/text.ts';
 import { nameOfKind, objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
-import { ageOf, printable } from '../../../views/text.ts';
+import { findObject, objectsNow } from './observe.ts';
 
 /** Of an object's events; all of them are in the JSON. */
 const eventsShown = 10;

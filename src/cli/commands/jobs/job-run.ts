@@ -6,16 +6,16 @@
 import { Option } from 'clipanion';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { runReason, secondsText } from '../../../views/explain/job-text.ts';
 import { isActive } from '../../../model/jobs/jobs.ts';
 import type { Run } from '../../../model/objects.ts';
+import { runReason, secondsText } from '../../../views/explain/job-text.ts';
+import { printable } from '../../../views/text.ts';
 import { parseVariables } from '../../arguments.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName, parseName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
-import { printable } from '../../../views/text.ts';
 
 export class RunCommand extends OutputCommand {
   static override paths = [['run']];

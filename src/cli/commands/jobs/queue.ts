@@ -5,15 +5,15 @@ import type { QueueClient } from '../../../client/queue.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { queueLimits } from '../../../lib/limits.ts';
-import { namePattern, nameRule } from '../../../model/names.ts';
 import { dataText } from '../../../model/jobs/queue-records.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
 import type { Message, Queue } from '../../../protocol/api/queues.ts';
+import { ageOf } from '../../../views/text.ts';
 import { parseCount } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
-import { ageOf } from '../../../views/text.ts';
 
 export const category = 'Queues';
 

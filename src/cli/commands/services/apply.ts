@@ -2,13 +2,13 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
-import { renderDryRun } from '../../output/dry-run.ts';
-import { FollowCommand } from './follow-command.ts';
+import type { ApplyAnswer } from '../../../protocol/api/api.ts';
 import { objectName } from '../../kinds.ts';
-import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import { renderDryRun } from '../../output/dry-run.ts';
 import type { Views } from '../../output/output.ts';
+import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import { FollowCommand } from './follow-command.ts';
 import { onceLevelRises } from './rising-level.ts';
 
 export class ApplyCommand extends FollowCommand {

@@ -1,11 +1,11 @@
 // `orion diff -f FILE|DIR|-`: what applying files would change.
 
 import { Option } from 'clipanion';
-import { applyFiles, applyViews } from './apply.ts';
-import { renderDiff } from '../../output/dry-run.ts';
 import { exitFailed, exitOk, exitUsage } from '../../exit.ts';
-import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { renderDiff } from '../../output/dry-run.ts';
+import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import { applyFiles, applyViews } from './apply.ts';
 
 /** As diff(1) has it: something differs. */
 const exitDiffers = 1;

@@ -5,23 +5,23 @@
 // E2. Nothing of others is overwritten: what is applied must meet the spec as it was when it was opened (If-Match). What
 //     only its replicas have changed meanwhile, as those of one that crashes do all the time, is in nobody's way.
 
+import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
 import { renderManifests } from '../../../model/manifest/manifest.ts';
-import type { Service } from '../../../model/objects.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
-import { applyViews } from './apply.ts';
-import { Draft } from '../../project/draft.ts';
-import { FollowCommand } from './follow-command.ts';
+import type { Service } from '../../../model/objects.ts';
+import type { ApplyAnswer } from '../../../protocol/api/api.ts';
 import { parseTarget } from '../../kinds.ts';
+import { Draft } from '../../project/draft.ts';
+import { applyViews } from './apply.ts';
+import { FollowCommand } from './follow-command.ts';
 
 /** Where nobody has chosen one. */
 const defaultEditor = 'vi';

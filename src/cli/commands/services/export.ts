@@ -1,16 +1,16 @@
 // `orion export NAME…`: services and jobs as a manifest that can be applied again.
 
 import { Option } from 'clipanion';
-import { manifestText, type Remark } from '../../project/import/manifest-text.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
-import { askedIn, askedInJob, documentOf } from '../../../model/manifest/manifest.ts';
-import type { Job, Service } from '../../../model/objects.ts';
 import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
+import { askedIn, askedInJob, documentOf } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
-import { type Objects, objectsNow } from '../inspect/observe.ts';
 import { ClientCommand } from '../../orion-command.ts';
+import { manifestText, type Remark } from '../../project/import/manifest-text.ts';
+import { type Objects, objectsNow } from '../inspect/observe.ts';
 
 export class ExportCommand extends ClientCommand {
   static override paths = [['export']];

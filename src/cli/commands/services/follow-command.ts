@@ -7,16 +7,16 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { unreachable } from '../../../lib/assert.ts';
+import { parseDuration } from '../../../lib/duration.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import type { Rollout } from '../../../model/services/rollout.ts';
-import { parseDuration } from '../../../lib/duration.ts';
-import { paintFor } from '../../output/colour.ts';
 import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
-import { LiveLines } from '../../output/live-lines.ts';
-import { OutputCommand } from '../../orion-command.ts';
 import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import { paintFor } from '../../output/colour.ts';
+import { LiveLines } from '../../output/live-lines.ts';
 import { type FollowOutcome, followRollouts, lookAtRollouts } from './rollout-follow.ts';
 
 /** How long a command that is not followed looks whether its services run, in milliseconds. */

@@ -1,8 +1,8 @@
 // `orion import FILE`: a manifest made from a file of Compose or PM2, or a Procfile.
 
 import { Option } from 'clipanion';
-import { importFile } from '../../project/import/importing.ts';
 import { OrionCommand } from '../../orion-command.ts';
+import { importFile } from '../../project/import/importing.ts';
 
 export class ImportCommand extends OrionCommand {
   static override paths = [['import']];

@@ -2,8 +2,8 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { OrionError } from '../../../lib/errors.ts';
-import { packagedCommand } from '../../project/detect/packages.ts';
 import { OrionCommand } from '../../orion-command.ts';
+import { packagedCommand } from '../../project/detect/packages.ts';
 import { type Project, projectIn } from '../../project/project.ts';
 
 const fileName = 'orion.yaml';

@@ -5,13 +5,13 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
-import { assertReplacement, isReplacement } from '../../../views/explain/move-progress.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
+import { assertReplacement, isReplacement } from '../../../views/explain/move-progress.ts';
 import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
-import { observe } from '../inspect/observe.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { observe } from '../inspect/observe.ts';
 
 export class RebalanceCommand extends OutputCommand {
   static override paths = [['rebalance']];

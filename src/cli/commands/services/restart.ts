@@ -1,8 +1,8 @@
 // `orion restart NAME`: every replica of a service anew, one after the other.
 
 import { Option } from 'clipanion';
-import { FollowCommand } from './follow-command.ts';
 import { objectName } from '../../kinds.ts';
+import { FollowCommand } from './follow-command.ts';
 
 export class RestartCommand extends FollowCommand {
   static override paths = [['restart']];

@@ -9,10 +9,10 @@
 
 import type { Assignment, Node } from '../../../model/objects.ts';
 import { type FailedReplica, type Rollout, rolloutOf } from '../../../model/services/rollout.ts';
-import type { Tone } from '../../output/colour.ts';
-import { objectName } from '../../kinds.ts';
-import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
 import { printable } from '../../../views/text.ts';
+import { objectName } from '../../kinds.ts';
+import type { Tone } from '../../output/colour.ts';
+import type { LiveLine, LiveLines } from '../../output/live-lines.ts';
 import { observe, type Objects, type ObjectSource, objectsNow } from '../inspect/observe.ts';
 
 type FollowEnd = 'complete' | 'failed' | 'stopped';

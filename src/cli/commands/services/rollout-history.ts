@@ -1,13 +1,13 @@
 // `orion rollout history NAME`: which revisions of a service are kept, who made them, and what became of them.
 
-import { isDeepStrictEqual } from 'node:util';
 import { Option } from 'clipanion';
-import type { RevisionView } from '../../../protocol/api/api.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { imageText } from '../../../model/services/image-pin.ts';
-import type { Tone } from '../../output/colour.ts';
-import { OutputCommand } from '../../orion-command.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import type { RevisionView } from '../../../protocol/api/api.ts';
 import { ageOf } from '../../../views/text.ts';
+import { OutputCommand } from '../../orion-command.ts';
+import type { Tone } from '../../output/colour.ts';
+import { type Column, renderTable } from '../../output/table.ts';
 
 export class RolloutHistoryCommand extends OutputCommand {
   static override paths = [['rollout', 'history']];

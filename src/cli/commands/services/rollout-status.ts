@@ -4,10 +4,10 @@ import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Rollout } from '../../../model/services/rollout.ts';
 import { exitFailed } from '../../exit.ts';
-import { FollowCommand } from './follow-command.ts';
-import { rolloutsNow, rolloutTones } from './rollout-follow.ts';
 import { objectName } from '../../kinds.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
+import { FollowCommand } from './follow-command.ts';
+import { rolloutsNow, rolloutTones } from './rollout-follow.ts';
 
 export class RolloutStatusCommand extends FollowCommand {
   static override paths = [['rollout', 'status']];

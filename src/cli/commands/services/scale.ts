@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { parseCount } from '../../arguments.ts';
-import { FollowCommand } from './follow-command.ts';
 import { objectName } from '../../kinds.ts';
+import { FollowCommand } from './follow-command.ts';
 
 export class ScaleCommand extends FollowCommand {
   static override paths = [['scale']];

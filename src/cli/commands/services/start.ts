@@ -1,12 +1,14 @@
 // `orion start NAME|FILE|DIR|IMAGE`: runs a stopped service again, or something new without a manifest.
 
+import { Option } from 'clipanion';
 import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { parseCount, parseVariables } from '../../arguments.ts';
+import { nameOfKind, objectName } from '../../kinds.ts';
 import { imageProgram } from '../../project/detect/images.ts';
 import { startedJob } from '../../project/detect/job.ts';
 import { hasSameOrigin } from '../../project/detect/origin.ts';
@@ -14,12 +16,10 @@ import { programAt } from '../../project/detect/paths.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { type PublishedPort, startedService } from '../../project/detect/service.ts';
 import { urlOf } from '../../project/detect/url.ts';
-import { applyFiles, applyViews, warningsOf } from './apply.ts';
-import { parseCount, parseVariables } from '../../arguments.ts';
-import { FollowCommand } from './follow-command.ts';
-import { nameOfKind, objectName } from '../../kinds.ts';
 import { ManifestFiles } from '../../project/manifest-file.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
+import { applyFiles, applyViews, warningsOf } from './apply.ts';
+import { FollowCommand } from './follow-command.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
 
 export class StartCommand extends FollowCommand {

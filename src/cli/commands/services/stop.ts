@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { isOrionError } from '../../../lib/errors.ts';
-import { FollowCommand } from './follow-command.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
+import { FollowCommand } from './follow-command.ts';
 import { writeServices } from './service-writes.ts';
 
 export class StopCommand extends FollowCommand {

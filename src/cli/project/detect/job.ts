@@ -2,9 +2,9 @@
 // A job that is started again keeps all that the user does not say anew, as a service does.
 
 import { OrionError } from '../../../lib/errors.ts';
+import { scheduleProblem, timeZoneProblem } from '../../../model/jobs/schedule.ts';
 import { askedInJob } from '../../../model/manifest/manifest.ts';
 import type { Job } from '../../../model/objects.ts';
-import { scheduleProblem, timeZoneProblem } from '../../../model/jobs/schedule.ts';
 import { timeZoneOf } from '../../../views/explain/job-text.ts';
 import { withOrigin } from './origin.ts';
 import type { Program } from './program.ts';

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
-import { entriesWith, isMap, nameFrom, packageIn, portIn, textOf } from '../project.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
+import { entriesWith, isMap, nameFrom, packageIn, portIn, textOf } from '../project.ts';
 import type { Program } from './program.ts';
 
 type Package = Readonly<Record<string, unknown>>;

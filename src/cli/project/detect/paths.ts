@@ -3,9 +3,9 @@
 import { existsSync, type Stats, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
-import { nameFrom } from '../project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
+import { nameFrom } from '../project.ts';
 import { hintFor } from './hints.ts';
 import { packageProgram, scriptPattern } from './packages.ts';
 import type { Program } from './program.ts';

@@ -2,9 +2,9 @@
 //
 // A1. A service that is started again keeps all that the user does not say anew: replicas, variables, ports and later edits.
 
-import { isHttpPort } from '../import/image-ports.ts';
 import { askedIn } from '../../../model/manifest/manifest.ts';
 import type { Service } from '../../../model/objects.ts';
+import { isHttpPort } from '../import/image-ports.ts';
 import { withOrigin } from './origin.ts';
 import type { Program } from './program.ts';
 

@@ -1,10 +1,10 @@
 // Where a started service answers.
 
 import { networkInterfaces } from 'node:os';
-import type { Assignment, Node, Service } from '../../../model/objects.ts';
-import { isHttpPort } from '../import/image-ports.ts';
-import { isReady } from '../../../model/services/replica.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import { isReady } from '../../../model/services/replica.ts';
+import { isHttpPort } from '../import/image-ports.ts';
 
 /** Undefined for a service without ports, or without a ready replica. */
 export function urlOf(

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { textOfFile } from '../input-text.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { parseDocument } from '../../../model/documents/document.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
+import { textOfFile } from '../input-text.ts';
 import { variablesOfFile } from './variables.ts';
 
 /** Files that include or extend each other. */

@@ -1,8 +1,8 @@
 // Volumes, secrets and configs of a Compose service. They become folders and files of the nodes.
 
 import { resolve } from 'node:path';
-import { nameFrom } from '../project.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
+import { nameFrom } from '../project.ts';
 import type { ComposeProject, ComposeService } from './compose-file.ts';
 import { type ServiceDraft, shown } from './draft.ts';
 

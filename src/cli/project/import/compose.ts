@@ -6,17 +6,17 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { nameFrom } from '../project.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { addressOfService } from '../../../model/network/service-address.ts';
+import { nameFrom } from '../project.ts';
 import { type ComposeProject, type ComposeService, mapOf, readCompose } from './compose-file.ts';
 import { composeHealth } from './compose-health.ts';
 import { setMounts } from './compose-mounts.ts';
 import { setOptions } from './compose-options.ts';
 import { type ComposePort, pairsOf, portsOf, wordsOf } from './compose-values.ts';
+import { pathFor, setFolderProgram } from './directory-program.ts';
 import { recipeIn } from './dockerfile.ts';
 import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
-import { pathFor, setFolderProgram } from './directory-program.ts';
 import { isHttpPort, portOfImage } from './image-ports.ts';
 import { type Peer, type Reference, referencesIn, withAddressedPeers, withAddresses } from './peers.ts';
 import { isToldByAgents, variablesOfFile } from './variables.ts';

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { textOf } from '../project.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
+import { textOf } from '../project.ts';
 
 export interface Recipe {
   /** Of its last stage. */

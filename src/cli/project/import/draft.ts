@@ -1,9 +1,9 @@
 // A manifest that an import puts together: services with remarks where the other file says something that orion has not.
 
 import { stringify } from 'yaml';
-import { nameFrom } from '../project.ts';
 import { limits } from '../../../lib/limits.ts';
 import { manifestServiceSchema } from '../../../model/manifest/schema.ts';
+import { nameFrom } from '../project.ts';
 import { manifestText, type Remark } from './manifest-text.ts';
 
 export class ServiceDraft {

@@ -5,10 +5,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { extname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { textOfFile } from '../input-text.ts';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseDocument } from '../../../model/documents/document.ts';
+import { textOfFile } from '../input-text.ts';
 
 /** How long the file may run, in milliseconds. */
 const evaluationMs = 10_000;

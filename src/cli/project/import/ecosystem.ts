@@ -2,15 +2,15 @@
 
 import { availableParallelism } from 'node:os';
 import { basename, dirname, extname, resolve } from 'node:path';
-import { nameFrom } from '../project.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { scriptPattern } from '../detect/packages.ts';
+import { nameFrom } from '../project.ts';
 import { pairsOf, sizeOf, wordOf, wordsOf } from './compose-values.ts';
+import { setFolderProgram } from './directory-program.ts';
 import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
 import { readEcosystem } from './ecosystem-file.ts';
-import { setFolderProgram } from './directory-program.ts';
 
 /** Keys that others tell, or that orion does by itself. */
 const passedOver = new Set(

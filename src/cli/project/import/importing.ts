@@ -1,12 +1,12 @@
 // Files of other programs as manifests: which program it is of follows from the name of the file, else from what it holds.
 
 import { basename } from 'node:path';
-import { describeIssue } from '../../output/report.ts';
-import { textOfFile } from '../input-text.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { parseDocument } from '../../../model/documents/document.ts';
-import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-files.ts';
 import { isRaw } from '../../../model/documents/raw.ts';
+import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-files.ts';
+import { describeIssue } from '../../output/report.ts';
+import { textOfFile } from '../input-text.ts';
 import { importCompose } from './compose.ts';
 import { textOfDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';

@@ -2,12 +2,12 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { OrionError } from '../../../lib/errors.ts';
 import { textOfFile } from '../input-text.ts';
 import { nameFrom } from '../project.ts';
-import { OrionError } from '../../../lib/errors.ts';
+import { pathFor, setFolderProgram } from './directory-program.ts';
 import { shellCommand } from './dockerfile.ts';
 import { type ManifestDraft, namesFor, ServiceDraft } from './draft.ts';
-import { pathFor, setFolderProgram } from './directory-program.ts';
 import { isToldByAgents, variablesOfFile } from './variables.ts';
 
 export const processLine = /^([A-Za-z0-9_-]+):\s*(\S.*)$/;

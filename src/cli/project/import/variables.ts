@@ -1,7 +1,7 @@
 // Files with variables that another program reads: named in the manifest, so that secrets stay where they are.
 
-import { textOfFile } from '../input-text.ts';
 import { parseEnvFile } from '../env-file.ts';
+import { textOfFile } from '../input-text.ts';
 
 /** Throws `USAGE`, and INVALID for a line that programs read differently. */
 export const variablesOfFile = (file: string): Readonly<Record<string, string>> =>

@@ -1,9 +1,9 @@
 // Notifications by email, over SMTP. With `starttls`, a server that offers no encryption gets neither password nor message.
 
 import { createTransport } from 'nodemailer';
-import type { EmailConfig } from '../../../platform/config/plugins.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { pluginLimits } from '../../../lib/limits.ts';
+import type { EmailConfig } from '../../../platform/config/plugins.ts';
 import { type Channel, lineOf, titleOf } from './channel.ts';
 
 const defaultPorts = { starttls: 587, implicit: 465, off: 25 } as const;

@@ -2,9 +2,9 @@
 // Events can contain text of users, so the templates escape markup and mentions.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { WebhookConfig } from '../../../platform/config/plugins.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { pluginLimits } from '../../../lib/limits.ts';
+import type { WebhookConfig } from '../../../platform/config/plugins.ts';
 import { type Channel, detailOf, lineOf, type Notice, titleOf } from './channel.ts';
 
 type Template = (cluster: string, notices: readonly Notice[]) => object | string;

@@ -6,8 +6,8 @@
 //     other request it goes to Node's server.
 // D2. A client cannot tell the two paths apart: test/api/direct-path.test.ts compares their replies.
 
-import type { Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
+import type { Socket } from 'node:net';
 import { assert } from '../../../lib/assert.ts';
 import type { ServingLimits } from '../../../lib/limits.ts';
 import type { Access } from '../../../model/security/roles.ts';

@@ -4,19 +4,19 @@ import type { FastifyInstance } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { Applied } from '../../peer/control-plane.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
-import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import type { CommandBody, CommandResult, Origin } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { withoutStopMarks } from '../../../model/services/stop-signal.ts';
+import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import type { ArchiveName } from '../../../protocol/api/archives.ts';
+import type { Applied } from '../../peer/control-plane.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';
 import { type ApiContext, accepted, sendJson } from '../context.ts';
-import { diffOf } from './diff.ts';
 import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
+import { diffOf } from './diff.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 

@@ -3,12 +3,12 @@
 // A1. One at a time on a peer; the next is BUSY.
 // A2. Whoever goes away early ends it: nothing is read for nobody. So does one that takes nothing for `answerStallMs`.
 
-import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
+import { Readable } from 'node:stream';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
-import type { BackupSource } from '../../peer/control-plane.ts';
 import type { ArchiveName, Archives } from '../../../protocol/api/archives.ts';
 import { type BackupHeader, writeBackup } from '../../../protocol/backup.ts';
+import type { BackupSource } from '../../peer/control-plane.ts';
 import type { ApiContext } from '../context.ts';
 import { viewFor } from './reading.ts';
 

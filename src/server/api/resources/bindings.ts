@@ -1,9 +1,9 @@
 // Releases or moves the bindings of a service or job.
 
 import type { FastifyInstance } from 'fastify';
-import { unbindBodySchema } from '../../../model/services/data-schema.ts';
-import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
+import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { unbindBodySchema } from '../../../model/services/data-schema.ts';
 import { type ApiContext, sendWritten } from '../context.ts';
 import { optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';

@@ -3,8 +3,8 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
-import type { MembersAnswer, ReadyAnswer } from '../../../protocol/api/api.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
+import type { MembersAnswer, ReadyAnswer } from '../../../protocol/api/api.ts';
 import type { Bodies } from '../bodies.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, invalid, optionalBodyOf, queryOf } from '../request.ts';

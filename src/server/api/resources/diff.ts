@@ -3,8 +3,8 @@
 // T1. Told is what users ask for: labels, owner and spec. What follows from it (status, versions) is not.
 // T2. A list counts as one value: positions in it say little. The order of keys says nothing: rows keep another one than requests.
 
-import type { ObjectDiff } from '../../../protocol/api/dry-run.ts';
 import type { Job, Route, Service } from '../../../model/objects.ts';
+import type { ObjectDiff } from '../../../protocol/api/dry-run.ts';
 import type { RowChange } from '../../state/view.ts';
 
 export function diffOf(changes: readonly RowChange[]): ObjectDiff[] {

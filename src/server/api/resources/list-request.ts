@@ -8,9 +8,9 @@ import { servingLimits } from '../../../lib/limits.ts';
 import type { Collection } from '../../../model/kinds.ts';
 import type { View } from '../../state/view.ts';
 import type { Query } from '../request.ts';
+import { fellBehind } from '../watch/watcher.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';
 import type { Sight } from './visible.ts';
-import { fellBehind } from '../watch/watcher.ts';
 
 export const listKeys = ['consistency', 'limit', 'continue', 'labelSelector', 'fieldSelector', 'at'] as const;
 

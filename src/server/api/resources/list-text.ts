@@ -1,16 +1,16 @@
 // A list as text, in pieces: whoever shares the event loop has a turn between two, however many objects there are.
 
-import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
+import { Readable } from 'node:stream';
 import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';
 import { hash128 } from '../../../lib/hash.ts';
 import { servingLimits } from '../../../lib/limits.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
+import type { Turns } from '../turns.ts';
 import { itemBytes, ListItems } from './list-items.ts';
 import type { ListRequest } from './list-request.ts';
-import type { Turns } from '../turns.ts';
 
 const listed = new ListItems(servingLimits);
 

@@ -2,13 +2,13 @@
 
 import type { FastifyInstance } from 'fastify';
 import type { Origin } from '../../../model/command.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
 import {
   type LockBody,
   lockBodySchema,
   type NewMachine,
   offerBodySchema,
 } from '../../../protocol/api/machines.ts';
-import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, queryOf } from '../request.ts';
 import { keylessOrigin } from '../submit.ts';

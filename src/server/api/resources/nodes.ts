@@ -2,13 +2,13 @@
 // mean.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
 import type { LossAnswer } from '../../../protocol/api/api.ts';
 import { drainBodySchema, labelsBodySchema } from '../../../protocol/api/maintenance.ts';
-import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { type ApiContext, sendJson, sendWritten } from '../context.ts';
-import { absent, viewFor } from './reading.ts';
 import { bodyTextOf, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
+import { absent, viewFor } from './reading.ts';
 
 type Named = { Params: { name: string } };
 

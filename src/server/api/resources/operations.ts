@@ -4,12 +4,12 @@
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { AuditAnswer, OperationView } from '../../../protocol/api/operations.ts';
 import type { OperationRow } from '../../../model/records.ts';
+import type { AuditAnswer, OperationView } from '../../../protocol/api/operations.ts';
 import { type ApiContext, sendJson } from '../context.ts';
+import { count, queryOf } from '../request.ts';
 import { sendItems } from './list-text.ts';
 import { viewAs, viewFor } from './reading.ts';
-import { count, queryOf } from '../request.ts';
 
 export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: ApiContext): void {
   app.get<{ Params: { id: string } }>('/api/operations/:id', async (request, reply) => {

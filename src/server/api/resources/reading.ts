@@ -2,15 +2,15 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
-import type { ControlPlane } from '../../peer/control-plane.ts';
 import { type Collection, kinds, type TableName } from '../../../model/kinds.ts';
+import type { ControlPlane } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
 import type { ApiReply, ObjectRoute } from '../exchange.ts';
+import { queryOf } from '../request.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
-import { queryOf } from '../request.ts';
 import { sightOf } from './visible.ts';
 
 /** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */

@@ -4,9 +4,9 @@ import type { FastifyInstance } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { moveBodySchema, type RebalanceAnswer } from '../../../protocol/api/rebalance.ts';
 import { type ApiContext, sendJson, sendWritten } from '../context.ts';
-import { viewFor } from './reading.ts';
 import { bodyTextOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
+import { viewFor } from './reading.ts';
 
 export function rebalanceRoutes(app: FastifyInstance, context: ApiContext): void {
   const { bodies, controlPlane, planner, turns } = context;

@@ -3,14 +3,14 @@
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { namePattern, nameRule } from '../../../model/names.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
-import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
+import { namePattern, nameRule } from '../../../model/names.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
+import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
 import { type ApiContext, sendWritten } from '../context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
-import type { Registrar } from './security.ts';
 import { submit } from '../submit.ts';
+import type { Registrar } from './security.ts';
 
 export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
   app.put<{ Params: { name: string } }>('/api/secrets/:name', async (request, reply) => {

@@ -2,8 +2,10 @@
 
 import type { FastifyInstance } from 'fastify';
 import { limits } from '../../../lib/limits.ts';
-import type { CertificateBody } from '../../../protocol/api/certificate-body.ts';
 import type { CommandBody, Origin } from '../../../model/command.ts';
+import { parseFields } from '../../../model/documents/parse-fields.ts';
+import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
+import type { CertificateBody } from '../../../protocol/api/certificate-body.ts';
 import {
   inviteBodySchema,
   type InviteAnswer,
@@ -15,8 +17,6 @@ import {
   rotateBodySchema,
   type SecurityAnswer,
 } from '../../../protocol/api/machines.ts';
-import { parseFields } from '../../../model/documents/parse-fields.ts';
-import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
 import { callerOf } from '../callers.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, optionalBodyOf, queryOf } from '../request.ts';

@@ -4,12 +4,12 @@
 //
 // All terms must hold. `!=` holds for an object that has no such field, too.
 
+import type { OrionObject } from '../../../model/objects.ts';
 import {
   malformedTerm,
   parseLabelSelector,
   selectorTerms,
 } from '../../../model/scheduling/label-selector.ts';
-import type { OrionObject } from '../../../model/objects.ts';
 
 /** Whether an object is selected. */
 export type Selector = (object: OrionObject) => boolean;

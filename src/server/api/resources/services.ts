@@ -2,14 +2,14 @@
 
 import type { FastifyInstance } from 'fastify';
 import { limits } from '../../../lib/limits.ts';
-import type { RevisionView } from '../../../protocol/api/api.ts';
 import { type RolloutAction, rolloutActions } from '../../../model/command.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import type { RevisionView } from '../../../protocol/api/api.ts';
 import { type ApiContext, sendWritten } from '../context.ts';
-import { sendItems } from './list-text.ts';
-import { absent, viewFor } from './reading.ts';
 import { bodyTextOf, invalid, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
+import { sendItems } from './list-text.ts';
+import { absent, viewFor } from './reading.ts';
 
 export function serviceRoutes(app: FastifyInstance, context: ApiContext): void {
   revisionRoutes(app, context);

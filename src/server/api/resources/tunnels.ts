@@ -7,16 +7,16 @@ import { OrionError } from '../../../lib/errors.ts';
 import { textOf } from '../../../lib/http.ts';
 import { limits } from '../../../lib/limits.ts';
 import { openWebSocket } from '../../../platform/net/sockets.ts';
-import { problemSchema } from '../../../protocol/api/problem-schema.ts';
-import type { TunnelTarget } from '../../../protocol/agent/tunnel.ts';
-import { protectionOf } from '../../state/authorization.ts';
 import { join } from '../../../platform/tunnels/joining.ts';
+import type { TunnelTarget } from '../../../protocol/agent/tunnel.ts';
+import { problemSchema } from '../../../protocol/api/problem-schema.ts';
+import { protectionOf } from '../../state/authorization.ts';
 import { callerHeaders, callerOf, restrictedRoleOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
 import { forwardedHeader } from '../pass-on.ts';
-import { absent } from './reading.ts';
 import { count, queryOf } from '../request.ts';
 import type { Upgrade } from '../upgrades.ts';
+import { absent } from './reading.ts';
 
 /** Connects clients with replicas. */
 export interface TunnelSource {

@@ -4,8 +4,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { passOn } from '../pass-on.ts';
-import { absent } from './reading.ts';
 import { queryOf } from '../request.ts';
+import { absent } from './reading.ts';
 
 type Named = { Params: { name: string } };
 

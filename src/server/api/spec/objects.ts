@@ -1,9 +1,9 @@
 // The routes of objects, and of what makes them: services, nodes, assignments, settings, manifests.
 
 import { limits } from '../../../lib/limits.ts';
-import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
-import { logLevels } from '../../../protocol/agent/log-level.ts';
 import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds.ts';
+import { logLevels } from '../../../protocol/agent/log-level.ts';
+import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
 import { deletion } from './object-writes.ts';
 import {
   at,

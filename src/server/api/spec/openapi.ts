@@ -1,10 +1,10 @@
 // The OpenAPI 3.1 document of the API: made of the table of routes, the table of errors and the schemas of the protocol.
 
 import type { ErrorCode } from '../../../lib/errors.ts';
+import type { Access } from '../../../model/security/roles.ts';
+import { version } from '../../../model/version.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import { type JsonSchema, jsonSchemas, schemaPath } from '../../../protocol/api/json-schemas.ts';
-import { version } from '../../../model/version.ts';
-import type { Access } from '../../../model/security/roles.ts';
 import { type Answer, errorsOf, type Parameter, type Route } from './route.ts';
 import { routes } from './table.ts';
 

@@ -5,8 +5,8 @@
 
 import type { ErrorCode } from '../../../lib/errors.ts';
 import { servingLimits } from '../../../lib/limits.ts';
-import type { JsonSchema, SchemaName } from '../../../protocol/api/json-schemas.ts';
 import type { Access } from '../../../model/security/roles.ts';
+import type { JsonSchema, SchemaName } from '../../../protocol/api/json-schemas.ts';
 
 export interface Route {
   readonly method: 'get' | 'put' | 'post' | 'delete';

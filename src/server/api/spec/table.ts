@@ -1,19 +1,19 @@
 // Every route of the HTTP API, in the order in which it is documented.
 
+import type { Access } from '../../../model/security/roles.ts';
 import { routesOfArchives } from './archives.ts';
 import { routesOfCluster } from './cluster.ts';
 import { routesOfHooks } from './hooks.ts';
-import { routesOfObjects } from './objects.ts';
-import { routesOfQueues } from './queues.ts';
-import { routesOfPlugins } from './plugins.ts';
-import type { Access } from '../../../model/security/roles.ts';
 import { routesOfJobs } from './jobs.ts';
+import { routesOfObjects } from './objects.ts';
+import { routesOfPlugins } from './plugins.ts';
+import { routesOfQueues } from './queues.ts';
 import type { Route } from './route.ts';
 import { routesOfSecrets } from './secrets.ts';
 import { routesOfSecurity } from './security.ts';
 import { routesOfSessions } from './sessions.ts';
-import { routesOfUsage } from './usage.ts';
 import { routesOfTokens } from './tokens.ts';
+import { routesOfUsage } from './usage.ts';
 import { routesOfWatches } from './watch.ts';
 
 export const routes: readonly Route[] = [

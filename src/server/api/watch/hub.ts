@@ -15,8 +15,8 @@ import { type ServingLimits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { ControlPlane, LeaderStats } from '../../peer/control-plane.ts';
 import { WatchFeed, WatchText } from './feed.ts';
-import { WatchTexts } from './texts.ts';
 import type { WatchRequest } from './request.ts';
+import { WatchTexts } from './texts.ts';
 import { Watcher, type WatchSink } from './watcher.ts';
 
 export class WatchHub {

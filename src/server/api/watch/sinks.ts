@@ -6,8 +6,8 @@
 // Why not frame chunks once and write to the socket itself: the system call is 70 % of a write to a watcher, Node's HTTP layer
 // under a tenth. Only fewer writes would help, and those would delay events.
 
-import type { Writable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
+import type { Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { servingLimits } from '../../../lib/limits.ts';
 import { cut } from '../cuts.ts';

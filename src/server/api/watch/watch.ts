@@ -5,10 +5,10 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { WebSocketServer } from 'ws';
 import type { ApiContext } from '../context.ts';
 import { queryOf } from '../request.ts';
+import { sightOf } from '../resources/visible.ts';
 import type { Upgrade } from '../upgrades.ts';
 import type { WatchHub } from './hub.ts';
 import { watchKeys, type WatchRequest, watchRequestOf } from './request.ts';
-import { sightOf } from '../resources/visible.ts';
 import { EventSink, eventStream, SocketSink } from './sinks.ts';
 import type { Watcher } from './watcher.ts';
 

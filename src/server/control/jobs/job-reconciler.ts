@@ -8,8 +8,6 @@
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { jobLimits, limits } from '../../../lib/limits.ts';
-import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
-import { bindingOf } from '../../../model/services/binding.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import {
   asService,
@@ -21,6 +19,8 @@ import {
   startDeadlineMs,
 } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Service } from '../../../model/objects.ts';
+import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
+import { bindingOf } from '../../../model/services/binding.ts';
 import { isReasonOfNode } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
 import type { ControlCommand } from '../plan.ts';

@@ -10,8 +10,8 @@
 
 import { jobLimits } from '../../../lib/limits.ts';
 import type { MissedTick, Period } from '../../../model/jobs/job-schema.ts';
-import type { Job, JobSpec } from '../../../model/objects.ts';
 import { lastTicksBetween, ticksBetween } from '../../../model/jobs/schedule.ts';
+import type { Job, JobSpec } from '../../../model/objects.ts';
 import type { TickCommand } from '../plan.ts';
 
 /** A period in milliseconds since 1970; both ends belong to it. */

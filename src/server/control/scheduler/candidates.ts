@@ -2,8 +2,8 @@
 // Most passes look at few nodes, so a candidate is made when it is first asked for.
 
 import { present } from '../../../lib/assert.ts';
-import { milli, type Room, roomWith } from '../../../model/scheduling/fit.ts';
 import type { Service } from '../../../model/objects.ts';
+import { milli, type Room, roomWith } from '../../../model/scheduling/fit.ts';
 import type { Standing, StandingsNow, Use } from './standings.ts';
 
 export interface Candidate {

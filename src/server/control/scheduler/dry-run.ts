@@ -7,16 +7,16 @@
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
 
 import { limits } from '../../../lib/limits.ts';
-import { sharesData } from '../../../model/services/binding.ts';
-import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isLive } from '../../../model/services/replica.ts';
+import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { RowChange, View } from '../../state/view.ts';
+import { type Slot, slotsOf } from '../services/slots.ts';
 import { preempt } from './preemption.ts';
 import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
-import { type Slot, slotsOf } from '../services/slots.ts';
 
 /** Nodes looked at, for one replica each, in one step. */
 const stepNodes = 1_000;

@@ -6,10 +6,10 @@
 // L3. The plan is made in steps, between which rows may change.
 
 import { limits } from '../../../lib/limits.ts';
-import { isAskedFor } from '../../../model/scheduling/every-node.ts';
-import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isEnded, isLive, priorityOf } from '../../../model/services/replica.ts';
+import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { View } from '../../state/view.ts';
 import { preempt } from './preemption.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';

@@ -5,8 +5,8 @@
 // P3. A program that runs at most once is never stopped for another one: it could not be started again.
 // P4. The freed room is claimed until the replica is placed (scheduler.ts, D8), so that what was preempted does not return to it.
 
-import { milli, portsOf, type Room, roomWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { milli, portsOf, type Room, roomWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import { isReserving, priorityOf } from '../../../model/services/replica.ts';
 import type { PreemptCommand } from '../plan.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler.ts';

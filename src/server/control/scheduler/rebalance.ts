@@ -6,14 +6,14 @@
 // B3. Only settled services move, and only replicas that the scheduler may place freely and beside a replacement.
 
 import { limits } from '../../../lib/limits.ts';
-import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
-import { sharesData } from '../../../model/services/binding.ts';
-import { misfit, type Room, roomOf, roomWith, roomWithout } from '../../../model/scheduling/fit.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
-import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
+import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
+import { misfit, type Room, roomOf, roomWith, roomWithout } from '../../../model/scheduling/fit.ts';
+import { sharesData } from '../../../model/services/binding.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isLive, isReserving } from '../../../model/services/replica.ts';
+import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 
 interface Place {

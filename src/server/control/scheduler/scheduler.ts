@@ -19,8 +19,8 @@
 // D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
 // D11. A bound replica goes only to the node that has its data; a released one goes there if it fits (src/model/services/binding.ts).
 
+import type { Assignment, Service } from '../../../model/objects.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
-import { bindingOf, boundNode, returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
 import {
   commonFilters,
@@ -32,14 +32,14 @@ import {
   roomWith,
   roomWithout,
 } from '../../../model/scheduling/fit.ts';
-import type { Assignment, Service } from '../../../model/objects.ts';
+import { bindingOf, boundNode, returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
+import { isLeaving } from '../services/slots.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { byScore, bySpread, choose, highestScored } from './ranking.ts';
 import { isOpen, type Place, type Reason, Search } from './search.ts';
-import { isLeaving } from '../services/slots.ts';
 import { Standings } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;

@@ -6,8 +6,8 @@
 import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
-import { milli, type Room, roomBeside, roomOf } from '../../../model/scheduling/fit.ts';
 import type { Assignment, Node } from '../../../model/objects.ts';
+import { milli, type Room, roomBeside, roomOf } from '../../../model/scheduling/fit.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import type { RowChange, View } from '../../state/view.ts';
 

@@ -6,12 +6,12 @@
 // H4. A held replica is released when its predecessors have ended. If its node lacks capacity by then, it is placed again.
 // H5. A replica that has nothing to prepare, or whose agent cannot hold it, is placed after the old one has stopped.
 
-import { isBoundElsewhere } from '../../../model/services/binding.ts';
-import { misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
+import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
+import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, lacksCapacity, predecessorsOf } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady, isReserving } from '../../../model/services/replica.ts';
-import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { View } from '../../state/view.ts';
 import { type ControlCommand, type CreateCommand, creation, releasing, stopping } from '../plan.ts';
 import type { Slot } from './slots.ts';

@@ -10,15 +10,15 @@
 // M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
 // M6. A replica that stops first, such as one with data, has its replacement prepared before (handover.ts).
 
-import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
-import { meetsPlacement } from '../../../model/scheduling/fit.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import { meetsPlacement } from '../../../model/scheduling/fit.ts';
+import { boundNode, isBoundElsewhere, sharesData } from '../../../model/services/binding.ts';
 import { isEnded, isReady } from '../../../model/services/replica.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import type { View } from '../../state/view.ts';
-import { heldCreation } from './handover.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
+import { heldCreation } from './handover.ts';
 import type { Obstacle } from './service-conditions.ts';
 import { isSettled, type Slot } from './slots.ts';
 

@@ -12,18 +12,18 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import { limits } from '../../../lib/limits.ts';
-import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
-import { outlook, roomToCome } from './swap-deadlock.ts';
-import { handOver, hasHeld, heldCreation } from './handover.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
-import type { RolloutProgress } from './rollout-progress.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
+import { handOver, hasHeld, heldCreation } from './handover.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
 import type { Obstacle } from './service-conditions.ts';
 import type { Slot } from './slots.ts';
+import { outlook, roomToCome } from './swap-deadlock.ts';
 
 export interface Planning {
   readonly service: Service;

@@ -13,8 +13,8 @@ import {
 import { isLive, isUnknown, messageOfReplica } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import type { View } from '../../state/view.ts';
-import { dependencyMissing } from './dependencies.ts';
 import type { ConditionsCommand } from '../plan.ts';
+import { dependencyMissing } from './dependencies.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import { currentOf, type Slot } from './slots.ts';

@@ -15,25 +15,25 @@
 //     take the conditions of the spec before for those of this one.
 
 import { limits } from '../../../lib/limits.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import { failureOf, nodesUsable, nodesUsableType } from '../../../model/scheduling/avoidance.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
-import type { Assignment, Service } from '../../../model/objects.ts';
 import { isEnded, isFaultOfNode, isLive } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import type { View } from '../../state/view.ts';
-import { awaited } from './dependencies.ts';
-import { roomToCome } from './swap-deadlock.ts';
-import { hookSteps } from './hooks.ts';
 import { type ControlCommand, stopping } from '../plan.ts';
 import { preempt } from '../scheduler/preemption.ts';
+import type { Claim, SchedulingPass } from '../scheduler/scheduler.ts';
+import { awaited } from './dependencies.ts';
+import { hookSteps } from './hooks.ts';
 import { idleOf, isMisplaced, relocate, replacedOf } from './relocation.ts';
 import { progressOf } from './rollout-progress.ts';
 import { type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
-import type { Claim, SchedulingPass } from '../scheduler/scheduler.ts';
 import { type Findings, reportOn, reportStop, reportWait } from './service-conditions.ts';
 import { currentOf, type Slot, slotsOf } from './slots.ts';
+import { roomToCome } from './swap-deadlock.ts';
 
 export interface ServicePlan {
   readonly commands: readonly ControlCommand[];

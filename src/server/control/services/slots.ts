@@ -1,8 +1,8 @@
 // The slots of a service: one for each index below `spec.replicas`, with its assignments.
 
-import { indexesOf, isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { indexesOf, isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { holdsSlot, isEnded, isHeld, isLive, isReady, isReserving } from '../../../model/services/replica.ts';
 import { hasFailed } from '../../../model/services/rollout.ts';
 

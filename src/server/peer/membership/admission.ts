@@ -14,11 +14,11 @@
 import type { RaftStatus } from '../../../../raft/status.ts';
 import type { ClusterId, Configuration, Genesis, PeerId, StoreId } from '../../../../raft/types.ts';
 import type { Core } from '../core.ts';
-import { diskRollbackReason, isRolledBack } from './disk-rollback.ts';
-import { isPristine } from './bootstrap.ts';
 import type { Links } from '../links.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { PeerIdentity } from '../ports.ts';
+import { isPristine } from './bootstrap.ts';
+import { diskRollbackReason, isRolledBack } from './disk-rollback.ts';
 import type { SeenRuns } from './seen-runs.ts';
 
 export interface AdmissionFacts {

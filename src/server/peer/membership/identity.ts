@@ -3,9 +3,9 @@
 import type { Genesis, Member } from '../../../../raft/types.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Core } from '../core.ts';
-import { isPristine } from './bootstrap.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { PeerIdentity } from '../ports.ts';
+import { isPristine } from './bootstrap.ts';
 
 export function identityOf(
   { log, clusterName, founders, version, supportedLevel }: PeerOptions,

@@ -10,10 +10,10 @@ import type { Member, Place } from '../../../../raft/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
-import { isSame, isUsable } from './address-book.ts';
 import type { Core } from '../core.ts';
 import type { LeadershipTracker } from '../leadership-tracker.ts';
 import type { Links } from '../links.ts';
+import { isSame, isUsable } from './address-book.ts';
 
 interface ReaddressingOptions {
   readonly self: () => Member;

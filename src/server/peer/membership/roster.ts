@@ -9,8 +9,8 @@
 
 import { membersOf } from '../../../../raft/membership.ts';
 import type { Configuration, Genesis, Member, PeerId } from '../../../../raft/types.ts';
-import type { AddressBook } from './address-book.ts';
 import type { PeerAddress, Transport } from '../ports.ts';
+import type { AddressBook } from './address-book.ts';
 
 interface Listed {
   readonly peerId: PeerId;

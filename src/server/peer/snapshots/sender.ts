@@ -17,8 +17,8 @@ import type { Clock } from '../../../lib/clock.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
-import { KeptSnapshot, type Lease } from './kept-snapshot.ts';
 import { RateLimiter } from '../rate-limiter.ts';
+import { KeptSnapshot, type Lease } from './kept-snapshot.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './ports.ts';
 import { SnapshotTransfer, type TransferEnd } from './transfer.ts';
 

@@ -11,8 +11,8 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { Lease } from './kept-snapshot.ts';
 import type { RateLimiter } from '../rate-limiter.ts';
+import type { Lease } from './kept-snapshot.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage } from './ports.ts';
 
 export type TransferEnd =

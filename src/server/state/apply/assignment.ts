@@ -14,13 +14,13 @@
 //     A held replica may be placed before that: A8 and A9 then apply to its release.
 
 import { assert } from '../../../lib/assert.ts';
-import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
-import { isAskedFor } from '../../../model/scheduling/every-node.ts';
-import { misfit, misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
 import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import { misfit, misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
 import type { Placement } from '../../../model/scheduling/placement-schema.ts';
+import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import {
   isRecreated,
   lacksCapacity,
@@ -40,10 +40,10 @@ import { bindReported, knownDataFor } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { pinFor, recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
-import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
 import { succeed, withdrawn } from './succession.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
   const service = plannedService(overlay, command);

@@ -8,6 +8,10 @@
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 
 import { limits } from '../../../lib/limits.ts';
+import type { CommandResult } from '../../../model/command.ts';
+import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
+import type { Assignment, Job, Node, Service } from '../../../model/objects.ts';
+import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import {
   bindingOf,
   dataMountsOf,
@@ -18,11 +22,7 @@ import {
   sharesMount,
   usesData,
 } from '../../../model/services/binding.ts';
-import type { CommandResult } from '../../../model/command.ts';
 import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
-import { indexesOf } from '../../../model/scheduling/every-node.ts';
-import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
-import type { Assignment, Job, Node, Service } from '../../../model/objects.ts';
 import { isReady } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';

@@ -9,9 +9,9 @@ import { certificateSecret } from '../../../model/network/network-rows.ts';
 import type { Certificate, Condition } from '../../../model/objects.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 import { routesNeeding } from './route.ts';
 import { unopenable } from './secret.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
   const { name, sealed, hosts, chain, notBefore, notAfter } = command;

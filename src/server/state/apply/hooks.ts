@@ -7,10 +7,10 @@
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
-import { hookEvent } from '../../../model/services/hook-events.ts';
-import type { HookEnd, HookRun } from '../../../model/services/hooks.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { hookEvent } from '../../../model/services/hook-events.ts';
+import type { HookEnd, HookRun } from '../../../model/services/hooks.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { type CommandOf, stale } from './validate.ts';

@@ -5,9 +5,9 @@
 //     corrected image may have its tag by now.
 // I3. A revision from below level 3 only records its latest image, for an undo or a revert. `pull: always` records none.
 
-import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** I1. */

@@ -6,9 +6,7 @@
 //     Otherwise its agent is told to stop it, and answers how it ended.
 // T4. An attempt that its agent gave back without a start, at a drain or shutdown, does not count.
 
-import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
-import { misfit, roomOf } from '../../../model/scheduling/fit.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import {
   asService,
@@ -23,15 +21,17 @@ import {
   startDeadlineMs,
 } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Workload } from '../../../model/objects.ts';
+import { misfit, roomOf } from '../../../model/scheduling/fit.ts';
+import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { timestamp } from '../timestamp.ts';
 import { knownDataFor } from './binding.ts';
 import { putRun, stopping } from './job-run.ts';
-import { type CommandOf, stale } from './validate.ts';
 import { mountRulesFor } from './privileges.ts';
 import { workloadNow } from './uses.ts';
+import { type CommandOf, stale } from './validate.ts';
 
 type Progress = Omit<Attempt, 'assignment' | 'task' | 'number' | 'node'>;
 

@@ -19,8 +19,8 @@ import type { Assignment, Job, Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { recordEvent } from './event.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 import { settleMessage } from './run-message.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /** `tasks` and `retries` default to the job's `parallel` and `retries`. */
 type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input'> &

@@ -19,9 +19,9 @@ import { leaveData } from './binding.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
 import { createRun, pruneRuns, removeRun } from './job-run.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 import { prunedBy, rootOf } from './outcome.ts';
 import { useIssues } from './uses.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /** J1. Undefined when the jobs of the request may be applied. */
 export function refusedJobs(

@@ -3,10 +3,10 @@
 import type { CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
 import { beginBindings } from './binding.ts';
-import { type CommandOf, stale } from './validate.ts';
 import { beginMaintenance } from './maintenance.ts';
 import { inheritAtUpgrade } from './privileges.ts';
 import { labelMachineTokens } from './token.ts';
+import { type CommandOf, stale } from './validate.ts';
 
 export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): CommandResult {
   if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);

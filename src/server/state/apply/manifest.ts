@@ -17,7 +17,6 @@ import { changeCare } from './assignment.ts';
 import { takeLeftData } from './binding.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
-import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { absorbStopMark, acceptRevert, beginRevision, hasSameRevision, keepAsked } from './revision.ts';
@@ -26,6 +25,7 @@ import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
 import { keepStopped } from './stopping.ts';
 import { useIssues } from './uses.ts';
+import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 
 export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult {
   const { manifests, prune } = command;

@@ -11,12 +11,12 @@
 //     the agent answers (A3 of assignment.ts).
 
 import { unreachable } from '../../../lib/assert.ts';
-import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import type { CommandResult } from '../../../model/command.ts';
-import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
-import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import type { Assignment, Node, NodeState } from '../../../model/objects.ts';
+import { isAskedFor } from '../../../model/scheduling/every-node.ts';
+import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
+import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isEnded, isUnknown } from '../../../model/services/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
@@ -24,8 +24,8 @@ import { mayRunAgain, slotHolder } from './assignment.ts';
 import { bindAssumed } from './binding.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { expelMachine } from './security.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 import { withdrawn } from './succession.ts';
+import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
   const { node: name, address, capacity, capabilities, facts } = command;

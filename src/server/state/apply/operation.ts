@@ -10,9 +10,9 @@
 import { unreachable } from '../../../lib/assert.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';
-import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import type { OperationRow } from '../../../model/records.ts';
+import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import type { Operations } from '../operations.ts';
 import { timestamp } from '../timestamp.ts';
 import { refused } from './validate.ts';

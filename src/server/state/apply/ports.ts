@@ -2,8 +2,8 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
+import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import type { Outcome } from './outcome.ts';
 

@@ -1,6 +1,5 @@
 // What apply writes for the rules of src/model/security/privileges.ts: the inheritance of objects that are older, and the rules for agents.
 
-import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Job, Metadata, Service } from '../../../model/objects.ts';
 import {
   containerMounts,
@@ -12,6 +11,7 @@ import {
   mountsSetting,
   permittedDirectories,
 } from '../../../model/security/privileges.ts';
+import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** For a new replica of `owner`. */

@@ -11,17 +11,17 @@
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
 
 import { limits } from '../../../lib/limits.ts';
-import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Service, ServiceSpec, Workload } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import type { RevisionPin } from '../../../model/services/image-pin.ts';
 import { progressingType, resultOf, rollingOut } from '../../../model/services/progress.ts';
 import { workloadOf } from '../../../model/services/replica.ts';
 import { isAsleep } from '../../../model/services/sleep.ts';
 import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
-import { bindRunning } from './binding.ts';
 import { same } from '../same.ts';
+import { bindRunning } from './binding.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
 import { provenImageOf } from './image-pin.ts';

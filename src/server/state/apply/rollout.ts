@@ -9,8 +9,8 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult, RolloutAction } from '../../../model/command.ts';
 import { firstLevel } from '../../../model/level.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { revertOf } from '../../../model/services/progress.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import { revertOf } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
 import { revertTarget } from '../../../model/services/revert.ts';
 import { rolloutRules } from '../../../model/services/rollout-policy.ts';
@@ -20,10 +20,10 @@ import { same } from '../same.ts';
 import { changeCare } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
 import { pinFor } from './image-pin.ts';
-import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { withPublished } from './ports.ts';
 import { beginRevision, currentOf, currentWorkload } from './revision.ts';
 import { keepStopped } from './stopping.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function askOfRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
   const { name, action } = command;

@@ -7,14 +7,14 @@
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult, ManifestRoute, ObjectChange } from '../../../model/command.ts';
-import type { Route } from '../../../model/objects.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { coversHost, placeOfRoute } from '../../../model/network/route-names.ts';
+import type { Route } from '../../../model/objects.ts';
 import { keepsNoSecrets } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
-import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 import type { Outcome } from './outcome.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
 type Planned = Outcome['routes'][number];
 

@@ -2,8 +2,8 @@
 // returns it at once. After a failure of the program itself, the message is delayed, since the cause may take a while to pass.
 
 import { queueLimits } from '../../../lib/limits.ts';
-import type { Run } from '../../../model/objects.ts';
 import { retryDelaySeconds } from '../../../model/jobs/queue-records.ts';
+import type { Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { failed, readyAfter } from './queue.ts';
 

@@ -25,16 +25,17 @@ import { endHook, giveHook, loseHook } from './hooks.ts';
 import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
 import { deleteJob, tickJob } from './job.ts';
-import { stale } from './validate.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
+import { applyManifests } from './manifest.ts';
+import { deleteNode, registerNode, setNodeState } from './node.ts';
 import { deletePlugin, reportPlugin } from './plugin.ts';
 import { setProxy } from './proxy.ts';
 import { applyQueueBatch } from './queue.ts';
-import { applyManifests } from './manifest.ts';
-import { deleteNode, registerNode, setNodeState } from './node.ts';
-import { deleteRoute } from './route.ts';
 import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
+import { deleteRoute } from './route.ts';
+import { autoscaleService } from './scaling.ts';
+import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
 import {
   admitMachine,
   createInvite,
@@ -48,14 +49,13 @@ import {
   replaceAuthority,
   restorePeer,
 } from './security.ts';
-import { autoscaleService } from './scaling.ts';
 import { deleteService, restartService, scaleService, setServiceConditions, undoService } from './service.ts';
 import { endSession } from './session.ts';
-import { startService, stopService } from './stopping.ts';
 import { deleteSetting, putSetting } from './setting.ts';
-import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
+import { startService, stopService } from './stopping.ts';
 import { createToken, deleteToken } from './token.ts';
 import { consumeMessages, runHook } from './trigger.ts';
+import { stale } from './validate.ts';
 
 /** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
 export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {

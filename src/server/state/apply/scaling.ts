@@ -5,8 +5,8 @@ import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { withinScale } from '../../../model/services/scaling.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordScaling } from './event.ts';
-import { type CommandOf, stale } from './validate.ts';
 import { currentOf } from './revision.ts';
+import { type CommandOf, stale } from './validate.ts';
 
 /** `wanted` as it is applied to a service that has `replicas` now: a manifest says how many there are only at the beginning. */
 export function keepScale(wanted: ServiceSpec, replicas: number = wanted.replicas): ServiceSpec {

@@ -11,11 +11,11 @@ import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 import { repeatRevision } from './revision.ts';
 import { routesNeeding } from './route.ts';
 import { namesOf } from './setting.ts';
 import { userIssues } from './uses.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
 export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>): CommandResult {
   const { sealed, bytes } = command;

@@ -22,9 +22,9 @@ import {
 } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
-import { type CommandOf, refused, stale } from './validate.ts';
 import { inheritAtLock } from './privileges.ts';
 import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
+import { type CommandOf, refused, stale } from './validate.ts';
 
 const done: CommandResult = { kind: 'done' };
 

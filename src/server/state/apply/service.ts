@@ -7,7 +7,6 @@ import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { askToStop } from './assignment.ts';
 import { leaveData } from './binding.ts';
-import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { outcomeWith } from './outcome.ts';
 import { portIssues, withPublished } from './ports.ts';
 import {
@@ -22,6 +21,7 @@ import {
 import { keepScale } from './scaling.ts';
 import { keepStopped } from './stopping.ts';
 import { useIssues } from './uses.ts';
+import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): CommandResult {
   const service = overlay.get('service', command.name);

@@ -8,9 +8,9 @@ import type { Job, Service, Setting } from '../../../model/objects.ts';
 import { settingsOf } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
-import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 import { repeatRevision } from './revision.ts';
 import { userIssues } from './uses.ts';
+import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
 export function putSetting(overlay: Overlay, command: CommandOf<'setting.put'>): CommandResult {
   const { name, data } = command;

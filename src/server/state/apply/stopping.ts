@@ -6,8 +6,8 @@
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
-import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
 import { currentOf } from './revision.ts';
+import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
 
 /** S1: `wanted`, as it is applied to a service that asks for `before`. */
 export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {

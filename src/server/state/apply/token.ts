@@ -2,9 +2,9 @@
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
-import { machineLabel, tokensOfMachine } from '../../../model/security/machine-tokens.ts';
 import type { Token } from '../../../model/objects.ts';
 import type { MemberNames } from '../../../model/records.ts';
+import { machineLabel, tokensOfMachine } from '../../../model/security/machine-tokens.ts';
 import type { SecretRecord } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';

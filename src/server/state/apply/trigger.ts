@@ -8,8 +8,8 @@ import { findHook, hasRoomForMessage, queuesOf } from '../../../model/jobs/trigg
 import type { Overlay } from '../overlay.ts';
 import { deliveryOrder } from '../queues.ts';
 import { createRun } from './job-run.ts';
-import { type CommandOf, refused, stale } from './validate.ts';
 import { receiptOfRun } from './run-message.ts';
+import { type CommandOf, refused, stale } from './validate.ts';
 
 export function runHook(overlay: Overlay, command: CommandOf<'job.hook'>): CommandResult {
   const { hook, delivery, event, input } = command;

@@ -4,13 +4,13 @@ import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { serviceSpecOf } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, ServiceSpec, Workload } from '../../../model/objects.ts';
+import { type SecretFacts, secretIssues } from '../../../model/security/secret-references.ts';
 import {
   factsOf,
   type SettingFacts,
   settingIssues,
   workloadWith,
 } from '../../../model/services/references.ts';
-import { type SecretFacts, secretIssues } from '../../../model/security/secret-references.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** Facts of a setting as the command leaves it; undefined when there is none of that name. */
