@@ -36,7 +36,7 @@ import { PortBook } from './replicas/ports.ts';
 import { Records } from './replicas/records.ts';
 import { createSequence, forFirstRelease, type Status } from './replicas/status.ts';
 import { Supervisor } from './replicas/supervisor.ts';
-import { ControlGroups } from './runtimes/process/cgroups.ts';
+import { Cgroups } from './runtimes/process/cgroups.ts';
 import { EventLoops } from './runtimes/process/event-loops.ts';
 import { hasProc } from './runtimes/process/process-table.ts';
 import { createRuntimes } from './runtimes/runtimes.ts';
@@ -45,7 +45,7 @@ import { SecretOpening } from './secrets/opening.ts';
 import { Acceptance } from './session/acceptance.ts';
 import { Departure } from './session/departure.ts';
 import { DesiredSet } from './session/desired.ts';
-import { Equipment } from './session/enrolment.ts';
+import { Enrolment } from './session/enrolment.ts';
 import { PeerBook } from './session/peers.ts';
 import { Session } from './session/session.ts';
 import { Sources } from './sources/sources.ts';
@@ -135,7 +135,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
   const user = users.workloads && withEnvironment(users.workloads, directory.path);
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
-  const controlGroups = new ControlGroups(agentId);
+  const controlGroups = new Cgroups(agentId);
   const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(controlGroups.isUsable);
   if (lacks !== undefined) log({ lacks }, 'the agent is not root');
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
@@ -302,7 +302,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
       if (message.type === 'assignments') return acceptance.onSet(message);
       if (message.type === 'shutdown') return departure.onAnswer();
       if (message.type === 'usage.read') return usage.onRead(message);
-      if (message.type === 'credentials.ask' || message.type === 'credentials') equipment.onMessage(message);
+      if (message.type === 'credentials.ask' || message.type === 'credentials') enrolment.onMessage(message);
       else if (message.type === 'hook.run') hooks.onRun(message);
       else if (message.type === 'tunnel') tunnels.onRequest(message);
       else if (message.type === 'network' || message.type === 'network.secrets') network.onMessage(message);
@@ -317,12 +317,12 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     },
     log,
   });
-  const equipment = new Equipment({
+  const enrolment = new Enrolment({
     directory: directory.path,
     nodeId,
     credentials,
     send: (message) => void session.send(message),
-    onEquipped: () => {
+    onEnrolled: () => {
       session.reopen('this agent has other credentials');
       renewal.start();
     },

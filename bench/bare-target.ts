@@ -13,10 +13,16 @@ import { settingWrite, type Target } from './target.ts';
 const file = fileURLToPath(new URL('./bare.js', import.meta.url));
 
 export async function startBare(): Promise<Target> {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bare-'));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bare-'));
   const [leader = 0, ...followers] = await freePorts(3);
   const start = (role: string, port: number, more: readonly number[]) =>
-    startChild(process.execPath, [file, role, String(port), join(folder, String(port)), ...more.map(String)]);
+    startChild(process.execPath, [
+      file,
+      role,
+      String(port),
+      join(directory, String(port)),
+      ...more.map(String),
+    ]);
   const children = followers.map((port) => start('follower', port, []));
   await Promise.all(children.map((child) => once(child.stdout ?? child, 'data')));
   children.push(start('leader', leader, followers));
@@ -28,7 +34,7 @@ export async function startBare(): Promise<Target> {
     pids: () => children.map(({ pid }) => present(pid, 'it runs')),
     stop: async () => {
       await Promise.all(children.map(killChild));
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     },
   };
 }

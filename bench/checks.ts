@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { probeOf } from '../agent/checks/probes.ts';
 import { ReplicaHealth } from '../agent/checks/replica-health.ts';
 import { Machine } from '../agent/fingerprint/machine.ts';
-import { ControlGroups } from '../agent/runtimes/process/cgroups.ts';
+import { Cgroups } from '../agent/runtimes/process/cgroups.ts';
 import { EventLoops } from '../agent/runtimes/process/event-loops.ts';
 import { createRuntimes } from '../agent/runtimes/runtimes.ts';
 import { SecretOpening } from '../agent/secrets/opening.ts';
@@ -110,7 +110,7 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
     onReport: () => {},
     leaseFile: '/dev/null',
     eventLoops: new EventLoops('bench', '/nowhere'),
-    controlGroups: new ControlGroups('bench'),
+    controlGroups: new Cgroups('bench'),
     secrets: new SecretOpening('bench', '/nowhere'),
     machine: new Machine('/nowhere'),
   });

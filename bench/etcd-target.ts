@@ -33,8 +33,8 @@ function etcdWrite(i: number): WriteRequest {
 export const etcdIsInstalled = (): boolean => spawnSync('etcd', ['--version']).status === 0;
 
 export async function startEtcd(): Promise<FailoverTarget> {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-etcd-'));
-  const members = describeMembers(folder, await freePorts(6));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-etcd-'));
+  const members = describeMembers(directory, await freePorts(6));
   const start = (member: Member): void => {
     member.child = startChild('etcd', member.args);
   };
@@ -75,12 +75,12 @@ export async function startEtcd(): Promise<FailoverTarget> {
     },
     stop: async () => {
       await Promise.all(members.map(({ child }) => killChild(present(child, 'it ran'))));
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     },
   };
 }
 
-function describeMembers(folder: string, ports: readonly number[]): Member[] {
+function describeMembers(directory: string, ports: readonly number[]): Member[] {
   const url = (i: number): string => `http://127.0.0.1:${ports[i]}`;
   const initial = [0, 1, 2].map((i) => `m${i}=${url(i + 3)}`).join(',');
   return [0, 1, 2].map((i) => ({
@@ -89,9 +89,9 @@ function describeMembers(folder: string, ports: readonly number[]): Member[] {
     child: undefined,
     args: Object.entries({
       name: `m${i}`,
-      'data-dir': join(folder, `m${i}`),
+      'data-dir': join(directory, `m${i}`),
       logger: 'zap',
-      'log-outputs': join(folder, `m${i}.log`),
+      'log-outputs': join(directory, `m${i}.log`),
       'listen-client-urls': url(i),
       'advertise-client-urls': url(i),
       'listen-peer-urls': url(i + 3),

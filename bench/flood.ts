@@ -45,8 +45,8 @@ const talker = `setInterval(() => console.log('at ' + Date.now()), 100);`;
 export async function benchFlood(seconds: number): Promise<void> {
   const cluster = await Cluster.start({ peers: 1, agents: 0 });
   try {
-    const lagFile = join(cluster.folder, 'lag');
-    const recorder = join(cluster.folder, 'lag-recorder.cjs');
+    const lagFile = join(cluster.directory, 'lag');
+    const recorder = join(cluster.directory, 'lag-recorder.cjs');
     writeFileSync(recorder, lagRecorder(lagFile));
     process.env['NODE_OPTIONS'] = `--require ${recorder}`;
     const agent = cluster.addAgent();
@@ -60,7 +60,7 @@ export async function benchFlood(seconds: number): Promise<void> {
     };
     await apply('talker', talker);
     const before = await measure(peer.api, { agent, lagFile, seconds });
-    const writtenFile = join(cluster.folder, 'written');
+    const writtenFile = join(cluster.directory, 'written');
     await apply('flood', flood(writtenFile));
     const writtenBytes = (): number => Number(readFileSync(writtenFile, 'utf8').split('\n').at(-2));
     const [from, fromMs] = [writtenBytes(), performance.now()];
@@ -130,9 +130,9 @@ async function measure(
   };
 }
 
-function sizeOf(folder: string): number {
-  return readdirSync(folder, { recursive: true }).reduce((sum, name) => {
-    return sum + (statSync(join(folder, String(name)), { throwIfNoEntry: false })?.size ?? 0);
+function sizeOf(directory: string): number {
+  return readdirSync(directory, { recursive: true }).reduce((sum, name) => {
+    return sum + (statSync(join(directory, String(name)), { throwIfNoEntry: false })?.size ?? 0);
   }, 0);
 }
 

@@ -44,33 +44,33 @@ interface Row {
 }
 
 export async function benchPm2(services: number, restarts: number): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bench-pm2-'));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bench-pm2-'));
   const keepers: Keeper[] = [];
   try {
-    for (const begin of [startPm2, startOrion]) keepers.push(await begin(folder));
+    for (const begin of [startPm2, startOrion]) keepers.push(await begin(directory));
     const firstStartMs: number[] = [];
     const all = keepers.map(({ name }) => Array.from({ length: services }, (_, i) => `${name}-${i}`));
     for (const [i, keeper] of keepers.entries()) {
       const names = all[i] ?? [];
       const atMs = Date.now();
-      await keeper.start(names, program(folder));
-      await until('all listen', () => names.every((name) => starts(folder, name).length > 0), patienceMs);
-      firstStartMs.push(Math.max(...names.map((name) => starts(folder, name)[0]?.atMs ?? NaN)) - atMs);
+      await keeper.start(names, program(directory));
+      await until('all listen', () => names.every((name) => starts(directory, name).length > 0), patienceMs);
+      firstStartMs.push(Math.max(...names.map((name) => starts(directory, name)[0]?.atMs ?? NaN)) - atMs);
       process.stderr.write(`${keeper.name}: all listen after ${firstStartMs.at(-1)} ms\n`);
     }
     await sleep(stableMs);
     const restartMs = keepers.map((): number[] => []);
     for (let i = 0; i < restarts; i += 1) {
       for (const [at] of keepers.entries()) {
-        restartMs[at]?.push(await restart(folder, all[at]?.[i % services] ?? ''));
+        restartMs[at]?.push(await restart(directory, all[at]?.[i % services] ?? ''));
       }
     }
     process.stderr.write(`listens again after, in ms: ${JSON.stringify(restartMs)}\n`);
     const rows: Row[] = [];
     for (const [at, keeper] of keepers.entries()) {
       const memoryMiB = memoryOf(keeper.pid());
-      await keeper.start([`${keeper.name}-writer`], writer(folder));
-      await until('it has written', () => starts(folder, `${keeper.name}-writer`).length > 0, patienceMs);
+      await keeper.start([`${keeper.name}-writer`], writer(directory));
+      await until('it has written', () => starts(directory, `${keeper.name}-writer`).length > 0, patienceMs);
       await sleep(stableMs);
       rows.push({
         keeper: keeper.name,
@@ -85,29 +85,29 @@ export async function benchPm2(services: number, restarts: number): Promise<void
     show(rows);
   } finally {
     for (const keeper of keepers) await keeper.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
 /** Answers HTTP on a port of its own, and notes when it listens. */
-function program(folder: string): string {
-  const path = join(folder, 'program.cjs');
+function program(directory: string): string {
+  const path = join(directory, 'program.cjs');
   const text = `const server = require('node:http').createServer((_, response) => response.end('ok'));
 server.listen(0, '127.0.0.1', () => {
-  require('node:fs').appendFileSync(${JSON.stringify(folder)} + '/' + process.env.NAME, process.pid + ' ' + Date.now() + '\\n');
+  require('node:fs').appendFileSync(${JSON.stringify(directory)} + '/' + process.env.NAME, process.pid + ' ' + Date.now() + '\\n');
 });`;
   writeFileSync(path, text);
   return path;
 }
 
 /** Writes its lines as fast as they are taken, and notes when it has. */
-function writer(folder: string): string {
-  const path = join(folder, 'writer.cjs');
+function writer(directory: string): string {
+  const path = join(directory, 'writer.cjs');
   const text = `const lines = ('x'.repeat(99) + '\\n').repeat(640);
 let left = ${loggedBytes};
 const write = () => {
   if (left <= 0) {
-    require('node:fs').appendFileSync(${JSON.stringify(folder)} + '/' + process.env.NAME, process.pid + ' ' + Date.now() + '\\n');
+    require('node:fs').appendFileSync(${JSON.stringify(directory)} + '/' + process.env.NAME, process.pid + ' ' + Date.now() + '\\n');
     setInterval(() => {}, 1e9);
     return;
   }
@@ -120,9 +120,9 @@ write();`;
 }
 
 /** Every time that a service began to listen. */
-function starts(folder: string, name: string): { readonly pid: number; readonly atMs: number }[] {
+function starts(directory: string, name: string): { readonly pid: number; readonly atMs: number }[] {
   try {
-    const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
+    const lines = readFileSync(join(directory, name), 'utf8').trim().split('\n');
     return lines.map((line) => {
       const [pid, atMs] = line.split(' ').map(Number);
       return { pid: pid ?? NaN, atMs: atMs ?? NaN };
@@ -133,16 +133,16 @@ function starts(folder: string, name: string): { readonly pid: number; readonly 
 }
 
 /** From its death until it listens again, in milliseconds. */
-async function restart(folder: string, name: string): Promise<number> {
-  const before = starts(folder, name);
+async function restart(directory: string, name: string): Promise<number> {
+  const before = starts(directory, name);
   const atMs = Date.now();
   process.kill(before.at(-1)?.pid ?? NaN, 'SIGKILL');
-  const after = await until(`${name} listens again`, () => starts(folder, name)[before.length]);
+  const after = await until(`${name} listens again`, () => starts(directory, name)[before.length]);
   return after.atMs - atMs;
 }
 
-async function startPm2(folder: string): Promise<Keeper> {
-  const home = join(folder, 'pm2');
+async function startPm2(directory: string): Promise<Keeper> {
+  const home = join(directory, 'pm2');
   mkdirSync(home);
   process.stderr.write(`installing ${pm2Package}\n`);
   execFileSync(
@@ -161,7 +161,7 @@ async function startPm2(folder: string): Promise<Keeper> {
     name: 'pm2',
     pid,
     start: async (names, script) => {
-      const file = join(folder, 'ecosystem.config.json');
+      const file = join(directory, 'ecosystem.config.json');
       writeFileSync(
         file,
         JSON.stringify({ apps: names.map((name) => ({ name, script, env: { NAME: name } })) }),
@@ -176,7 +176,7 @@ async function startPm2(folder: string): Promise<Keeper> {
   };
 }
 
-async function startOrion(folder: string): Promise<Keeper> {
+async function startOrion(directory: string): Promise<Keeper> {
   const cluster = await Cluster.start({ peers: 1, agents: 1 });
   return {
     name: 'orion',
@@ -184,13 +184,13 @@ async function startOrion(folder: string): Promise<Keeper> {
     start: async (names, script) => {
       const services = names.map((name) => ({
         name,
-        path: folder,
+        path: directory,
         runtime: 'node',
         entry: script,
         env: { NAME: name },
       }));
       const metadata = { name: names[0] };
-      const file = join(folder, 'orion.json');
+      const file = join(directory, 'orion.json');
       writeFileSync(
         file,
         JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata, spec: { services } }),

@@ -34,18 +34,18 @@ export async function stopProxies(): Promise<void> {
 
 const targetFile = fileURLToPath(new URL('./proxy-target.js', import.meta.url));
 
-const folder = mkdtempSync(join(tmpdir(), 'orion-bench-proxy-'));
-process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+const directory = mkdtempSync(join(tmpdir(), 'orion-bench-proxy-'));
+process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
 const file = (name: string, text: string): string => {
-  const path = join(folder, name);
+  const path = join(directory, name);
   writeFileSync(path, text);
   return path;
 };
 
 const nginxHead = `daemon off; master_process off; worker_processes 1; worker_rlimit_nofile 20000; error_log /dev/null;
-pid ${folder}/PID; events { worker_connections 10000; }`;
+pid ${directory}/PID; events { worker_connections 10000; }`;
 const nginxPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-  .map((name) => `${name}_temp_path ${folder}/${name};`)
+  .map((name) => `${name}_temp_path ${directory}/${name};`)
   .join(' ');
 
 /** Answers `/small` with 100 bytes, and `/large` with 100 kB. */
@@ -54,7 +54,7 @@ export async function startReplica(port: number): Promise<void> {
   file('small', 'x'.repeat(100));
   const text = `${nginxHead.replace('PID', 'replica.pid')}
 http { ${nginxPaths} access_log off; sendfile on; tcp_nodelay on; keepalive_requests 1000000000; open_file_cache max=10;
-  server { listen 127.0.0.1:${port} backlog=4096; root ${folder}; } }`;
+  server { listen 127.0.0.1:${port} backlog=4096; root ${directory}; } }`;
   start('nginx', ['-c', file('replica.conf', text), '-e', '/dev/null']);
   await accepts(port);
 }
@@ -148,7 +148,7 @@ https://localhost:${https} {
 }
 `;
   const config = file('Caddyfile', text);
-  const environment = ['GOMAXPROCS=1', `HOME=${folder}`, `XDG_DATA_HOME=${folder}`];
+  const environment = ['GOMAXPROCS=1', `HOME=${directory}`, `XDG_DATA_HOME=${directory}`];
   return start('env', [...environment, 'caddy', 'run', '--adapter', 'caddyfile', '--config', config]);
 }
 

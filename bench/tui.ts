@@ -26,12 +26,12 @@ interface Row {
 }
 
 export async function benchTui(seconds: number): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bench-tui-'));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bench-tui-'));
   try {
     const rows = [
-      ...(await benchStart(folder)),
-      ...(await benchRun(folder, { seconds, changes: 200 })),
-      ...(await benchRun(folder, { seconds, changes: 0 })),
+      ...(await benchStart(directory)),
+      ...(await benchRun(directory, { seconds, changes: 200 })),
+      ...(await benchRun(directory, { seconds, changes: 0 })),
     ];
     process.stdout.write(
       renderTable<Row>(
@@ -44,18 +44,18 @@ export async function benchTui(seconds: number): Promise<void> {
     );
     for (const row of rows) process.stdout.write(`${JSON.stringify({ bench: 'tui', ...row })}\n`);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
 const tui = (url: string): string => `${process.execPath} ${mainFile} tui --peers ${url}`;
 
 async function benchRun(
-  folder: string,
+  directory: string,
   { seconds, changes }: { readonly seconds: number; readonly changes: number },
 ): Promise<readonly Row[]> {
   const peer = await SimulatedPeer.start();
-  const memory = join(folder, String(changes)); // Each begins where a first start does.
+  const memory = join(directory, String(changes)); // Each begins where a first start does.
   const terminal = new Terminal(tui(peer.url), { XDG_STATE_HOME: memory });
   await terminal.wait('2000/2000', true);
   terminal.type('2'); // The table with all of them.
@@ -105,15 +105,15 @@ function processorMs(pid: number): number {
 }
 
 /** Against a port that takes connections and never says a word. */
-async function benchStart(folder: string): Promise<readonly Row[]> {
+async function benchStart(directory: string): Promise<readonly Row[]> {
   const mute = createServer(() => undefined);
   mute.listen(0, '127.0.0.1');
   await once(mute, 'listening');
   const url = `http://127.0.0.1:${(mute.address() as AddressInfo).port}`;
   const [screen, node]: [number[], number[]] = [[], []];
   for (let i = 0; i < starts; i += 1) {
-    node.push(await firstMs(`${process.execPath} -p 1234567`, '1234567', folder));
-    screen.push(await firstMs(tui(url), 'waiting', folder));
+    node.push(await firstMs(`${process.execPath} -p 1234567`, '1234567', directory));
+    screen.push(await firstMs(tui(url), 'waiting', directory));
   }
   mute.close();
   return [
@@ -122,9 +122,9 @@ async function benchStart(folder: string): Promise<readonly Row[]> {
   ];
 }
 
-async function firstMs(command: string, mark: string, folder: string): Promise<number> {
+async function firstMs(command: string, mark: string, directory: string): Promise<number> {
   const startMs = performance.now();
-  const terminal = new Terminal(command, { XDG_STATE_HOME: folder });
+  const terminal = new Terminal(command, { XDG_STATE_HOME: directory });
   const { exited } = terminal;
   await terminal.wait(mark, true);
   const milliseconds = performance.now() - startMs;

@@ -32,15 +32,15 @@ export async function benchWake(pairs: number, delayMs: number): Promise<void> {
         return spec.replicas === 0 && (await cluster.list('assignments')).length === 0;
       });
       await sleep(500); // The agent removes the files of the last replica.
-      const byHand = await startByHand(join(cluster.folder, 'services/web/main.mjs'), direct);
+      const byHand = await startByHand(join(cluster.directory, 'services/web/main.mjs'), direct);
       const woken = await answerMs(publish, performance.now());
       times.byHand.push(byHand);
       times.woken.push(woken);
       times.difference.push(woken - byHand);
       process.stderr.write(`pair ${pair}: ${byHand} ms by hand, ${woken} ms woken\n`);
     }
-    const rows = Object.entries(times).map(([firstAnswer, all]) => ({
-      firstAnswer,
+    const rows = Object.entries(times).map(([firstResponse, all]) => ({
+      firstResponse,
       medianMs: median(all),
       maxMs: Math.max(...all),
     }));

@@ -20,7 +20,7 @@ function isUpToDate(request: VoteRequest, log: Log): boolean {
  * so pre-candidates meet: of two with equal logs the lower store id goes first and the other gives way, or both would be
  * granted, and split the votes.
  */
-export function judgePreVote(
+export function decidePreVote(
   request: VoteRequest,
   { self, log, durability, disk }: Pick<Shared, 'self' | 'log' | 'durability' | 'disk'>,
   isPreCandidate: boolean,

@@ -16,7 +16,7 @@ type AppendOutcome = Extract<Message, { kind: 'appendResponse' }>['outcome'];
  * Takes in what the leader of this term sends; what it is told of that, and what saying so rests on. Undefined: there is no
  * room for it, and nothing to say.
  */
-export function answerLeader(
+export function replyToLeader(
   message: AppendRequest | HeartbeatRequest,
   { self, log, disk }: Pick<Shared, 'self' | 'log' | 'disk'>,
 ): { readonly answer: Message; readonly basis: Basis } | undefined {
@@ -44,7 +44,7 @@ function isNews(log: Log, request: AppendRequest): boolean {
 }
 
 /** What the leader of this term is told, once it is durable, of a log that begins anew behind a snapshot (R10). */
-export function answerInstalled(
+export function replyInstalled(
   leader: StoreId,
   { self, log, disk, durability }: Pick<Shared, 'self' | 'log' | 'disk' | 'durability'>,
 ): Message {
@@ -100,7 +100,7 @@ function acceptCommit(log: Log, disk: OwnDisk, commit: LogIndex): void {
 }
 
 /** A leader or reader of a past term learns this one; answers and orders of a past term are only late. */
-export function staleAnswer(
+export function staleResponse(
   message: Exclude<Message, { kind: 'voteRequest' }>,
   term: Term,
   { self, disk }: Pick<Shared, 'self' | 'disk'>,

@@ -66,7 +66,7 @@ export class ForwardedReads {
     if (index === undefined) return this.#refuse(asked.reads);
     this.#pace.onNeeded(index);
     for (const read of asked.reads)
-      this.#shared.outbox.answerRead({ kind: 'confirmed', requestId: read, index });
+      this.#shared.outbox.handleRead({ kind: 'confirmed', requestId: read, index });
   }
 
   /** Refuses what has waited too long (F2). */
@@ -87,6 +87,6 @@ export class ForwardedReads {
 
   #refuse(reads: readonly RequestId[]): void {
     for (const requestId of reads)
-      this.#shared.outbox.answerRead({ kind: 'refused', requestId, reason: 'NO_LEADER' });
+      this.#shared.outbox.handleRead({ kind: 'refused', requestId, reason: 'NO_LEADER' });
   }
 }

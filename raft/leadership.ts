@@ -102,7 +102,7 @@ export class Leadership {
   /** K3, as of the last tick: until when this leader may control; undefined when it may not. */
   get controlUntilMs(): number | undefined {
     const { log, timer, config } = this.#shared;
-    if (this.#transfer.isUnderWay) return undefined;
+    if (this.#transfer.isInFlight) return undefined;
     if (log.applied < this.#noopIndex || this.#rounds.quorumRound < this.#leaseFromRound) return undefined;
     const untilMs = this.#rounds.quorumSentMs(timer.now) + config.electionMinMs;
     return timer.now < untilMs ? untilMs : undefined;
@@ -131,15 +131,15 @@ export class Leadership {
     const { outbox } = this.#shared;
     const { requestId, data, time } = input;
     const reason = this.#refusal(data.byteLength);
-    if (reason !== undefined) return outbox.answerProposal({ kind: 'refused', requestId, reason });
+    if (reason !== undefined) return outbox.replyToProposal({ kind: 'refused', requestId, reason });
     const { index } = this.#append({ kind: 'command', data }, time);
-    outbox.answerProposal({ kind: 'appended', requestId, index, term: this.#term });
+    outbox.replyToProposal({ kind: 'appended', requestId, index, term: this.#term });
   }
 
   /** Why a proposal of so many bytes is not taken now. */
   #refusal(bytes: number): 'TRANSFERRING' | 'NOT_LEADER' | 'BUSY' | undefined {
     const { self, log, config, quorum, disk } = this.#shared;
-    if (this.#transfer.isUnderWay || disk.isDistrusted) return 'TRANSFERRING'; // T4
+    if (this.#transfer.isInFlight || disk.isDistrusted) return 'TRANSFERRING'; // T4
     if (!quorum.has(self)) return 'NOT_LEADER'; // K5
     const isOver = log.unappliedBytes + bytes > config.uncommittedBytesMax;
     const isFull = log.unapplied >= config.uncommittedMax || isOver;
@@ -149,7 +149,7 @@ export class Leadership {
   changeMembers(input: Extract<Input, { kind: 'changeMembers' }>): void {
     const { requestId } = input;
     const judged = this.#members.judge(input, this.#isNoopCommitted);
-    this.#shared.outbox.answerChange(
+    this.#shared.outbox.responseChange(
       typeof judged === 'string'
         ? { kind: 'refused', requestId, reason: judged }
         : { kind: 'appended', requestId, index: judged.index, term: this.#term },
@@ -234,7 +234,7 @@ export class Leadership {
       this.#beginRound();
       this.#reads.confirm(this.#rounds.quorumRound); // a quorum of one needs no answer
     }
-    const awaited = this.#transfer.isUnderWay ? this.#shared.log.lastIndex : this.#reads.awaited;
+    const awaited = this.#transfer.isInFlight ? this.#shared.log.lastIndex : this.#reads.awaited;
     this.#replication.flush(this.#rounds.current, awaited);
     this.#transfer.flush();
     for (const follower of this.#replication.takeUninformed(this.#reads.awaited)) this.#heartbeat(follower);
@@ -267,7 +267,7 @@ export class Leadership {
 
   /** This disk has room, and no successor would lack what is appended now. */
   get #mayAppend(): boolean {
-    return !this.#transfer.isUnderWay && !this.#shared.disk.isFull;
+    return !this.#transfer.isInFlight && !this.#shared.disk.isFull;
   }
 
   /** What an impaired follower waits for; a leader that is removed appends nothing any more (K5). */

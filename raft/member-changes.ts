@@ -9,7 +9,7 @@
 // V4. Nothing is appended during a transfer of leadership, since the target's log would fall behind again, nor on a full disk. The
 //     next leader, or this one if it goes on, completes the change.
 
-import { isJoint, judgeChange, leaveJoint, type MemberFacts, nextToPromote } from './membership.ts';
+import { isJoint, validateChange, leaveJoint, type MemberFacts, nextToPromote } from './membership.ts';
 import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
 import type { ChangeRefusal, Entry, EntryPayload, Input, LogIndex, Membership, StoreId } from './types.ts';
@@ -52,7 +52,7 @@ export class MemberChanges {
     if (this.#isHeldUp()) return 'TRANSFERRING';
     if (current.index > log.commit || isJoint(current)) return 'CHANGE_IN_PROGRESS';
     if (basedOn !== current.index) return 'CONFIGURATION_MOVED';
-    const judged = judgeChange(current, change, this.#facts);
+    const judged = validateChange(current, change, this.#facts);
     if (judged.kind === 'refused') return judged.reason;
     const payload = { kind: 'configuration', membership: judged.membership } as const;
     return this.#append(note === undefined ? payload : { ...payload, note }, time);

@@ -32,7 +32,7 @@ export interface MemberFacts {
   isHeard(storeId: StoreId): boolean;
 }
 
-export type Judgement =
+export type Verdict =
   | { readonly kind: 'allowed'; readonly membership: Membership }
   | { readonly kind: 'refused'; readonly reason: ChangeRefusal };
 
@@ -45,30 +45,30 @@ export function membersOf({ voters, outgoing, learners }: Membership): readonly 
 export const isJoint = (membership: Membership): boolean => membership.outgoing.length > 0;
 
 /** What `change` makes of a configuration that is committed and not joint. */
-export function judgeChange(from: Configuration, change: MemberChange, facts: MemberFacts): Judgement {
+export function validateChange(from: Configuration, change: MemberChange, facts: MemberFacts): Verdict {
   assert(!isJoint(from), 'one change at a time');
   switch (change.kind) {
     case 'add':
-      return judgeAdd(from, { ...change.member, wants: change.wants, replaces: undefined });
+      return validateAdd(from, { ...change.member, wants: change.wants, replaces: undefined });
     case 'replace':
-      return judgeReplace(from, change);
+      return validateReplace(from, change);
     case 'promote':
-      return judgePromote(from, change.storeId, facts);
+      return validatePromote(from, change.storeId, facts);
     case 'remove':
-      return judgeRemove(from, change.storeId, facts);
+      return validateRemove(from, change.storeId, facts);
     case 'readdress':
-      return judgeReaddress(from, change.places);
+      return validateReaddress(from, change.places);
     default:
       return unreachable(change);
   }
 }
 
 /** The learner that the leader should promote by itself now (J2). */
-export function nextToPromote(from: Configuration, facts: MemberFacts): Judgement | undefined {
+export function nextToPromote(from: Configuration, facts: MemberFacts): Verdict | undefined {
   const next = from.learners.find(
     (learner) => learner.wants === 'voter' && facts.isCaughtUp(learner.storeId),
   );
-  return next === undefined ? undefined : judgePromote(from, next.storeId, facts);
+  return next === undefined ? undefined : validatePromote(from, next.storeId, facts);
 }
 
 /** The end of a joint change: the voters of before go, those that do not stay for good (J3). */
@@ -82,7 +82,7 @@ export function leaveJoint(from: Configuration): Membership {
 }
 
 /** A name is taken, but for the voter whose place the newcomer takes: two disks have it until then. */
-function judgeAdd(from: Configuration, learner: Learner): Judgement {
+function validateAdd(from: Configuration, learner: Learner): Verdict {
   const { storeId, peerId, replaces } = learner;
   const members = membersOf(from);
   const others = members.filter((member) => member.storeId !== replaces);
@@ -94,19 +94,19 @@ function judgeAdd(from: Configuration, learner: Learner): Judgement {
 }
 
 /** A learner is exchanged at once; a voter keeps its vote until the new one has caught up. */
-function judgeReplace(from: Configuration, change: MemberChange & { readonly kind: 'replace' }): Judgement {
+function validateReplace(from: Configuration, change: MemberChange & { readonly kind: 'replace' }): Verdict {
   const { old, member } = change;
   const learner = from.learners.find(({ storeId }) => storeId === old);
   if (learner !== undefined) {
     const others = withoutLearners(from, [old]);
-    return judgeAdd(others, { ...member, wants: learner.wants, replaces: learner.replaces });
+    return validateAdd(others, { ...member, wants: learner.wants, replaces: learner.replaces });
   }
   if (!from.voters.some(({ storeId }) => storeId === old)) return refused('UNKNOWN_MEMBER');
   const earlier = from.learners.filter(({ replaces }) => replaces === old).map(({ storeId }) => storeId);
-  return judgeAdd(withoutLearners(from, earlier), { ...member, wants: 'voter', replaces: old });
+  return validateAdd(withoutLearners(from, earlier), { ...member, wants: 'voter', replaces: old });
 }
 
-function judgePromote(from: Configuration, storeId: StoreId, facts: MemberFacts): Judgement {
+function validatePromote(from: Configuration, storeId: StoreId, facts: MemberFacts): Verdict {
   if (from.voters.some((voter) => voter.storeId === storeId)) return refused('ALREADY_MEMBER');
   const learner = from.learners.find((candidate) => candidate.storeId === storeId);
   if (learner === undefined) return refused('UNKNOWN_MEMBER');
@@ -117,21 +117,21 @@ function judgePromote(from: Configuration, storeId: StoreId, facts: MemberFacts)
     { storeId, peerId, api, raft },
   ].sort(byStoreId);
   const learners = from.learners.filter((other) => other !== learner);
-  return judgeVoters({ ...membershipOf(from), voters, outgoing: from.voters, learners }, facts);
+  return validateVoters({ ...membershipOf(from), voters, outgoing: from.voters, learners }, facts);
 }
 
-function judgeRemove(from: Configuration, storeId: StoreId, facts: MemberFacts): Judgement {
+function validateRemove(from: Configuration, storeId: StoreId, facts: MemberFacts): Verdict {
   if (from.learners.some((learner) => learner.storeId === storeId)) {
     return allowed(membershipOf(withoutLearners(from, [storeId])));
   }
   const voters = from.voters.filter((voter) => voter.storeId !== storeId);
   if (voters.length === from.voters.length) return refused('UNKNOWN_MEMBER');
   if (voters.length === 0) return refused('LAST_VOTER');
-  return judgeVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);
+  return validateVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);
 }
 
 /** J5. */
-function judgeReaddress(from: Configuration, places: readonly Place[]): Judgement {
+function validateReaddress(from: Configuration, places: readonly Place[]): Verdict {
   const members = new Set(membersOf(from).map(({ storeId }) => storeId));
   if (places.some(({ storeId }) => !members.has(storeId))) return refused('UNKNOWN_MEMBER');
   const moved = <M extends Member>(member: M): M => {
@@ -143,7 +143,7 @@ function judgeReaddress(from: Configuration, places: readonly Place[]): Judgemen
 }
 
 /** J4. */
-function judgeVoters(joint: Membership, facts: MemberFacts): Judgement {
+function validateVoters(joint: Membership, facts: MemberFacts): Verdict {
   const heard = new Quorum({ voters: joint.voters, outgoing: [] });
   const isReached = heard.reached((voter) => (facts.isHeard(voter) ? 1 : 0)) === 1;
   return isReached ? allowed(joint) : refused('QUORUM_AT_RISK');
@@ -164,5 +164,5 @@ const remember = (removed: readonly StoreId[], gone: readonly StoreId[]): readon
 /** By code units: the order is part of what every peer stores. */
 const byStoreId = (a: Member, b: Member): number => (a.storeId < b.storeId ? -1 : 1);
 
-const allowed = (membership: Membership): Judgement => ({ kind: 'allowed', membership });
-const refused = (reason: ChangeRefusal): Judgement => ({ kind: 'refused', reason });
+const allowed = (membership: Membership): Verdict => ({ kind: 'allowed', membership });
+const refused = (reason: ChangeRefusal): Verdict => ({ kind: 'refused', reason });

@@ -45,19 +45,19 @@ export class Outbox {
     this.#discard.push(snapshot);
   }
 
-  answerProposal(outcome: ProposalOutcome): void {
+  replyToProposal(outcome: ProposalOutcome): void {
     this.#proposals.push(outcome);
   }
 
-  answerChange(outcome: ChangeOutcome): void {
+  responseChange(outcome: ChangeOutcome): void {
     this.#changes.push(outcome);
   }
 
-  answerTransfer(outcome: TransferOutcome): void {
+  handleTransfer(outcome: TransferOutcome): void {
     this.#transfers.push(outcome);
   }
 
-  answerRead(outcome: ReadOutcome): void {
+  handleRead(outcome: ReadOutcome): void {
     this.#reads.push(outcome);
   }
 

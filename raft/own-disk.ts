@@ -33,7 +33,7 @@ export class OwnDisk {
   /** `impaired`: as it was restored. */
   constructor({ impaired, prng }: { readonly impaired: boolean; readonly prng: Prng }) {
     this.#prng = prng;
-    this.#impairment = impaired ? this.#anew() : sound;
+    this.#impairment = impaired ? this.#again() : sound;
   }
 
   /** Part of every answer to a leader. */
@@ -65,11 +65,11 @@ export class OwnDisk {
   /** Entries that it acknowledged are not there (Y7). */
   onLoss(): void {
     assert(!this.isImpaired, 'an impaired peer takes no commit index from a heartbeat');
-    this.#impairment = this.#anew();
+    this.#impairment = this.#again();
   }
 
   /** The leader of this peer's term says so (Y2). */
-  onMended(
+  onRepaired(
     { impairment, index, term }: Extract<Message, { kind: 'mended' }>,
     log: Pick<Log, 'base' | 'durable' | 'termAt'>,
   ): void {
@@ -111,7 +111,7 @@ export class OwnDisk {
   }
 
   /** A number that no other run has used. */
-  #anew(): Impairment {
+  #again(): Impairment {
     return asImpairment(this.#prng.int({ from: 1, to: 2 ** 31 }));
   }
 }

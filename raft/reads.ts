@@ -84,7 +84,7 @@ export class Reads {
     const { self, outbox } = this.#shared;
     const { requestId } = reader;
     if (reader.kind === 'local') {
-      outbox.answerRead({ ...answer, requestId });
+      outbox.handleRead({ ...answer, requestId });
     } else {
       const index = answer.kind === 'confirmed' ? answer.index : undefined;
       const to = reader.storeId;

@@ -7,8 +7,8 @@
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import type { Basis } from './durability.ts';
-import { Ballot, campaign, deservesVote, judgePreVote, type VoteRequest, voteRequests } from './election.ts';
-import { answerInstalled, answerLeader, staleAnswer } from './follower.ts';
+import { Ballot, campaign, deservesVote, decidePreVote, type VoteRequest, voteRequests } from './election.ts';
+import { replyInstalled, replyToLeader, staleResponse } from './follower.ts';
 import type { ForwardedReads } from './forwarded-reads.ts';
 import { Leadership } from './leadership.ts';
 import type { Shared } from './shared.ts';
@@ -64,12 +64,16 @@ export class Roles {
 
   propose(input: Extract<Input, { kind: 'propose' }>): void {
     if (this.#role.kind === 'leader') return this.#role.leadership.propose(input);
-    this.#shared.outbox.answerProposal({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
+    this.#shared.outbox.replyToProposal({
+      kind: 'refused',
+      requestId: input.requestId,
+      reason: 'NOT_LEADER',
+    });
   }
 
   changeMembers(input: Extract<Input, { kind: 'changeMembers' }>): void {
     if (this.#role.kind === 'leader') return this.#role.leadership.changeMembers(input);
-    this.#shared.outbox.answerChange({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
+    this.#shared.outbox.responseChange({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
   }
 
   read(requestId: RequestId): void {
@@ -77,12 +81,12 @@ export class Roles {
     if (this.#role.kind === 'leader') return this.#role.leadership.read({ kind: 'local', requestId });
     const isAsked = this.leader !== undefined && this.#forwardedReads.tryAdd(requestId);
     const reason = this.leader === undefined ? 'NO_LEADER' : 'BUSY';
-    if (!isAsked) outbox.answerRead({ kind: 'refused', requestId, reason });
+    if (!isAsked) outbox.handleRead({ kind: 'refused', requestId, reason });
   }
 
   transfer(input: Extract<Input, { kind: 'transfer' }>): void {
     if (this.#role.kind === 'leader') return this.#role.leadership.transfer(input);
-    this.#shared.outbox.answerTransfer({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
+    this.#shared.outbox.handleTransfer({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
   }
 
   /** U2: only the death of the leader that this peer follows matters. */
@@ -111,7 +115,7 @@ export class Roles {
     if (term > this.term) this.#becomeFollower(term, undefined); // M1
     if (!this.#shared.snapshots.receive(snapshot, this.#role.kind === 'leader')) return;
     if (this.#role.kind !== 'follower') this.#becomeFollower(this.term, undefined);
-    if (this.leader !== undefined) this.#answer(answerInstalled(this.leader, this.#shared), 'log');
+    if (this.leader !== undefined) this.#answer(replyInstalled(this.leader, this.#shared), 'log');
   }
 
   /** `released`: messages that waited for what is durable now. Those of an older term have nothing to say any more. */
@@ -137,7 +141,7 @@ export class Roles {
     if (message.kind === 'voteRequest') return this.#onVoteRequest(message);
     const isPreVote = message.kind === 'voteResponse' && message.preVote && message.granted;
     if (message.term > this.term && !isPreVote) this.#becomeFollower(message.term, undefined); // M1
-    if (message.term < this.term) return this.#answerStale(message);
+    if (message.term < this.term) return this.#replyToStale(message);
     this.#dispatch(message);
   }
 
@@ -151,7 +155,7 @@ export class Roles {
       case 'appendRequest':
       case 'heartbeatRequest': {
         this.#follow(message.from);
-        const answered = answerLeader(message, this.#shared);
+        const answered = replyToLeader(message, this.#shared);
         if (answered !== undefined) this.#answer(answered.answer, answered.basis); // R4
         return;
       }
@@ -162,7 +166,7 @@ export class Roles {
         if (this.#role.kind === 'leader') this.#role.leadership.onHeartbeatResponse(message);
         return this.#maybeResign();
       case 'mended':
-        return this.#shared.disk.onMended(message, this.#shared.log);
+        return this.#shared.disk.onRepaired(message, this.#shared.log);
       case 'timeoutNow':
         if (this.#role.kind !== 'candidate' && this.#mayCampaign && this.#shared.disk.mayTakeOver)
           this.#becomeCandidate({ kind: 'transfer' });
@@ -184,7 +188,7 @@ export class Roles {
     if (!isStale && this.#isSticky && !this.#succession.excuses(message, this.term)) return; // M1
     if (!preVote && message.term > this.term) this.#becomeFollower(message.term, undefined);
     if (preVote) {
-      const judged = judgePreVote(message, this.#shared, this.#role.kind === 'preCandidate');
+      const judged = decidePreVote(message, this.#shared, this.#role.kind === 'preCandidate');
       if (judged === 'givesWay') {
         this.#becomeFollower(this.term, undefined);
         timer.restart();
@@ -213,13 +217,13 @@ export class Roles {
 
   #onReadRequest(message: Extract<Message, { kind: 'readRequest' }>): void {
     const { requestId, from: storeId } = message;
-    if (this.#role.kind !== 'leader') return this.#answerStale(message);
+    if (this.#role.kind !== 'leader') return this.#replyToStale(message);
     if (this.#role.leadership.serves(storeId))
       this.#role.leadership.read({ kind: 'follower', storeId, requestId });
   }
 
-  #answerStale(message: Exclude<Message, VoteRequest>): void {
-    const answer = staleAnswer(message, this.term, this.#shared);
+  #replyToStale(message: Exclude<Message, VoteRequest>): void {
+    const answer = staleResponse(message, this.term, this.#shared);
     if (answer !== undefined) this.#answer(answer, 'term'); // M2
   }
 

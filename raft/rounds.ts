@@ -61,18 +61,18 @@ export class Rounds {
   /** The latest round that a quorum has answered; this leader answers its own at once. */
   get quorumRound(): number {
     return this.#quorum.reached((voter) =>
-      voter === this.#self ? this.#current : (this.#answerOf(voter)?.round ?? 0),
+      voter === this.#self ? this.#current : (this.#responseOf(voter)?.round ?? 0),
     );
   }
 
   /** When the latest round was sent that a quorum has answered (monotonic ms); `now` for a quorum of one. */
   quorumSentMs(now: number): number {
     return this.#quorum.reached((voter) =>
-      voter === this.#self ? now : (this.#answerOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),
+      voter === this.#self ? now : (this.#responseOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),
     );
   }
 
-  #answerOf(voter: StoreId): Answered | undefined {
+  #responseOf(voter: StoreId): Answered | undefined {
     return this.#counts(voter) ? this.#answered.get(voter) : undefined;
   }
 }

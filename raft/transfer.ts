@@ -57,7 +57,7 @@ export class Transfer {
     this.#replication = replication;
   }
 
-  get isUnderWay(): boolean {
+  get isInFlight(): boolean {
     return this.#attempt !== undefined;
   }
 
@@ -124,7 +124,7 @@ export class Transfer {
   /** The term is over. */
   end(): void {
     const requestId = this.#attempt?.requestId;
-    if (requestId !== undefined) this.#shared.outbox.answerTransfer({ kind: 'ended', requestId });
+    if (requestId !== undefined) this.#shared.outbox.handleTransfer({ kind: 'ended', requestId });
   }
 
   /** T4. */
@@ -168,6 +168,6 @@ export class Transfer {
   }
 
   #refuse(requestId: RequestId, reason: Refusal): void {
-    this.#shared.outbox.answerTransfer({ kind: 'refused', requestId, reason });
+    this.#shared.outbox.handleTransfer({ kind: 'refused', requestId, reason });
   }
 }

@@ -12,8 +12,8 @@ const pages = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
-const sources = ['src', 'raft', 'agent', 'tui', 'web', 'test', 'bench', 'examples'].flatMap((folder) =>
-  readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+const sources = ['src', 'raft', 'agent', 'tui', 'web', 'test', 'bench', 'examples'].flatMap((directory) =>
+  readdirSync(join(root, directory), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name))),
 );

@@ -10,8 +10,8 @@ import { importProblem } from './layers.ts';
 const root = resolve(import.meta.dirname, '..');
 const sourceFolders = ['src', 'raft', 'agent', 'tui', 'web', 'bench', 'test'];
 
-function filesUnder(folder: string): string[] {
-  const entries = readdirSync(join(root, folder), { recursive: true, withFileTypes: true });
+function filesUnder(directory: string): string[] {
+  const entries = readdirSync(join(root, directory), { recursive: true, withFileTypes: true });
   return entries
     .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
@@ -20,8 +20,8 @@ function filesUnder(folder: string): string[] {
 
 const present = readdirSync(root);
 const files = sourceFolders
-  .filter((folder) => present.includes(folder))
-  .flatMap((folder) => filesUnder(folder));
+  .filter((directory) => present.includes(directory))
+  .flatMap((directory) => filesUnder(directory));
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
 
 /** Every specifier of a static or dynamic import or re-export, with its line. */

@@ -54,14 +54,14 @@ export function httpProbe(options: {
 
 /** `refused`: in words, that nothing listens. */
 function loopbackProbe(subject: string, refused: string, attempt: Attempt): Probe {
-  const answerOf = (result: Answer | Error): Answer =>
+  const responseOf = (result: Answer | Error): Answer =>
     result instanceof Error ? failureOf(result, refused) : result;
   return {
     subject,
     ask: (settle) => {
       let cancel = attempt('127.0.0.1', (result) => {
-        if (isErrno(result, 'ECONNREFUSED')) cancel = attempt('::1', (second) => settle(answerOf(second)));
-        else settle(answerOf(result));
+        if (isErrno(result, 'ECONNREFUSED')) cancel = attempt('::1', (second) => settle(responseOf(second)));
+        else settle(responseOf(result));
       });
       return () => cancel();
     },

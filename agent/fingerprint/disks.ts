@@ -31,10 +31,10 @@ export async function findDisks(root = '/'): Promise<Disk[]> {
 
 async function kindOf(device: string, root: string): Promise<Disk['kind']> {
   const name = basename(await fs.promises.realpath(device).catch(() => device));
-  const folder = await fs.promises.realpath(join(root, 'sys/class/block', name)).catch(() => '');
+  const directory = await fs.promises.realpath(join(root, 'sys/class/block', name)).catch(() => '');
   // A partition has no queue of its own.
-  const own = await readText(join(folder, 'queue/rotational'));
-  const rotational = (own || (await readText(join(folder, '../queue/rotational')))).trim();
+  const own = await readText(join(directory, 'queue/rotational'));
+  const rotational = (own || (await readText(join(directory, '../queue/rotational')))).trim();
   if (rotational === '') return 'other';
   return rotational === '0' ? 'ssd' : 'hdd';
 }

@@ -54,7 +54,7 @@ export class Machine {
     const directories = path.split(delimiter);
     const node = dirname(process.execPath);
     if (!directories.includes(node)) directories[workload.runtime === 'node' ? 'unshift' : 'push'](node);
-    const chosen = this.interpreters.folderFor(workload);
+    const chosen = this.interpreters.directoryFor(workload);
     return [...(chosen === undefined ? [] : [chosen]), ...directories].join(delimiter);
   }
 

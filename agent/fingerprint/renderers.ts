@@ -13,11 +13,11 @@ const modelLists = ['usr/share/misc/pci.ids', 'usr/share/hwdata/pci.ids'];
 
 /** By their place on the bus, as other programs number them. */
 export async function findRenderers(root: string): Promise<readonly MeasuredGpu[]> {
-  const folder = join(root, 'sys/class/drm');
-  const names = (await namesIn(folder)).filter((name) => /^renderD\d+$/.test(name));
+  const directory = join(root, 'sys/class/drm');
+  const names = (await namesIn(directory)).filter((name) => /^renderD\d+$/.test(name));
   const found = await Promise.all(
     names.slice(0, 64).map(async (name) => {
-      const device = await fs.promises.realpath(join(folder, name, 'device')).catch(() => '');
+      const device = await fs.promises.realpath(join(directory, name, 'device')).catch(() => '');
       return { bus: basename(device), measured: await measuredOf(name, device, root) };
     }),
   );
@@ -81,8 +81,8 @@ const textOf = async (path: string): Promise<string | undefined> =>
     () => undefined,
   );
 
-const namesIn = async (folder: string): Promise<readonly string[]> =>
-  fs.promises.readdir(folder).then(
+const namesIn = async (directory: string): Promise<readonly string[]> =>
+  fs.promises.readdir(directory).then(
     (names) => names.sort(),
     () => [],
   );

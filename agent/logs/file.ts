@@ -72,7 +72,7 @@ export class LogFile {
   poll(nowMs: number): boolean {
     const size = sizeOf(this.path);
     if (size === this.#marks.end) return false;
-    if (size < this.#marks.end) this.#beginAnew(); // Somebody else cut it.
+    if (size < this.#marks.end) this.#beginAgain(); // Somebody else cut it.
     if (size > 0) this.#marks.add({ end: size, timeMs: nowMs });
     if (size > this.#bytesMax) this.#cut(nowMs);
     return size > 0;
@@ -167,7 +167,7 @@ export class LogFile {
     return stretches.filter((one, i) => one.offset !== stretches[i + 1]?.offset);
   }
 
-  #beginAnew(): void {
+  #beginAgain(): void {
     this.#stretches = [{ offset: 0, position: this.end }];
     this.#marks.move(() => 0);
   }

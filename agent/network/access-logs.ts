@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { accessLogFolder, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
+import { accessLogDirectory, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
 import { LogFile } from '../logs/file.ts';
 
 /** Between two looks at all files, in milliseconds. */
@@ -44,7 +44,7 @@ export class AccessLogs {
   /** For a proxy that cannot open the directory. A full disk costs the lines. */
   append(service: string, lines: string): void {
     try {
-      mkdirSync(join(this.#directory, accessLogFolder), { recursive: true, mode: 0o700 });
+      mkdirSync(join(this.#directory, accessLogDirectory), { recursive: true, mode: 0o700 });
       appendFileSync(accessLogOf(this.#directory, service), lines, { mode: 0o600 });
       this.#hasFailed = false;
     } catch (error) {
@@ -55,7 +55,7 @@ export class AccessLogs {
 
   #look(): void {
     try {
-      const folder = join(this.#directory, accessLogFolder);
+      const folder = join(this.#directory, accessLogDirectory);
       for (const name of namesIn(folder)) {
         const service = /^(.+)\.log$/.exec(name)?.[1];
         if (service === undefined) continue;

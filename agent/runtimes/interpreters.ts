@@ -97,24 +97,24 @@ export class Interpreters {
   }
 
   /** The folder that makes programs of `workload` find its version of the runtime by name; undefined if it asks for none. */
-  folderFor({ runtime, runtimeVersion }: Workload): string | undefined {
+  directoryFor({ runtime, runtimeVersion }: Workload): string | undefined {
     const name = names.find((one) => one === runtime);
     if (name === undefined || runtimeVersion === undefined) return undefined;
     const chosen = this.choose(name, runtimeVersion);
     if (chosen === undefined) return undefined;
     const { program, version } = chosen;
     if (basename(program) === name) return dirname(program);
-    const folder = join(this.#linksDirectory, `${name}-${version}`);
-    const link = join(folder, name);
+    const directory = join(this.#linksDirectory, `${name}-${version}`);
+    const link = join(directory, name);
     try {
-      if (fs.readlinkSync(link) === program) return folder;
+      if (fs.readlinkSync(link) === program) return directory;
       fs.unlinkSync(link);
     } catch {
-      fs.mkdirSync(folder, { recursive: true });
-      fs.chmodSync(folder, 0o755); // Whatever the umask.
+      fs.mkdirSync(directory, { recursive: true });
+      fs.chmodSync(directory, 0o755); // Whatever the umask.
     }
     fs.symlinkSync(program, link);
-    return folder;
+    return directory;
   }
 
   /** I2. */
@@ -159,13 +159,13 @@ export class Interpreters {
 
   async #onPath(): Promise<readonly Pick<Interpreter, 'name' | 'program'>[]> {
     const usual = ['/usr/local/bin', '/usr/bin', '/opt/homebrew/bin', '/snap/bin'];
-    const listed = (this.#environment['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-    const folders = [...new Set([...listed, dirname(process.execPath), ...usual])];
+    const listed = (this.#environment['PATH'] ?? '').split(delimiter).filter((directory) => directory !== '');
+    const directories = [...new Set([...listed, dirname(process.execPath), ...usual])];
     const found = await Promise.all(
-      folders.map(async (folder) =>
-        (await namesIn(folder)).flatMap((file) => {
+      directories.map(async (directory) =>
+        (await namesIn(directory)).flatMap((file) => {
           const name = nameOf(file);
-          return name === undefined ? [] : [{ name, program: join(folder, file) }];
+          return name === undefined ? [] : [{ name, program: join(directory, file) }];
         }),
       ),
     );
@@ -192,11 +192,11 @@ export class Interpreters {
     const patterns: Readonly<Record<InterpreterName, readonly string[]>> = {
       node: [
         join(NVM_DIR ?? join(home, '.nvm'), 'versions/node/*/bin/node'),
-        ...fnm.map((folder) => join(folder, 'node-versions/*/installation/bin/node')),
+        ...fnm.map((directory) => join(directory, 'node-versions/*/installation/bin/node')),
         join(VOLTA_HOME ?? join(home, '.volta'), 'tools/image/node/*/bin/node'),
         join(asdf, 'nodejs/*/bin/node'),
         join(mise, 'node/*/bin/node'),
-        ...n.map((folder) => join(folder, 'n/versions/node/*/bin/node')),
+        ...n.map((directory) => join(directory, 'n/versions/node/*/bin/node')),
       ],
       bun: [
         join(BUN_INSTALL ?? join(home, '.bun'), 'bin/bun'),
@@ -230,12 +230,14 @@ const isShim = (program: string, file: string): boolean =>
 
 /** Paths that match `pattern`, with at most one `*`, for a whole name. */
 async function expand(pattern: string): Promise<readonly string[]> {
-  const [folder = '', rest] = pattern.split('/*/');
-  return rest === undefined ? [pattern] : (await namesIn(folder)).map((name) => join(folder, name, rest));
+  const [directory = '', rest] = pattern.split('/*/');
+  return rest === undefined
+    ? [pattern]
+    : (await namesIn(directory)).map((name) => join(directory, name, rest));
 }
 
-const namesIn = async (folder: string): Promise<readonly string[]> =>
-  fs.promises.readdir(folder).catch(() => []);
+const namesIn = async (directory: string): Promise<readonly string[]> =>
+  fs.promises.readdir(directory).catch(() => []);
 
 /** The version becomes part of a directory's name, so it has no slash. */
 const askVersion = (program: string, user: SystemUser | undefined): Promise<string | undefined> =>

@@ -25,7 +25,7 @@ import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import type { Machine } from '../fingerprint/machine.ts';
 import type { Answer } from '../hooks/command.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
-import type { ControlGroups } from './process/cgroups.ts';
+import type { Cgroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
 
 /**
@@ -53,7 +53,7 @@ export interface RuntimeOptions {
   /** The runtime's own file for an assignment, in a form of its choice. */
   readonly runFileOf: (assignmentId: string) => string;
   readonly eventLoops: EventLoops;
-  readonly controlGroups: ControlGroups;
+  readonly controlGroups: Cgroups;
   readonly secrets: SecretOpening;
   readonly machine: Machine;
 }

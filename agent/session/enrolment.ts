@@ -8,21 +8,21 @@ import { NextKeys } from '../../src/platform/pki/next-keys.ts';
 import { provedMachine, secretOfOffer } from '../../src/platform/pki/proved-machine.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 
-export interface EquipmentOptions {
+export interface EnrolmentOptions {
   readonly directory: string;
   readonly nodeId: string;
   readonly credentials: CredentialFile;
   readonly send: (message: AgentUp) => void;
   /** From now on the agent speaks TLS alone. */
-  readonly onEquipped: () => void;
+  readonly onEnrolled: () => void;
   readonly log: Log;
 }
 
-export class Equipment {
-  readonly #options: EquipmentOptions;
+export class Enrolment {
+  readonly #options: EnrolmentOptions;
   readonly #keys: NextKeys;
 
-  constructor(options: EquipmentOptions) {
+  constructor(options: EnrolmentOptions) {
     this.#options = options;
     this.#keys = new NextKeys(options.directory);
   }
@@ -46,7 +46,7 @@ export class Equipment {
   }
 
   #take(message: Extract<AgentDown, { type: 'credentials' }>): void {
-    const { credentials, onEquipped, log } = this.#options;
+    const { credentials, onEnrolled, log } = this.#options;
     const keys = this.#keys.current;
     if (keys === undefined) return;
     if (!new X509Certificate(message.certificate).checkPrivateKey(createPrivateKey(keys.privateKey))) {
@@ -55,6 +55,6 @@ export class Equipment {
     credentials.replace(newCredentials(keys, message.certificate, message));
     this.#keys.forget();
     log({}, 'this agent has credentials, and speaks TLS from now on');
-    onEquipped();
+    onEnrolled();
   }
 }

@@ -1,11 +1,11 @@
 // What a peer says that refuses a request of an agent: its problem in words, else the status of its answer.
 
-import type { StreamAnswer } from '../../src/lib/http.ts';
+import type { StreamResponse } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
 
 /** Reads the answer to its end, or to its bound. It never rejects. */
-export async function tellRefusal({ status: code, body }: StreamAnswer): Promise<string> {
+export async function tellRefusal({ status: code, body }: StreamResponse): Promise<string> {
   const status = `answered ${code}`;
   try {
     const decoder = new TextDecoder();

@@ -43,7 +43,7 @@ exec "$@"`;
 export async function runBuild(options: BuildOptions): Promise<string | undefined> {
   const { agentId, machine, build, key, folder, logFile, signal } = options;
   const { workload } = options.assigned;
-  if (workload.runtimeVersion !== undefined && machine.interpreters.folderFor(workload) === undefined) {
+  if (workload.runtimeVersion !== undefined && machine.interpreters.directoryFor(workload) === undefined) {
     return `this node has no ${runtimeText(workload)}: ${installText(workload)}`;
   }
   const limit = AbortSignal.timeout(sourceLimits.buildMs);

@@ -190,12 +190,24 @@ export class Sources {
     if (user === undefined) mkdirSync(folder, { mode: 0o755 });
     else giveDirectory(folder, user, 0o755);
     const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
-    await resultAs(user, { kind: 'unpack', folder, limits }, createReadStream(archive, { signal }));
+    await resultAs(
+      user,
+      { kind: 'unpack', directory: folder, limits },
+      createReadStream(archive, { signal }),
+    );
     if (build === undefined) return undefined;
     note(`builds: ${build}`);
     const startMs = performance.now();
     const logFile = logs.pathOf(assigned.assignmentId);
-    const problem = await runBuild({ ...this.#options, assigned, build, key, folder, logFile, signal });
+    const problem = await runBuild({
+      ...this.#options,
+      assigned,
+      build,
+      key,
+      folder,
+      logFile,
+      signal,
+    });
     const seconds = Math.round((performance.now() - startMs) / 100) / 10;
     if (!signal.aborted)
       note(`the build ${problem === undefined ? 'is done' : 'has failed'} after ${seconds} s`);

@@ -171,10 +171,10 @@ export class Versions {
 
   /** D2. Also finds out how much room the version takes. */
   async #settle(key: string): Promise<void> {
-    const folder = this.folderOf({ key });
+    const directory = this.folderOf({ key });
     try {
-      const { stdout } = await run('du', ['-sk', folder]);
-      await run('sync', ['-f', folder]);
+      const { stdout } = await run('du', ['-sk', directory]);
+      await run('sync', ['-f', directory]);
       const record = this.#read(key);
       if (record === undefined || !isValid(record)) return;
       const bytes = (Number.parseInt(stdout, 10) || 0) * 1024;

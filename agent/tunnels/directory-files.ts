@@ -5,21 +5,21 @@ import { basename, dirname, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import { packFolder, unpackArchive } from '../../src/platform/tar/tar.ts';
+import { packDirectory, unpackArchive } from '../../src/platform/tar/tar.ts';
 
-export async function isFolder(folder: string, path: string): Promise<boolean> {
-  const stats = await stat(resolve(folder, path)).catch(() => undefined);
+export async function isFolder(directory: string, path: string): Promise<boolean> {
+  const stats = await stat(resolve(directory, path)).catch(() => undefined);
   return stats?.isDirectory() === true;
 }
 
-/** `path` is relative to `folder`, or absolute. Throws `NOT_FOUND`, and what `packFolder` throws. */
-export async function readFiles(folder: string, path: string): Promise<Readable> {
-  const from = resolve(folder, path);
+/** `path` is relative to `folder`, or absolute. Throws `NOT_FOUND`, and what `packDirectory` throws. */
+export async function readFiles(directory: string, path: string): Promise<Readable> {
+  const from = resolve(directory, path);
   const name = basename(from);
   if (name === '') throw new OrionError('INVALID', 'The whole disk of a node is not copied: name a folder.');
   const exists = await stat(from).catch(() => undefined);
   if (exists === undefined) throw new OrionError('NOT_FOUND', `${from} does not exist on this node.`);
-  const packed = await packFolder(dirname(from), {
+  const packed = await packDirectory(dirname(from), {
     only: { name, as: name },
     isCopy: true,
     entriesMax: limits.copyEntriesMax,
@@ -28,9 +28,9 @@ export async function readFiles(folder: string, path: string): Promise<Readable>
 }
 
 /** Throws `NOT_FOUND`, and what `unpackArchive` throws. */
-export async function writeFiles(folder: string, path: string, tar: Readable): Promise<void> {
-  const into = resolve(folder, path);
-  if (!(await isFolder(folder, path))) {
+export async function writeFiles(directory: string, path: string, tar: Readable): Promise<void> {
+  const into = resolve(directory, path);
+  if (!(await isFolder(directory, path))) {
     throw new OrionError('NOT_FOUND', `The folder ${into} does not exist on this node.`);
   }
   await unpackArchive(tar, into, { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax });

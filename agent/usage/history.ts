@@ -3,14 +3,14 @@
 import { limits } from '../../src/lib/limits.ts';
 
 /** Figures of one moment; those that are not known are absent. */
-export type Figures<Name extends string> = Readonly<Partial<Record<Name, number | undefined>>>;
+export type Stats<Name extends string> = Readonly<Partial<Record<Name, number | undefined>>>;
 
 export type Series<Name extends string> = Readonly<Record<Name, readonly (number | null)[]>>;
 
 export class History<Name extends string> {
   readonly #names: readonly Name[];
   readonly #values: Record<Name, (number | null)[]>;
-  #open: Figures<Name>[] = [];
+  #open: Stats<Name>[] = [];
 
   constructor(names: readonly Name[], values: Partial<Series<Name>> = {}) {
     this.#names = names;
@@ -20,7 +20,7 @@ export class History<Name extends string> {
     >;
   }
 
-  add(figures: Figures<Name>): void {
+  add(figures: Stats<Name>): void {
     this.#open.push(figures);
     if (this.#open.length < limits.usageStepSamples) return;
     for (const name of this.#names) this.#push(name, averageOf(this.#open.map((one) => one[name])));

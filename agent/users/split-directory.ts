@@ -53,7 +53,7 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   const shared = ['replicas', 'logs'].flatMap((name) =>
     take(join(path, name), { mode: 0o710, gid: user.gid }),
   );
-  const running = new Set(shared.filter(isRunningKeeper).map((runFile) => basename(runFile, '.run')));
+  const running = new Set(shared.filter(isRunningShim).map((runFile) => basename(runFile, '.run')));
   for (const entry of shared) {
     const id = /^(.+)\.(run|run\.in|run\.user|log)$/.exec(basename(entry))?.[1];
     const isInUse = id !== undefined && running.has(id) && fs.lstatSync(entry).isFile();
@@ -129,9 +129,9 @@ function giveVersion(path: string, user: SystemUser): void {
 }
 
 /** Keepers that an unprivileged agent started still write their run file and their log. */
-function isRunningKeeper(path: string): boolean {
-  const keeper = path.endsWith('.run') && fs.lstatSync(path).isFile() ? readRun(path)?.keeper : undefined;
-  return keeper !== undefined && isAlive(keeper);
+function isRunningShim(path: string): boolean {
+  const shim = path.endsWith('.run') && fs.lstatSync(path).isFile() ? readRun(path)?.shim : undefined;
+  return shim !== undefined && isAlive(shim);
 }
 
 const isDirectory = (path: string): boolean => fs.lstatSync(path).isDirectory();

@@ -17,9 +17,9 @@ export type FileOperation =
   /** Outputs the reason of a failure. */
   | { readonly kind: 'writeSettings'; readonly files: SettingFiles }
   | { readonly kind: 'unlinkSecrets'; readonly directory: string; readonly files: SecretFiles }
-  | { readonly kind: 'unpack'; readonly folder: string; readonly limits: UnpackLimits }
+  | { readonly kind: 'unpack'; readonly directory: string; readonly limits: UnpackLimits }
   /** Those of `orion cp`. `isFolder` outputs `true` or `false`. */
-  | { readonly kind: 'isFolder' | 'copyOut' | 'copyIn'; readonly folder: string; readonly path: string };
+  | { readonly kind: 'isFolder' | 'copyOut' | 'copyIn'; readonly directory: string; readonly path: string };
 
 /** The standard error of a process that failed. */
 export interface Failure {
@@ -40,14 +40,14 @@ export async function perform(operation: FileOperation, input: Readable): Promis
     case 'writeSettings':
       return Readable.from(writeFiles(operation.files) ?? []);
     case 'isFolder':
-      return Readable.from(String(await copying.isFolder(operation.folder, operation.path)));
+      return Readable.from(String(await copying.isFolder(operation.directory, operation.path)));
     case 'copyOut':
-      return copying.readFiles(operation.folder, operation.path);
+      return copying.readFiles(operation.directory, operation.path);
     case 'copyIn':
-      await copying.writeFiles(operation.folder, operation.path, input);
+      await copying.writeFiles(operation.directory, operation.path, input);
       break;
     case 'unpack':
-      await unpackArchive(input, operation.folder, operation.limits);
+      await unpackArchive(input, operation.directory, operation.limits);
       break;
     case 'unlinkSecrets':
       unlinkSecretFiles(operation.directory, operation.files);

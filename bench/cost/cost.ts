@@ -113,9 +113,9 @@ function renderTotals(builds: readonly Build[]): string {
 
 async function renderComponents({ name, cluster, runs }: Build, connections: number): Promise<string> {
   const peers = await peersOf(cluster);
-  const folder = process.env['COST_PROFILES'];
+  const directory = process.env['COST_PROFILES'];
   const fileOf = (role: Role, type: string): string | undefined =>
-    folder === undefined ? undefined : join(folder, `${name}-${role}.${type}`);
+    directory === undefined ? undefined : join(directory, `${name}-${role}.${type}`);
   const profilers = await Promise.all(
     roles.map(async (role) => ({ role, profiler: await Profiler.attach(peers[role]) })),
   );

@@ -15,16 +15,16 @@ const peerUrl = ({ address }: Host): string => `http://${address}:2380`;
 
 export const etcd = (name: string, flags: readonly string[] = []): System => ({
   name,
-  start(hosts, folder) {
+  start(hosts, directory) {
     const connections = new Connections();
     return Promise.all(
       hosts.map(async (host): Promise<Server> => {
         const url = await host.reach(clientUrl(host));
         return {
-          process: new ServerProcess(host, folder, [
+          process: new ServerProcess(host, directory, [
             'etcd',
             `--name=${host.name}`,
-            `--data-dir=${join(folder, host.name)}`,
+            `--data-dir=${join(directory, host.name)}`,
             `--listen-client-urls=${clientUrl(host)}`,
             `--advertise-client-urls=${clientUrl(host)}`,
             `--listen-peer-urls=${peerUrl(host)}`,

@@ -11,8 +11,8 @@ const apiOf = ({ address }: Host): string => `http://${address}:6060`;
 
 export const orion = (name: string, mainFile: string): System => ({
   name,
-  start(hosts, folder) {
-    const config = join(folder, 'cluster.toml');
+  start(hosts, directory) {
+    const config = join(directory, 'cluster.toml');
     const peers = hosts.map(
       (host) => `[[peer]]\nid = "${host.name}"\napi = "${apiOf(host)}"\nraft = "${host.address}:7060"`,
     );
@@ -21,9 +21,15 @@ export const orion = (name: string, mainFile: string): System => ({
     return Promise.all(
       hosts.map(async (host): Promise<Server> => {
         const url = await host.reach(apiOf(host));
-        const flags = ['--config', config, '--id', host.name, '--data-dir', join(folder, host.name)];
+        const flags = ['--config', config, '--id', host.name, '--data-dir', join(directory, host.name)];
         return {
-          process: new ServerProcess(host, folder, [process.execPath, mainFile, 'peer', 'start', ...flags]),
+          process: new ServerProcess(host, directory, [
+            process.execPath,
+            mainFile,
+            'peer',
+            'start',
+            ...flags,
+          ]),
           write: (key, timeoutMs) =>
             connections.send(url, {
               method: 'PUT',

@@ -22,9 +22,9 @@ class Manager extends Connections implements Server {
   readonly process: ServerProcess;
   readonly #socketFile: string;
 
-  constructor(host: Host, folder: string) {
+  constructor(host: Host, directory: string) {
     super();
-    const base = join(folder, host.name);
+    const base = join(directory, host.name);
     this.#socketFile = `${base}.sock`;
     const config = {
       hosts: [`unix://${this.#socketFile}`],
@@ -36,7 +36,7 @@ class Manager extends Connections implements Server {
     };
     writeFileSync(`${base}.json`, JSON.stringify(config));
     const isolated = ['unshare', '--mount', 'sh', '-ec', isolation, 'sh'];
-    this.process = new ServerProcess(host, folder, [...isolated, 'dockerd', `--config-file=${base}.json`]);
+    this.process = new ServerProcess(host, directory, [...isolated, 'dockerd', `--config-file=${base}.json`]);
   }
 
   override createConnection(): Socket {
@@ -78,8 +78,8 @@ class Manager extends Connections implements Server {
 
 export const swarm: System = {
   name: 'Swarm',
-  async start(hosts, folder) {
-    const managers = hosts.map((host) => new Manager(host, folder));
+  async start(hosts, directory) {
+    const managers = hosts.map((host) => new Manager(host, directory));
     const first = present(managers[0], 'there are hosts');
     await first.enter('init');
     const { JoinTokens } = await first.get<{ JoinTokens: { Manager: string } }>('/swarm');

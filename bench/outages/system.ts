@@ -17,7 +17,7 @@ export interface Server {
 export interface System {
   readonly name: string;
   /** Starts one server on each host. They end with the network of the hosts. */
-  start(hosts: readonly Host[], folder: string): Promise<readonly Server[]>;
+  start(hosts: readonly Host[], directory: string): Promise<readonly Server[]>;
 }
 
 export const isSuccess = ({ status }: Reply): boolean => status >= 200 && status < 300;
@@ -34,10 +34,10 @@ export class ServerProcess {
   readonly #logFile: string;
   #child: ChildProcess;
 
-  constructor(host: Host, folder: string, command: readonly string[]) {
+  constructor(host: Host, directory: string, command: readonly string[]) {
     this.host = host;
     this.#command = [...host.prefix, ...command];
-    this.#logFile = `${folder}/${host.name}.log`;
+    this.#logFile = `${directory}/${host.name}.log`;
     this.#child = this.#spawn();
   }
 

@@ -33,7 +33,7 @@ export interface Sample {
 }
 
 export class Testbed {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'orion-outages-'));
+  readonly #directory = mkdtempSync(join(tmpdir(), 'orion-outages-'));
   #network: Network | undefined;
   #servers: readonly Server[] = [];
   #writes = 0;
@@ -43,7 +43,7 @@ export class Testbed {
     this.#network = network;
     this.#servers = await system.start(
       names.map((name) => network.host(name)),
-      this.#folder,
+      this.#directory,
     );
   }
 
@@ -93,7 +93,7 @@ export class Testbed {
 
   async close(): Promise<void> {
     await this.#network?.close();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   /** To the servers in turn. */

@@ -364,7 +364,7 @@ export const commands: readonly CommandEntry[] = [
   },
   {
     path: 'cert authority',
-    load: async () => (await import('./commands/access/certificates.ts')).CertAuthorityCommand,
+    load: async () => (await import('./commands/access/certificates.ts')).CertCaCommand,
   },
   {
     path: 'cert rotate',

@@ -14,22 +14,22 @@ import { keepsNoSecrets } from '../model/security/security.ts';
 import { type LogLine, logSubjectOf } from '../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
 import type {
-  ApplyAnswer,
+  ApplyResponse,
   ClusterView,
   List,
-  LossAnswer,
-  MembersAnswer,
-  PauseAnswer,
-  ReadyAnswer,
+  LossResponse,
+  MembersResponse,
+  PauseResponse,
+  ReadyResponse,
   RevisionView,
-  TransferAnswer,
+  TransferResponse,
 } from '../protocol/api/api.ts';
 import type { ArchiveStatus } from '../protocol/api/archives.ts';
 import type { CertificateBody } from '../protocol/api/certificate-body.ts';
-import type { InviteAnswer, LockRequest, SecurityAnswer } from '../protocol/api/machines.ts';
-import type { AuditAnswer, OperationView } from '../protocol/api/operations.ts';
+import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
+import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
 import type { Queue } from '../protocol/api/queues.ts';
-import type { RebalanceAnswer } from '../protocol/api/rebalance.ts';
+import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';
 import type { LeaderStats } from '../protocol/api/watch.ts';
@@ -97,7 +97,7 @@ export class OrionClient {
   }
 
   /** Applies the text of an orion.yaml. Its paths must be absolute on the nodes. */
-  async apply(text: string, options: ApplyOptions): Promise<ApplyAnswer> {
+  async apply(text: string, options: ApplyOptions): Promise<ApplyResponse> {
     return this.#json({
       method: 'POST',
       path: `/api/apply${queryText({ dryRun: options.dryRun, prune: options.prune })}`,
@@ -248,7 +248,7 @@ export class OrionClient {
   }
 
   /** Where the replicas of a node would be placed if it were gone. */
-  async planLoss(node: string, options: ReadOptions = {}): Promise<LossAnswer> {
+  async planLoss(node: string, options: ReadOptions = {}): Promise<LossResponse> {
     return this.#json({
       method: 'GET',
       path: `${objectPath('nodes', node)}/loss${queryText({ ...options })}`,
@@ -256,7 +256,7 @@ export class OrionClient {
   }
 
   /** Moves of replicas that would make nodes even. */
-  async planRebalance(options: ReadOptions = {}): Promise<RebalanceAnswer> {
+  async planRebalance(options: ReadOptions = {}): Promise<RebalanceResponse> {
     return this.#json({ method: 'GET', path: `/api/rebalance${queryText({ ...options })}` });
   }
 
@@ -317,7 +317,7 @@ export class OrionClient {
   }
 
   /** Who wrote what, newest first. */
-  async audit(options: Pick<ListOptions, 'limit' | 'continue'> = {}): Promise<AuditAnswer> {
+  async audit(options: Pick<ListOptions, 'limit' | 'continue'> = {}): Promise<AuditResponse> {
     return this.#json({ method: 'GET', path: `/api/audit${queryText({ ...options })}` });
   }
 
@@ -436,47 +436,47 @@ export class OrionClient {
   }
 
   /** Adds a peer, which must be running with `--join`; the leader promotes it when it has caught up, unless `as: learner`. */
-  async addPeer(peer: AddPeerOptions): Promise<MembersAnswer> {
+  async addPeer(peer: AddPeerOptions): Promise<MembersResponse> {
     const { id, api, raft, as = 'voter', replace = false } = peer;
     const body = jsonBody({ id, api, raft, as, replace });
     return this.#json({ method: 'POST', path: '/api/cluster/peers', ...body });
   }
 
-  async removePeer(id: string): Promise<MembersAnswer> {
+  async removePeer(id: string): Promise<MembersResponse> {
     return this.#json({ method: 'DELETE', path: `/api/cluster/peers/${encodeURIComponent(id)}` });
   }
 
   /** Makes a voter of a learner that has caught up. */
-  async promotePeer(id: string): Promise<MembersAnswer> {
+  async promotePeer(id: string): Promise<MembersResponse> {
     return this.#json({ method: 'POST', path: `/api/cluster/peers/${encodeURIComponent(id)}/promote` });
   }
 
   /** Has leadership handed over to the voter called `to`, or to the one that holds most. */
-  async transferLeadership(to?: string): Promise<TransferAnswer> {
+  async transferLeadership(to?: string): Promise<TransferResponse> {
     return this.#json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
   }
 
   /** Freezes the leader, which resumes by itself. Throws QUORUM_AT_RISK unless the cluster can do without it. */
-  async pauseLeader(seconds: number): Promise<PauseAnswer> {
+  async pauseLeader(seconds: number): Promise<PauseResponse> {
     return this.#json({ method: 'POST', path: '/api/cluster/pause', ...jsonBody({ seconds }) });
   }
 
   /** Whether the cluster is locked, and its certificates. */
-  async security(): Promise<SecurityAnswer> {
+  async security(): Promise<SecurityResponse> {
     return this.#json({ method: 'GET', path: '/api/security' });
   }
 
   /** A token with which one box can join: with a peer, or with an agent alone. */
-  async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteAnswer> {
+  async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteResponse> {
     return this.#json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
   }
 
   /** Begins to lock an open cluster, or with `finish` ends plain text there. */
-  async lock(how: LockRequest): Promise<SecurityAnswer> {
+  async lock(how: LockRequest): Promise<SecurityResponse> {
     const request = { method: 'POST', path: '/api/security/lock', ...jsonBody(how) } as const;
     for (let tries = 1; ;) {
       try {
-        const answer = await this.#json<SecurityAnswer>(request);
+        const answer = await this.#json<SecurityResponse>(request);
         if (answer.mode !== 'open') return answer; // open: its keys are being made, and a peer waits a second before it says so
       } catch (error) {
         // The same request again changes nothing.
@@ -487,15 +487,15 @@ export class OrionClient {
   }
 
   /** Replaces the authority of the cluster; with `finish`, forgets what was before the current one. */
-  async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityAnswer> {
+  async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
     const answerMs = limits.rotateMs;
     return this.#json({ method: 'POST', path: '/api/security/rotate', answerMs, ...jsonBody({ finish }) });
   }
 
   /** Whether the first peer that answers can serve; if not, why. */
-  async health(): Promise<ReadyAnswer> {
+  async health(): Promise<ReadyResponse> {
     const { body } = await this.#connection.answer('/readyz');
-    return JSON.parse(body) as ReadyAnswer;
+    return JSON.parse(body) as ReadyResponse;
   }
 
   async #postService(name: string, verb: string, body: object, options: WriteOptions): Promise<Service> {

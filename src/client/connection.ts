@@ -18,7 +18,7 @@ import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
 import { guarded } from './guarded.ts';
 import { pause } from './pause.ts';
 import { PeerList } from './peer-list.ts';
-import { firstAnswer } from './race.ts';
+import { firstResponse } from './race.ts';
 import { randomUuid } from './random-uuid.ts';
 import { securityOf } from './security.ts';
 import { withinMs } from './time-limit.ts';
@@ -207,7 +207,7 @@ export class Connection {
     const failures = new Map<string, unknown>();
     const ask = (peer: string, loser: AbortSignal): Promise<{ status: number; body: string }> =>
       withinMs(this.#timeoutMs, (signal) => this.#http.text(this.#endpoint(peer), { path, signal }), loser);
-    const first = await firstAnswer(this.#peers.urls, ask, (peer, error) => failures.set(peer, error));
+    const first = await firstResponse(this.#peers.urls, ask, (peer, error) => failures.set(peer, error));
     if (first === undefined) throw unreachable(failures);
     return first.value;
   }
@@ -268,7 +268,7 @@ export class Connection {
       onTry?.(peer);
       return this.#probe(peer, loser);
     };
-    const first = await firstAnswer(order, probe, onFailure);
+    const first = await firstResponse(order, probe, onFailure);
     if (first === undefined) return undefined;
     const { peer, value: view } = first;
     this.#peers.answered(peer);

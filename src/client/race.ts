@@ -14,7 +14,7 @@ export interface Winner<T> {
  * Asks `peers` in their order: the next one 300 ms after the one before, or at once when that one fails. Resolves with
  * the first answer, and aborts the signal of the others; undefined when all have failed, each told to `onFailure`.
  */
-export function firstAnswer<T>(
+export function firstResponse<T>(
   peers: readonly string[],
   ask: (peer: string, signal: AbortSignal) => Promise<T>,
   onFailure: (peer: string, error: unknown) => void,

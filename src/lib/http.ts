@@ -14,12 +14,12 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-interface TextAnswer {
+interface TextResponse {
   readonly status: number;
   readonly body: string;
 }
 
-export interface StreamAnswer {
+export interface StreamResponse {
   readonly status: number;
   /** Throws when the answer breaks off. */
   readonly body: AsyncIterable<Uint8Array>;
@@ -28,9 +28,9 @@ export interface StreamAnswer {
 /** How requests are sent. No redirect is followed. Both reject with what the connection has to say. */
 export interface Http {
   /** The whole answer. */
-  text(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextAnswer>;
+  text(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextResponse>;
   /** The answer to a GET as soon as its head is there. */
-  stream(endpoint: ApiEndpoint, request: Omit<HttpRequest, 'method' | 'body'>): Promise<StreamAnswer>;
+  stream(endpoint: ApiEndpoint, request: Omit<HttpRequest, 'method' | 'body'>): Promise<StreamResponse>;
 }
 
 export const fetchHttp: Http = {

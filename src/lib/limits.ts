@@ -44,7 +44,7 @@ export const limits = {
   /** The longest pause that a DNS provider may ask for, in milliseconds. */
   dnsPauseMaxMs: 3_600_000,
   /** Of one answer of a DNS provider. */
-  dnsAnswerBytesMax: 4 * MiB,
+  dnsResponseBytesMax: 4 * MiB,
   /** Records of a zone that the cluster keeps records in. */
   dnsZoneRecordsMax: 10_000,
   /** For hosts of routes. */
@@ -661,7 +661,7 @@ export const servingLimits = {
   /** How long the direct path waits for a first request, or the rest of a body, before Node's server does, in milliseconds. */
   directWaitMs: 250,
   /** A client that takes nothing of its answer for this long is closed, in milliseconds. */
-  answerStallMs: 12_000,
+  responseStallMs: 12_000,
   /** A connection without a request for this long is closed, in milliseconds. */
   keepAliveMs: 72_000,
   /** The head of one HTTP request: its first line and its headers. */
@@ -890,15 +890,15 @@ assert(limits.dialBackoffBaseMs <= limits.dialBackoffMaxMs, 'back-off grows');
 assert(servingLimits.headerReadMs < servingLimits.requestReadMs, 'a head is read before its body');
 assert(servingLimits.slowLookMs < servingLimits.headerReadMs, 'whoever is slow is seen');
 assert(
-  servingLimits.requestReadMs + servingLimits.slowLookMs < servingLimits.answerStallMs,
+  servingLimits.requestReadMs + servingLimits.slowLookMs < servingLimits.responseStallMs,
   'whoever stops within a request hears so before the silence ends the connection',
 );
 assert(limits.requestMs < servingLimits.drainMs, 'every request ends before a drain does');
 assert(servingLimits.watchTurnBytes < servingLimits.watchQueueBytesMax, 'a queue holds what one turn adds');
 assert(servingLimits.watchQueueBytesMax * 8 <= servingLimits.watchWaitingBytesMax, 'several may read slowly');
 assert(servingLimits.watchStatsMs < servingLimits.watchStallMs, 'a watcher that stalls is seen');
-assert(servingLimits.watchStallMs < servingLimits.answerStallMs, 'a watcher hears why it is cut off');
-assert(limits.requestMs < servingLimits.answerStallMs, 'nobody is closed who waits for an answer');
+assert(servingLimits.watchStallMs < servingLimits.responseStallMs, 'a watcher hears why it is cut off');
+assert(limits.requestMs < servingLimits.responseStallMs, 'nobody is closed who waits for an answer');
 assert(
   servingLimits.connectionsPerClientMax <= servingLimits.connectionsMax,
   'all clients have as much as one',

@@ -28,7 +28,7 @@ import type {
 import type { MachineFacts } from './scheduling/machine-facts.ts';
 import type { Role } from './security/roles.ts';
 import type {
-  AuthorityRecord,
+  CaRecord,
   IssuedCertificate,
   JoinedMachine,
   MachineRole,
@@ -230,7 +230,7 @@ export type CommandBody =
       readonly kind: 'security.found';
       readonly mode: SecurityRow['mode'];
       readonly domain: string;
-      readonly authority: AuthorityRecord;
+      readonly authority: CaRecord;
       readonly authorityKey: string;
       /** The secret, sealed for the recovery key and each peer in `machines`. */
       readonly secret: SecretRecord['sealed'];
@@ -244,7 +244,7 @@ export type CommandBody =
   | {
       readonly kind: 'security.rotate';
       readonly generation: number;
-      readonly authority: AuthorityRecord;
+      readonly authority: CaRecord;
       readonly authorityKey: string;
       /** The new authority, signed by the one before. */
       readonly cross: string;

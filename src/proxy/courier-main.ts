@@ -14,7 +14,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { courierSocketOf } from '../protocol/agent/proxy-link.ts';
-import type { Estate, FromSuccessor } from './replacement.ts';
+import type { Handover, FromSuccessor } from './replacement.ts';
 
 interface Parcel {
   readonly key: string;
@@ -54,7 +54,7 @@ async function collect(path: string): Promise<void> {
     descriptors.push(handle.fd);
     process.send?.({ cmd: 'NODE_HANDLE_ACK' });
   });
-  const [{ relayPort }] = (await once(process, 'message')) as [Estate];
+  const [{ relayPort }] = (await once(process, 'message')) as [Handover];
   process.send?.('warm' satisfies FromSuccessor);
   await once(process, 'message'); // All sockets have arrived.
 

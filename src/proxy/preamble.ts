@@ -39,7 +39,7 @@ export async function hearRelay(socket: Socket): Promise<Preamble> {
 }
 
 /** `refused`: why. Absent: the bytes of the connection follow. */
-export const answerRelay = (socket: Socket, refused?: unknown): void =>
+export const handleRelay = (socket: Socket, refused?: unknown): void =>
   void socket.write(`${JSON.stringify(refused === undefined ? {} : { refused: messageOf(refused) })}\n`);
 
 /** Leaves everything behind the line in `socket`, which is neither paused nor flowing afterwards. */

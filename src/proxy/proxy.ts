@@ -20,7 +20,7 @@ import { credentialSourceOf } from './credentials.ts';
 import { DemandTracker } from './demand.ts';
 import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
-import { NameServer } from './dns/name-server.ts';
+import { DnsServer } from './dns/name-server.ts';
 import { HttpFront } from './http/front.ts';
 import { httpLimits } from './http/limits.ts';
 import { WaitingRoom } from './http/waiting-room.ts';
@@ -31,7 +31,7 @@ import { PublishedPorts } from './published-ports.ts';
 import { chooseRelayPort, freeRelayPort } from './relay-port.ts';
 import { RelaySecurity } from './relay-security.ts';
 import { Relay } from './relay.ts';
-import { type Estate, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
+import { type Handover, handOver, type Heir, type Sockets, type Told } from './replacement.ts';
 import { NetworkTable } from './table.ts';
 import { isOpenOnIpv6, tcpPorts } from './tcp-ports.ts';
 import { TrafficCounter } from './traffic-counter.ts';
@@ -65,7 +65,7 @@ export class Proxy implements Heir {
   readonly #published: PublishedPorts;
   readonly #relay: Relay;
   readonly #http: HttpFront;
-  readonly #names: NameServer;
+  readonly #names: DnsServer;
   readonly #links: LinkServer;
   #timers: readonly NodeJS.Timeout[] = [];
   #relayPort: number | undefined;
@@ -144,7 +144,7 @@ export class Proxy implements Heir {
     });
     table.onChange(() => this.#serveRoutes());
     this.#relay = new Relay({ local, security });
-    this.#names = new NameServer({
+    this.#names = new DnsServer({
       table,
       log,
       onChange: () => this.#tellListening(),
@@ -176,7 +176,7 @@ export class Proxy implements Heir {
     return this.#listenToAgents({ isSuccessor: false });
   }
 
-  async prepare({ version, relayPort, told, tcp, udp }: Estate): Promise<void> {
+  async prepare({ version, relayPort, told, tcp, udp }: Handover): Promise<void> {
     this.#isHeir = true;
     this.#startedFor = version;
     this.#relayPort = relayPort;

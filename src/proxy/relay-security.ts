@@ -72,9 +72,9 @@ function diallingWith({ certificates, privateKey, authorities }: Credentials): D
     refusalOf: (socket, nodes) => {
       const presented = presentedBy(socket);
       if (presented === undefined) return 'it has no certificate';
-      const judgement = trust.judge(presented);
-      if (judgement.kind === 'refused') return judgement.reason;
-      const { role, name } = judgement.identity;
+      const verdict = trust.judge(presented);
+      if (verdict.kind === 'refused') return verdict.reason;
+      const { role, name } = verdict.identity;
       return role === 'agent' && nodes.includes(name)
         ? undefined
         : `it has the certificate of ${role} ${name}`;

@@ -6,11 +6,11 @@
 
 import type { Socket } from 'node:net';
 import { Entrance } from '../platform/pki/entrance.ts';
-import { judgementOf } from '../platform/pki/tls.ts';
+import { verdictOf } from '../platform/pki/tls.ts';
 import { framedDatagrams, openDatagrams } from './datagrams.ts';
 import { openOnLoopback } from './dialler.ts';
 import type { LocalNodes } from './local-nodes.ts';
-import { answerRelay, hearRelay } from './preamble.ts';
+import { handleRelay, hearRelay } from './preamble.ts';
 import type { RelaySecurity } from './relay-security.ts';
 import { keepUnderlying, splice } from './splice.ts';
 
@@ -35,8 +35,8 @@ export class Relay {
     this.#entrance.accept(raw, (socket) => {
       if (socket !== raw) keepUnderlying(socket, raw);
       socket.on('error', () => undefined);
-      const judgement = judgementOf(socket);
-      const isAgent = judgement?.kind === 'trusted' && judgement.identity.role === 'agent';
+      const verdict = verdictOf(socket);
+      const isAgent = verdict?.kind === 'trusted' && verdict.identity.role === 'agent';
       const { current, isConverting } = this.#options.security;
       if (current !== undefined && !isConverting && !isAgent) socket.destroy(); // R2
       else void this.#connect(socket);
@@ -55,10 +55,10 @@ export class Relay {
       if (port === undefined) throw new Error('this replica is not ready on this machine');
       if (isUdp === true) return await passDatagrams(socket, port);
       const target = await openOnLoopback(port);
-      answerRelay(socket);
+      handleRelay(socket);
       splice(socket, target, () => undefined);
     } catch (error) {
-      answerRelay(socket, error);
+      handleRelay(socket, error);
       socket.end();
       socket.resume();
     }
@@ -70,7 +70,7 @@ async function passDatagrams(socket: Socket, port: number): Promise<void> {
     onDatagram: (datagram) => other.send(datagram),
     onClose: () => other.close(),
   });
-  answerRelay(socket);
+  handleRelay(socket);
   const other = framedDatagrams(socket, {
     onDatagram: (datagram) => target.send(datagram),
     onClose: () => target.close(),

@@ -22,7 +22,7 @@ export interface Told {
 }
 
 /** What the old process says first. */
-export interface Estate {
+export interface Handover {
   /** For the agent of which build this happens: it is not done twice. */
   readonly version: string;
   /** For other proxies. */
@@ -53,7 +53,7 @@ interface Predecessor {
 /** Resolves when the process of `program` serves in the place of this one. Rejects after R2. */
 export async function handOver(
   { program, path }: { readonly program: string; readonly path: string },
-  estate: Omit<Estate, keyof Sockets>,
+  estate: Omit<Handover, keyof Sockets>,
   { sockets, untilNoneWaits }: Predecessor,
 ): Promise<void> {
   const child = fork(program, [path, successorWord], {
@@ -63,7 +63,7 @@ export async function handOver(
   child.on('error', () => undefined); // R2: also of a message that arrives too late
   try {
     const { tcp: tcpNow, udp: udpNow } = sockets();
-    child.send({ ...estate, tcp: [...tcpNow.keys()], udp: [...udpNow.keys()] } satisfies Estate);
+    child.send({ ...estate, tcp: [...tcpNow.keys()], udp: [...udpNow.keys()] } satisfies Handover);
     await hear(child, 'warm');
     await untilNoneWaits(httpLimits.wakeWaitMs); // R4
     const { tcp, udp } = sockets();
@@ -99,7 +99,7 @@ function hear(child: ChildProcess, word: FromSuccessor): Promise<void> {
 
 export interface Heir {
   /** Works with what agents have told, and opens no port that `estate` names. */
-  prepare(estate: Estate): Promise<void>;
+  prepare(estate: Handover): Promise<void>;
   inherit(key: string, socket: Server | DatagramSocket): void;
   /** All have come: now it listens to agents, too. */
   takeOver(): Promise<void>;
@@ -110,7 +110,7 @@ export function inheritFrom(parent: NodeJS.Process, heir: Heir): void {
   let isOver = false;
   const say = (word: FromSuccessor): void => void parent.send?.(word);
   parent.on('disconnect', () => isOver || parent.exit(1));
-  parent.on('message', (message: Estate | string, socket?: Server | DatagramSocket) => {
+  parent.on('message', (message: Handover | string, socket?: Server | DatagramSocket) => {
     if (typeof message !== 'string') void heir.prepare(message).then(() => say('warm'));
     else if (socket !== undefined) heir.inherit(message, socket);
     else {

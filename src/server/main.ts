@@ -14,10 +14,10 @@ import { pathToFileURL } from 'node:url';
 import { raftDefaults } from '../../raft/config.ts';
 import { asPeerId } from '../../raft/types.ts';
 import { PeerArchives } from '../features/archives/archives.ts';
-import { ArchiveKeeper } from '../features/archives/controller.ts';
+import { ArchiveController } from '../features/archives/controller.ts';
 import { createScalers } from '../features/autoscaling/wiring.ts';
-import { createCertificateKeeper } from '../features/certificates/wiring.ts';
-import { RecordKeeper } from '../features/dns-records/controller.ts';
+import { createCertificateController } from '../features/certificates/wiring.ts';
+import { DnsRecordController } from '../features/dns-records/controller.ts';
 import { DnsZones } from '../features/dns-records/zones.ts';
 import { Plugins } from '../features/plugins/plugins.ts';
 import { QueueConsumers } from '../features/queues/job-consumers.ts';
@@ -54,7 +54,7 @@ import { planDryRun } from './control/scheduler/dry-run.ts';
 import { planLoss } from './control/scheduler/loss.ts';
 import { PluginScores } from './control/scheduler/plugin-scores.ts';
 import { planRebalance } from './control/scheduler/rebalance.ts';
-import { createGateway } from './dispatcher/dispatcher.ts';
+import { createDispatcher } from './dispatcher/dispatcher.ts';
 import { deliverer } from './dispatcher/secrets.ts';
 import { metricsOf } from './metrics.ts';
 import { Peer } from './peer/peer.ts';
@@ -64,7 +64,7 @@ import type { ClusterSecurity } from './security/cluster-security.ts';
 import { openOwnSecret } from './security/own-secret.ts';
 import { createPeerSecurity } from './security/wiring.ts';
 import type { RowChange } from './state/view.ts';
-import { openStorageOnceThereIsRoom } from './storage/open.ts';
+import { openStorageWhenSpaceIsFree } from './storage/open.ts';
 import { Metrics } from './telemetry/metrics.ts';
 import { createTcpTransport } from './transport/tcp-transport.ts';
 
@@ -128,7 +128,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
   let mode = (): ClusterSecurity['mode'] => (credentials.current === undefined ? 'open' : 'locked');
   const ports: PortSecurity = { credentials, isConverting: () => mode() === 'converting' };
   const apiEntrance = new Entrance(ports);
-  const storage = await openStorageOnceThereIsRoom({
+  const storage = await openStorageWhenSpaceIsFree({
     directory: options.dataDir,
     peerId,
     clock: systemClock,
@@ -279,7 +279,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     const secret = (name: string): string | undefined =>
       openOwnSecret(name, { view: peer.view, security })?.toString();
     const dnsZones = new DnsZones({ view: peer.view, secret, clock: systemClock });
-    const records = new RecordKeeper({
+    const records = new DnsRecordController({
       view: peer.view,
       zones: dnsZones,
       leads: (term) => peer.controlTerm() === term,
@@ -288,11 +288,11 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       nowMs: () => systemClock.monotonicMs(),
       random: () => random.fraction(),
     });
-    const certificates = createCertificateKeeper({ peer, name: config.name, security, dnsZones, log });
+    const certificates = createCertificateController({ peer, name: config.name, security, dnsZones, log });
     closers.push(
       followLeadership(peer, [control, recorder, levelRaise, records, certificates, ...leaderParts]),
     );
-    const gateway = createGateway({
+    const dispatcher = createDispatcher({
       controlPlane: peer,
       liveness: control,
       onEvent: (event) => recorder.record(event),
@@ -303,8 +303,8 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       clock: systemClock,
       log,
     });
-    closers.push(() => gateway.close());
-    closers.push(followLeadership(peer, createScalers(peer, gateway, log)));
+    closers.push(() => dispatcher.close());
+    closers.push(followLeadership(peer, createScalers(peer, dispatcher, log)));
     const queueOptions = {
       view: peer.view,
       propose: peer.proposeAsLeader.bind(peer),
@@ -322,7 +322,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       report: log,
     });
     closers.push(() => archives.close());
-    const archiveKeeper = new ArchiveKeeper({
+    const archiveController = new ArchiveController({
       archives,
       controlPlane: peer,
       clock: systemClock,
@@ -330,8 +330,8 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       setPromotable: (learners) => peer.setPromotable(learners),
       report: log,
     });
-    archiveKeeper.start();
-    closers.push(async () => archiveKeeper.stop());
+    archiveController.start();
+    closers.push(async () => archiveController.stop());
     const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
     closers.push(() => bodies.close());
     const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
@@ -348,12 +348,12 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       metrics: new Metrics({
         about: { peer: listed.id, version },
         metrics: [
-          ...metricsOf({ peer, log: storage.log, transport, gateway }),
-          ...proxyMetrics(gateway.traffic),
+          ...metricsOf({ peer, log: storage.log, transport, dispatcher }),
+          ...proxyMetrics(dispatcher.traffic),
         ],
       }),
-      logs: gateway,
-      usage: gateway.usage,
+      logs: dispatcher,
+      usage: dispatcher.usage,
       archives,
       planner: {
         dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
@@ -366,11 +366,11 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
       allowedHosts: config.peers.map((one) => one.api),
       ownApi: () => place.api,
-      dashboardFolder: builtPath('web'),
-      tunnels: gateway.tunnels,
+      dashboardDirectory: builtPath('web'),
+      tunnels: dispatcher.tunnels,
       upgrades: {
-        '/ws': { access: 'agent', upgrade: gateway.upgrade },
-        '/ws/tunnel': { access: 'agent', upgrade: gateway.upgradeTunnel },
+        '/ws': { access: 'agent', upgrade: dispatcher.upgrade },
+        '/ws/tunnel': { access: 'agent', upgrade: dispatcher.upgradeTunnel },
       },
       refusalOf: (socket) => apiEntrance.refusalOf(socket),
       securityToPeers: () => securityToPeers(ports),

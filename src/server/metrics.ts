@@ -9,7 +9,7 @@ export interface MetricSources {
   readonly peer: Peer;
   readonly log: LogStore;
   readonly transport: TcpTransport;
-  readonly gateway: { readonly sessions: number };
+  readonly dispatcher: { readonly sessions: number };
 }
 
 export function metricsOf(sources: MetricSources): readonly Metric[] {
@@ -151,13 +151,13 @@ function queueMetrics({ peer: { view } }: MetricSources): readonly Metric[] {
   ];
 }
 
-function otherMetrics({ peer, transport, gateway }: MetricSources): readonly Metric[] {
+function otherMetrics({ peer, transport, dispatcher }: MetricSources): readonly Metric[] {
   return [
     {
       name: 'agent_sessions',
       help: 'Agents connected to this peer.',
       kind: 'gauge',
-      read: () => gateway.sessions,
+      read: () => dispatcher.sessions,
     },
     {
       name: 'peer_links',

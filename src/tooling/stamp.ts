@@ -8,10 +8,10 @@ import { stampFile } from '../platform/build.ts';
 
 const root = join(import.meta.dirname, '../..');
 const hash = createHash('sha256');
-for (const folder of ['agent', 'raft', 'src', 'tui']) {
-  const names = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' });
+for (const directory of ['agent', 'raft', 'src', 'tui']) {
+  const names = readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' });
   for (const name of names.filter((one) => /\.c?js$/.test(one)).toSorted()) {
-    hash.update(`${folder}/${name}\n`).update(readFileSync(join(root, folder, name)));
+    hash.update(`${directory}/${name}\n`).update(readFileSync(join(root, directory, name)));
   }
 }
 writeFileSync(stampFile, hash.digest('hex').slice(0, 8));

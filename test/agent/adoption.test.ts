@@ -136,7 +136,7 @@ test('a program that must run once is not run again if nothing says how it ended
   const [pid = 0] = await runAndKill(leader, dataDir, 'a');
   await until('it has begun', () => readFileSync(join(path, 'starts'), 'utf8') === 'x');
   const run = readRun(join(dataDir, 'replicas', 'a.run'));
-  for (const one of [run?.keeper?.pid, pid]) process.kill(one ?? 0, 'SIGKILL');
+  for (const one of [run?.shim?.pid, pid]) process.kill(one ?? 0, 'SIGKILL');
   await until('it has ended', () => !isPidAlive(pid));
   const before = leader.statuses.length;
   await agentFor(leader, { dataDir });
@@ -152,8 +152,8 @@ test('a program that must run once is not run again after the machine lost power
   leader.desire(assigned('a', script(job(0), { path, restart: 'never' })));
   const [pid = 0] = await runAndKill(leader, dataDir, 'a');
   await until('it has begun', () => readFileSync(join(path, 'starts'), 'utf8') === 'x');
-  const { keeper } = present(readRun(join(dataDir, 'replicas', 'a.run')), 'the start is recorded');
-  for (const one of [keeper?.pid, pid]) process.kill(one ?? 0, 'SIGKILL'); // the keeper first: it would write down the end
+  const { shim } = present(readRun(join(dataDir, 'replicas', 'a.run')), 'the start is recorded');
+  for (const one of [shim?.pid, pid]) process.kill(one ?? 0, 'SIGKILL'); // the keeper first: it would write down the end
   await until('it has ended', () => !isPidAlive(pid));
   const record = join(dataDir, 'replicas', 'a.json');
   const saved = JSON.parse(readFileSync(record, 'utf8'));

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Source } from '../../src/model/services/source-schema.ts';
-import { packFolder } from '../../src/platform/tar/tar.ts';
+import { packDirectory } from '../../src/platform/tar/tar.ts';
 import { temporaryDirectory } from './rig.ts';
 
 export class ArchivePeer {
@@ -39,12 +39,12 @@ export class ArchivePeer {
 
   /** Packs files by their paths. */
   async take(files: Readonly<Record<string, string>>): Promise<Source> {
-    const folder = temporaryDirectory();
+    const directory = temporaryDirectory();
     for (const [path, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true });
-      writeFileSync(join(folder, path), text);
+      mkdirSync(dirname(join(directory, path)), { recursive: true });
+      writeFileSync(join(directory, path), text);
     }
-    const packed = await packFolder(folder, { entriesMax: 1_000 });
+    const packed = await packDirectory(directory, { entriesMax: 1_000 });
     const pieces: Uint8Array[] = [];
     for await (const piece of packed.read()) pieces.push(Uint8Array.from(piece));
     const content = Buffer.concat(pieces);

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ControlGroups, memoryKillsIn, moveReplicaGroups } from '../../agent/runtimes/process/cgroups.ts';
+import { Cgroups, memoryKillsIn, moveReplicaGroups } from '../../agent/runtimes/process/cgroups.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
@@ -18,7 +18,7 @@ function second(
 ): {
   readonly mounts: string;
   readonly root: string;
-  readonly groups: ControlGroups;
+  readonly groups: Cgroups;
 } {
   const root = temporaryDirectory();
   mkdirSync(join(root, own), { recursive: true });
@@ -29,7 +29,7 @@ function second(
     writeFileSync(join(root, file), text);
   }
   const mounts = `24 30 0:22 / /proc rw - proc proc rw\n35 24 0:30 / ${root} rw,nosuid - cgroup2 cgroup2 rw\n`;
-  return { root, mounts, groups: new ControlGroups('me', { groups: `0::${own}\n`, mounts, delegated }) };
+  return { root, mounts, groups: new Cgroups('me', { groups: `0::${own}\n`, mounts, delegated }) };
 }
 
 test('version 2: a start has a group beside that of the agent, with its limits', () => {
@@ -86,27 +86,27 @@ test('version 2: the limit of the unit of the agent stays that of its replicas',
 });
 
 test('version 2: kills for memory are those that the kernel counted', () => {
-  const folder = temporaryDirectory();
+  const directory = temporaryDirectory();
   const count = (oom: number, kills: number): void =>
-    writeFileSync(join(folder, 'memory.events'), `low 0\nhigh 0\nmax 9\noom ${oom}\noom_kill ${kills}\n`);
-  expect(memoryKillsIn(folder)).toBeUndefined();
+    writeFileSync(join(directory, 'memory.events'), `low 0\nhigh 0\nmax 9\noom ${oom}\noom_kill ${kills}\n`);
+  expect(memoryKillsIn(directory)).toBeUndefined();
   count(1, 0);
-  expect(memoryKillsIn(folder)).toBeUndefined();
+  expect(memoryKillsIn(directory)).toBeUndefined();
   count(1, 2);
-  expect(memoryKillsIn(folder)).toEqual({ wasAtLimit: true });
+  expect(memoryKillsIn(directory)).toEqual({ wasAtLimit: true });
   count(0, 1);
-  expect(memoryKillsIn(folder)).toEqual({ wasAtLimit: false });
+  expect(memoryKillsIn(directory)).toEqual({ wasAtLimit: false });
 });
 
 test('a system without groups, or whose groups belong to others, limits nothing', () => {
-  expect(new ControlGroups('me', { groups: '', mounts: '' }).make('a', most)).toEqual([]);
+  expect(new Cgroups('me', { groups: '', mounts: '' }).make('a', most)).toEqual([]);
   const mounts = '35 24 0:30 / /proc/sys rw - cgroup2 cgroup2 rw\n';
-  expect(new ControlGroups('me', { groups: '0::/\n', mounts }).make('a', most)).toEqual([]);
+  expect(new Cgroups('me', { groups: '0::/\n', mounts }).make('a', most)).toEqual([]);
 });
 
 test('groups that a dead agent left behind are removed, those of a living one stay', () => {
   const { root, groups } = second();
-  const folder = join(root, 'system.slice');
+  const directory = join(root, 'system.slice');
   const nowMs = Date.now();
   const name = (ageMs: number): string => `a.${(nowMs - ageMs).toString(36)}`;
   for (const group of [
@@ -115,8 +115,12 @@ test('groups that a dead agent left behind are removed, those of a living one st
     `orion-replicas-other/${name(1)}`,
     'others/a',
   ]) {
-    mkdirSync(join(folder, group), { recursive: true });
+    mkdirSync(join(directory, group), { recursive: true });
   }
   groups.prune(nowMs);
-  expect(readdirSync(folder).toSorted()).toEqual(['orion-agent.service', 'orion-replicas-other', 'others']);
+  expect(readdirSync(directory).toSorted()).toEqual([
+    'orion-agent.service',
+    'orion-replicas-other',
+    'others',
+  ]);
 });

@@ -11,10 +11,10 @@ function write(path: string, text: string, mode = 0o644): void {
 
 /** A driver that answers with `lines`. */
 function installDriver(lines: string): void {
-  const folder = temporaryDirectory();
-  write(join(folder, 'nvidia-smi'), `#!/bin/sh\ncat <<'END'\n${lines}\nEND\n`, 0o755);
+  const directory = temporaryDirectory();
+  write(join(directory, 'nvidia-smi'), `#!/bin/sh\ncat <<'END'\n${lines}\nEND\n`, 0o755);
   const { PATH } = process.env;
-  process.env['PATH'] = `${folder}:${PATH}`;
+  process.env['PATH'] = `${directory}:${PATH}`;
   onTestFinished(() => void (process.env['PATH'] = PATH));
 }
 

@@ -9,11 +9,11 @@ import { workloadWith } from '../../src/model/services/references.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, gateway } from './rig.ts';
 
-const folder = resolve(import.meta.dirname, '../../examples/hello');
+const directory = resolve(import.meta.dirname, '../../examples/hello');
 
 test('examples/hello: every replica answers on its own port, says who it is, and ends in order', async () => {
-  const source = readFileSync(join(folder, 'orion.yaml'), 'utf8');
-  const [manifest] = parseManifests(source.replace('source: .', `path: ${folder}`), 'yaml');
+  const source = readFileSync(join(directory, 'orion.yaml'), 'utf8');
+  const [manifest] = parseManifests(source.replace('source: .', `path: ${directory}`), 'yaml');
   const service = present(manifest?.services[0], 'the example has a service');
   expect(service.spec.replicas).toBe(2);
   const workload = workloadWith(service.spec, () => undefined);

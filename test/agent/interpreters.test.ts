@@ -12,16 +12,16 @@ function install(file: string, version: string): void {
 
 test('versions are found on the PATH and where version managers keep them, also those installed later', async () => {
   const home = realpathSync(temporaryDirectory());
-  const folder = join(home, 'bin');
-  install(join(folder, 'node22'), '22.4.0');
+  const directory = join(home, 'bin');
+  install(join(directory, 'node22'), '22.4.0');
   install(join(home, '.nvm/versions/node/v22.11.0/bin/node'), 'never asked');
   install(join(home, '.asdf/shims/node'), '21.0.0');
-  const environment = { PATH: `${folder}:${join(home, '.asdf/shims')}` };
+  const environment = { PATH: `${directory}:${join(home, '.asdf/shims')}` };
   const found = new Interpreters({ linksDirectory: join(home, 'programs'), environment, home });
   await found.search();
   expect(found.choose('node')?.program).toBe(process.execPath);
   expect(found.choose('node', '22')?.version).toBe('22.11.0');
-  expect(found.choose('node', '22.4')?.program).toBe(join(folder, 'node22'));
+  expect(found.choose('node', '22.4')?.program).toBe(join(directory, 'node22'));
   expect(found.choose('node', '21')).toBeUndefined(); // A shim runs another one in each folder.
   expect(found.choose('node', '2')).toBeUndefined();
   install(join(home, '.local/share/fnm/node-versions/v23.1.0/installation/bin/node'), 'never asked');
@@ -30,9 +30,9 @@ test('versions are found on the PATH and where version managers keep them, also 
   expect(found.versions.filter(({ name }) => name === 'node').slice(0, 4)).toEqual(
     [process.versions.node, '23.1.0', '22.11.0', '22.4.0'].map((version) => ({ name: 'node', version })),
   );
-  const asked = join(folder, 'node22.asked');
+  const asked = join(directory, 'node22.asked');
   expect(readFileSync(asked, 'utf8')).toBe('asked\n'); // Only once.
-  rmSync(join(folder, 'node22'));
+  rmSync(join(directory, 'node22'));
   await found.search();
   expect(found.choose('node', '22.4')).toBeUndefined();
 });
@@ -45,11 +45,11 @@ test('programs of a workload find its version by name', async () => {
   const found = new Interpreters({ linksDirectory, environment: { PATH: join(home, 'bin') }, home });
   await found.search();
   const workload = { ...script(''), runtime: 'node' as const };
-  expect(found.folderFor(workload)).toBeUndefined();
-  expect(found.folderFor({ ...workload, runtimeVersion: '23' })).toBe(
+  expect(found.directoryFor(workload)).toBeUndefined();
+  expect(found.directoryFor({ ...workload, runtimeVersion: '23' })).toBe(
     join(home, '.nvm/versions/node/v23.0.1/bin'),
   );
-  const folder = found.folderFor({ ...workload, runtimeVersion: '22' });
-  expect(found.folderFor({ ...workload, runtimeVersion: '22' })).toBe(folder);
-  expect(realpathSync(join(folder ?? '', 'node'))).toBe(join(home, 'bin/node22'));
+  const directory = found.directoryFor({ ...workload, runtimeVersion: '22' });
+  expect(found.directoryFor({ ...workload, runtimeVersion: '22' })).toBe(directory);
+  expect(realpathSync(join(directory ?? '', 'node'))).toBe(join(home, 'bin/node22'));
 });

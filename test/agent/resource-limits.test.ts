@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ControlGroups } from '../../agent/runtimes/process/cgroups.ts';
+import { Cgroups } from '../../agent/runtimes/process/cgroups.ts';
 import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
@@ -20,7 +20,7 @@ const limited = (source: string, limits: Workload['resources']['limits'], worklo
 const taking = (mebibytes: number): string =>
   `globalThis.held = Buffer.alloc(${mebibytes} * 2 ** 20, 1); console.log('has it'); ${forever};`;
 
-const probe = new ControlGroups('probe');
+const probe = new Cgroups('probe');
 const offered = new Set(probe.make('probe', { cpu: 1, memory: 64 * MiB }).flatMap(({ limited: its }) => its));
 probe.remove('probe');
 const canLimit = offered.has('memory') && offered.has('cpu');
@@ -105,7 +105,7 @@ describe.skipIf(!canLimit)('the kernel keeps limits', () => {
 /** A replica on a machine without control groups. */
 const ungrouped = (workload: Workload): RuntimeRig =>
   new RuntimeRig((options) => {
-    const controlGroups = new ControlGroups('nothing', { groups: '', mounts: '' });
+    const controlGroups = new Cgroups('nothing', { groups: '', mounts: '' });
     return createRuntimes({ ...options, controlGroups }).command;
   }, workload);
 

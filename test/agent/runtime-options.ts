@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { Machine } from '../../agent/fingerprint/machine.ts';
 import { Logs } from '../../agent/logs/logs.ts';
 import { Records } from '../../agent/replicas/records.ts';
-import { ControlGroups } from '../../agent/runtimes/process/cgroups.ts';
+import { Cgroups } from '../../agent/runtimes/process/cgroups.ts';
 import { EventLoops } from '../../agent/runtimes/process/event-loops.ts';
 import type { RuntimeOptions } from '../../agent/runtimes/runtime.ts';
 import { SecretOpening } from '../../agent/secrets/opening.ts';
@@ -22,7 +22,7 @@ export function runtimeOptions(directory: string): RuntimeOptions {
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
     eventLoops: new EventLoops('an-agent', directory),
-    controlGroups: new ControlGroups('an-agent'),
+    controlGroups: new Cgroups('an-agent'),
     secrets: new SecretOpening('an-agent', directory),
     machine: new Machine(join(directory, 'programs')),
   };

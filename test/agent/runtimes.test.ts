@@ -28,9 +28,9 @@ test('an entry is run by its runtime, from the directory of the workload', async
 
 /** Further runtimes for tests: a folder with one folder for each, where `npm install` put it. */
 const further = process.env['ORION_TEST_PROGRAMS'];
-const folders =
+const directories =
   further === undefined ? [] : readdirSync(further).map((name) => join(further, name, 'node_modules/.bin'));
-process.env['PATH'] = [process.env['PATH'], ...folders].join(':');
+process.env['PATH'] = [process.env['PATH'], ...directories].join(':');
 
 const { interpreters } = runtimeOptions('').machine;
 await interpreters.search();

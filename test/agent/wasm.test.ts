@@ -7,11 +7,11 @@ import type { Workload } from '../../src/model/objects.ts';
 import { script, temporaryDirectory } from './rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'orion-wasm-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const directory = mkdtempSync(join(tmpdir(), 'orion-wasm-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** What program.wat does is chosen by the name of its file. */
-function program(name: string, overrides: Partial<Workload> = {}, path = folder): Workload {
+function program(name: string, overrides: Partial<Workload> = {}, path = directory): Workload {
   copyFileSync(join(import.meta.dirname, 'wasm/program.wasm'), join(path, `${name}.wasm`));
   const { command: _command, ...workload } = script('', { restart: 'never' });
   return { ...workload, path, runtime: 'wasm', entry: `${name}.wasm`, ...overrides };
@@ -38,19 +38,23 @@ async function outputOf(workload: Workload): Promise<string> {
 
 test('a WebAssembly program changes only the folders that are mounted for it to write', async () => {
   const root = temporaryDirectory();
-  const folders = ['own', 'data', 'fixed'].map((name) => join(root, name));
-  for (const path of folders) {
+  const directories = ['own', 'data', 'fixed'].map((name) => join(root, name));
+  for (const path of directories) {
     mkdirSync(path);
     writeFileSync(join(path, 'old'), '');
   }
-  const [own = '', data = '', fixed = ''] = folders;
+  const [own = '', data = '', fixed = ''] = directories;
   const mounts = [
     { source: data, target: '/data' },
     { source: fixed, target: '/fixed', readOnly: true as const },
   ];
   // 76: it may not.
   expect(await outputOf(program('files', { mounts }, own))).toBe('76\n0\n0\n0\n76\n0\n');
-  expect(folders.map((path) => readdirSync(path))).toEqual([['files.wasm', 'old'], ['new', 'old'], ['old']]);
+  expect(directories.map((path) => readdirSync(path))).toEqual([
+    ['files.wasm', 'old'],
+    ['new', 'old'],
+    ['old'],
+  ]);
 });
 
 test('a WebAssembly program gets no more memory than its limit', async () => {

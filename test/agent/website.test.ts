@@ -15,7 +15,7 @@ import { until } from '../e2e/until.ts';
 import { Lab } from '../state/lab.ts';
 import { agentFor, assigned, gateway } from './rig.ts';
 
-const folder = resolve(import.meta.dirname, '../../examples/website');
+const directory = resolve(import.meta.dirname, '../../examples/website');
 
 /** What a browser gets that asks for `host` at `port`. */
 async function pageOf(port: number, host: string): Promise<{ status: number | undefined; page: string }> {
@@ -25,7 +25,7 @@ async function pageOf(port: number, host: string): Promise<{ status: number | un
 }
 
 test('examples/website: a published port and a route lead to its replicas, and to its page while there is none', async () => {
-  const { manifests } = await ManifestFiles.read([join(folder, 'orion.yaml')], { ...process, env: {} });
+  const { manifests } = await ManifestFiles.read([join(directory, 'orion.yaml')], { ...process, env: {} });
   const [publish, http, https, dns] = (await freePorts(4)) as [number, number, number, number];
   const { spec } = present(manifests[0]?.services[0], 'the example has a service');
   expect(spec.publish).toEqual({ http: { port: 3000 } });

@@ -78,9 +78,9 @@ test('a body that cannot be read before the time for its commit begins is BUSY, 
 });
 
 test('a thread that was ended is followed by another at once: the next body does not have to wait for its start', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
-  const worker = join(folder, 'worker.mjs');
-  const starts = join(folder, 'starts');
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
+  const worker = join(directory, 'worker.mjs');
+  const starts = join(directory, 'starts');
   writeFileSync(
     worker,
     `import { appendFileSync } from 'node:fs';
@@ -97,13 +97,13 @@ test('a thread that was ended is followed by another at once: the next body does
     await vi.waitUntil(() => readFileSync(starts, 'utf8') === '++', { timeout: 20_000 });
   } finally {
     await bodies.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 
 test('a body is read, too, when the thread that has it ends with the time of the one before it', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
-  const worker = join(folder, 'worker.mjs');
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
+  const worker = join(directory, 'worker.mjs');
   writeFileSync(
     worker,
     `export default ({ body }) => {
@@ -126,13 +126,13 @@ test('a body is read, too, when the thread that has it ends with the time of the
     expect(await Promise.all(others)).toEqual(others.map(() => ['as it is']));
   } finally {
     await bodies.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 
 test('a large text in JSON is read at once, and JSON of many parts, or none at all, by the thread', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
-  const worker = join(folder, 'worker.mjs');
+  const directory = mkdtempSync(join(tmpdir(), 'orion-bodies-'));
+  const worker = join(directory, 'worker.mjs');
   writeFileSync(worker, `export default () => ({ kind: 'read', value: { data: 'by the thread' } });`);
   const bodies = createBodies(pathToFileURL(worker), patienceMs);
   const read = (text: string): Promise<unknown> => bodies.field({ text, format: 'json' }, 'data');
@@ -144,6 +144,6 @@ test('a large text in JSON is read at once, and JSON of many parts, or none at a
     expect(await read(`{"data":"${'x'.repeat(limits.inlineBodyChars)}`)).toBe('by the thread');
   } finally {
     await bodies.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

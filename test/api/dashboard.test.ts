@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { loginFragment } from '../../src/model/security/sessions.ts';
-import type { LoginLink, SessionAnswer } from '../../src/protocol/api/tokens.ts';
+import type { LoginLink, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { buildApi } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
@@ -31,11 +31,11 @@ let keys: Buffer[];
 let isLocked: boolean;
 
 beforeEach(async () => {
-  const folder = await tempDirectory();
-  mkdirSync(join(folder, 'web/assets'), { recursive: true });
-  writeFileSync(join(folder, 'web/index.html'), 'page');
-  writeFileSync(join(folder, 'web/assets/a.js'), 'script');
-  writeFileSync(join(folder, 'outside.js'), 'outside');
+  const directory = await tempDirectory();
+  mkdirSync(join(directory, 'web/assets'), { recursive: true });
+  writeFileSync(join(directory, 'web/index.html'), 'page');
+  writeFileSync(join(directory, 'web/assets/a.js'), 'script');
+  writeFileSync(join(directory, 'outside.js'), 'outside');
   peer = new FakeControlPlane();
   peer.view.tableOf('token').rows.set('ann', token);
   clock = new FakeClock();
@@ -49,7 +49,7 @@ beforeEach(async () => {
       verifyToken: async (text) => (text === 'good' ? { name: 'ann', uid: token.metadata.uid } : undefined),
       sessionSeal: new SessionSeal(() => keys),
     },
-    dashboardFolder: join(folder, 'web'),
+    dashboardDirectory: join(directory, 'web'),
     controlPlane: peer,
     clock,
   }));
@@ -68,7 +68,7 @@ async function logIn(headers: Headers = bearer): Promise<{ cookie: Headers; tick
   expect(answer.statusCode).toBe(200);
   return {
     cookie: { cookie: `other=1; ${String(answer.headers['set-cookie']).split(';')[0]}` },
-    ticket: { authorization: `Ticket ${answer.json<SessionAnswer>().ticket}` },
+    ticket: { authorization: `Ticket ${answer.json<SessionResponse>().ticket}` },
   };
 }
 

@@ -245,13 +245,13 @@ test('a client that sends nothing hears 408, and one that breaks off its body 40
 });
 
 test('an idle connection is closed', async () => {
-  const client = new Client((await watched({ answerStallMs: 200, keepAliveMs: 300 })).port);
+  const client = new Client((await watched({ responseStallMs: 200, keepAliveMs: 300 })).port);
   expect((await client.send(get('settings/motd')).answer()).status).toBe(200);
   await client.until(() => client.ended);
 });
 
 test('no request is served while a reply waits for its client', async () => {
-  const { port, peer } = await watched({ answerStallMs: 600_000 });
+  const { port, peer } = await watched({ responseStallMs: 600_000 });
   peer.write({ after: settingRow('large', 'x'.repeat(16_000_000), 3) });
   const client = new Client(port).send(get('settings/large'));
   client.socket.removeAllListeners('data').pause();
@@ -264,7 +264,7 @@ test('no request is served while a reply waits for its client', async () => {
 });
 
 test('a client that takes nothing of its answer is cut off', async () => {
-  const { port, peer, api, seen } = await watched({ answerStallMs: 50, keepAliveMs: 600_000 });
+  const { port, peer, api, seen } = await watched({ responseStallMs: 50, keepAliveMs: 600_000 });
   peer.write({ after: settingRow('large', 'x'.repeat(32_000_000), 3) });
   const accepted = once(api.app.server, 'connection');
   new Client(port).send(get('settings/large')).socket.pause();

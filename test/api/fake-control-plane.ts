@@ -4,7 +4,7 @@ import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
 import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
 import { tableOf } from '../../src/model/kinds.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
-import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../src/protocol/api/api.ts';
+import type { MemberRequest, MembersResponse, TransferResponse } from '../../src/protocol/api/api.ts';
 import type { LeaderStats } from '../../src/protocol/api/watch.ts';
 import type {
   Applied,
@@ -119,7 +119,7 @@ export class FakeControlPlane implements ControlPlane {
   /** Who asked for those, and for transfers. */
   readonly askers: Origin[] = [];
 
-  async changeMembers(request: MemberRequest, origin: Origin): Promise<MembersAnswer> {
+  async changeMembers(request: MemberRequest, origin: Origin): Promise<MembersResponse> {
     this.changes.push(request);
     this.askers.push(origin);
     this.#maybeFail();
@@ -128,7 +128,7 @@ export class FakeControlPlane implements ControlPlane {
 
   readonly transfers: (string | undefined)[] = [];
 
-  async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferAnswer> {
+  async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse> {
     this.transfers.push(to);
     this.askers.push(origin);
     this.#maybeFail();

@@ -5,7 +5,7 @@ import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Origin } from '../../src/model/command.ts';
 import type { OperationRow } from '../../src/model/records.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { AuditResponse } from '../../src/protocol/api/operations.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, put, useApi } from './harness.ts';
 
@@ -195,11 +195,11 @@ test('a page of large operations is written in pieces', async () => {
     peer.view.operationRows.set(`id-${index}`, row(index, { changes }));
   const answer = await app.inject({ url: '/api/audit?limit=20' });
   expect(answer.headers['content-length']).toBeUndefined();
-  expect(answer.json<AuditAnswer>().items.map(({ index }) => index)).toEqual(
+  expect(answer.json<AuditResponse>().items.map(({ index }) => index)).toEqual(
     Array.from({ length: 20 }, (_, i) => 20 - i),
   );
-  expect(answer.json<AuditAnswer>()).toMatchObject({ resourceVersion: '1' });
-  expect(answer.json<AuditAnswer>().items[0]?.changes).toEqual(changes);
+  expect(answer.json<AuditResponse>()).toMatchObject({ resourceVersion: '1' });
+  expect(answer.json<AuditResponse>().items[0]?.changes).toEqual(changes);
 });
 
 test('the audit pages from the newest to the oldest, and says how many are left', async () => {

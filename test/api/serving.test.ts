@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { servingLimits } from '../../src/lib/limits.ts';
-import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
+import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import type { Api } from '../../src/server/api/api.ts';
 import { openRegistrar } from './open-registrar.ts';
 import { Client, serve } from './served.ts';
@@ -73,7 +73,7 @@ test.each([
 });
 
 test('a client that takes nothing of its answer is cut off; one that is only waiting stays', async () => {
-  const { port, peer, api } = await serve({ answerStallMs: 100 });
+  const { port, peer, api } = await serve({ responseStallMs: 100 });
   peer.backups.contents = endless();
   const waiting = new Client(port).get('/api/services/hello/logs?follow=true');
   await waiting.until(() => waiting.heard.includes('\r\n\r\n'));
@@ -87,11 +87,11 @@ test('a client that takes nothing of its answer is cut off; one that is only wai
 });
 
 test('a client that replaces the authority is not cut off, however long a small board signs', async () => {
-  const rotate = async (): Promise<SecurityAnswer> => {
+  const rotate = async (): Promise<SecurityResponse> => {
     await sleep(300);
     return openRegistrar.status();
   };
-  const { port } = await serve({ answerStallMs: 50 }, { registrar: { ...openRegistrar, rotate } });
+  const { port } = await serve({ responseStallMs: 50 }, { registrar: { ...openRegistrar, rotate } });
   const client = new Client(port).send(
     'POST /api/security/rotate HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: 0\r\n\r\n',
   );

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { ArchiveClient } from '../../src/client/archives.ts';
 import { PeerArchives } from '../../src/features/archives/archives.ts';
-import { ArchiveKeeper } from '../../src/features/archives/controller.ts';
+import { ArchiveController } from '../../src/features/archives/controller.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
@@ -55,7 +55,7 @@ export class ArchivePeer {
       report: log,
       freeBytes: async () => this.freeBytes,
     });
-    const keeper = new ArchiveKeeper({
+    const keeper = new ArchiveController({
       archives: this.archives,
       controlPlane,
       clock: systemClock,

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { CertificateKeeper } from '../../src/features/certificates/controller.ts';
+import { CertificateController } from '../../src/features/certificates/controller.ts';
 import { explained } from '../../src/features/certificates/failures.ts';
-import { issueLocal, newLocalAuthority } from '../../src/features/certificates/local-cas.ts';
+import { issueLocal, newLocalCa } from '../../src/features/certificates/local-cas.ts';
 import { type AcmeOrder, OrderError, type PlaceOrder } from '../../src/features/certificates/order.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { Certificate, Route } from '../../src/model/objects.ts';
@@ -51,7 +51,7 @@ class Authority {
     signal.throwIfAborted();
     if (this.refuse !== undefined) throw this.refuse;
     const options = { cluster: 'public', nowMs: this.#nowMs(), issue: issueHere };
-    return (await issueLocal(await newLocalAuthority(host, options), host, options)).chain;
+    return (await issueLocal(await newLocalCa(host, options), host, options)).chain;
   };
 }
 
@@ -64,7 +64,7 @@ class Rig {
   readonly events: string[] = [];
   readonly authority = new Authority(() => this.nowMs);
   nowMs = startMs;
-  #keeper: CertificateKeeper | undefined;
+  #keeper: CertificateController | undefined;
 
   constructor() {
     this.lead();
@@ -72,7 +72,7 @@ class Rig {
 
   lead(): void {
     this.#keeper?.stop();
-    const keeper = new CertificateKeeper({
+    const keeper = new CertificateController({
       view: this.lab.state,
       name: 'home',
       texts: {

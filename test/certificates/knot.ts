@@ -40,11 +40,11 @@ export class Knot {
   readonly #process: ChildProcess;
   readonly #server: Server;
 
-  private constructor(zone: string, port: number, folder: string) {
+  private constructor(zone: string, port: number, directory: string) {
     this.address = `127.0.0.1:${port}`;
     this.#zone = zone;
-    this.#socket = join(folder, 'knot.sock');
-    this.#process = spawn('knotd', ['-c', join(folder, 'knot.conf')], { stdio: 'ignore' });
+    this.#socket = join(directory, 'knot.sock');
+    this.#process = spawn('knotd', ['-c', join(directory, 'knot.conf')], { stdio: 'ignore' });
     this.#server = createServer((request, response) => {
       this.#answer(request).then(
         (answer) => response.end(JSON.stringify(answer)),
@@ -55,7 +55,7 @@ export class Knot {
 
   /** Every name in the zone leads to 127.0.0.1. */
   static async start(zone: string, port: number): Promise<Knot> {
-    const folder = mkdtempSync(join(tmpdir(), 'orion-knot-'));
+    const directory = mkdtempSync(join(tmpdir(), 'orion-knot-'));
     const lines = [
       `$ORIGIN ${zone}.`,
       '@ 60 SOA ns admin 1 60 60 600 60',
@@ -63,15 +63,15 @@ export class Knot {
       'ns 60 A 127.0.0.1',
       '* 60 A 127.0.0.1',
     ];
-    writeFileSync(join(folder, 'zone'), `${lines.join('\n')}\n`);
+    writeFileSync(join(directory, 'zone'), `${lines.join('\n')}\n`);
     const config = [
-      `server:\n  rundir: ${folder}\n  listen: 127.0.0.1@${port}`,
-      `control:\n  listen: ${join(folder, 'knot.sock')}`,
-      `database:\n  storage: ${folder}`,
-      `zone:\n  - domain: ${zone}\n    file: ${join(folder, 'zone')}\n    zonefile-sync: -1\n    journal-content: none`,
+      `server:\n  rundir: ${directory}\n  listen: 127.0.0.1@${port}`,
+      `control:\n  listen: ${join(directory, 'knot.sock')}`,
+      `database:\n  storage: ${directory}`,
+      `zone:\n  - domain: ${zone}\n    file: ${join(directory, 'zone')}\n    zonefile-sync: -1\n    journal-content: none`,
     ];
-    writeFileSync(join(folder, 'knot.conf'), `${config.join('\n')}\n`);
-    const knot = new Knot(zone, port, folder);
+    writeFileSync(join(directory, 'knot.conf'), `${config.join('\n')}\n`);
+    const knot = new Knot(zone, port, directory);
     await new Promise<void>((resolve) => knot.#server.listen(0, '127.0.0.1', resolve));
     await knot.#untilItAnswers();
     return knot;

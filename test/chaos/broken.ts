@@ -144,10 +144,10 @@ export function brokenText({ file, replace: [correct, wrong] }: Bug): string {
 }
 
 /** Returns the main file. `folder` is inside the project, so that the copy finds its packages. The copy has no bundle, so it runs the patched file. */
-export function buildWith(bug: Bug, folder: string): string {
+export function buildWith(bug: Bug, directory: string): string {
   for (const part of ['package.json', 'dist/src', 'dist/raft', 'dist/agent']) {
-    cpSync(join(projectRoot, part), join(folder, part), { recursive: true });
+    cpSync(join(projectRoot, part), join(directory, part), { recursive: true });
   }
-  writeFileSync(join(folder, 'dist', bug.file), brokenText(bug));
-  return join(folder, 'dist/src/main.js');
+  writeFileSync(join(directory, 'dist', bug.file), brokenText(bug));
+  return join(directory, 'dist/src/main.js');
 }

@@ -6,7 +6,7 @@ import { asPeerId } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits, recordLimits } from '../../src/lib/limits.ts';
 import type { Service } from '../../src/model/objects.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { AuditResponse } from '../../src/protocol/api/operations.ts';
 import { openStorage } from '../../src/server/storage/open.ts';
 import { pidsWritingBelow } from '../e2e/leftovers.ts';
 import { environmentOf } from '../hosts/replicas.ts';
@@ -60,7 +60,7 @@ export async function collectSettings(fleet: Fleet, history: Entry[]): Promise<v
   const writes: Record<string, number> = {};
   let count = 0;
   for (let query: string | undefined = ''; query !== undefined;) {
-    const page: AuditAnswer = await fleet.insist({ path: `/api/audit?limit=500${query}` });
+    const page: AuditResponse = await fleet.insist({ path: `/api/audit?limit=500${query}` });
     for (const key of page.items.flatMap(({ path }) => /repeat-.*/.exec(path) ?? []))
       writes[key] = (writes[key] ?? 0) + 1;
     count += page.items.length;
@@ -153,20 +153,20 @@ const linesOf = (file: string): string[] =>
   existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
 
 /** Paths of the logs of peers, agents, proxies and replicas, relative to the folder of the run. */
-export const logsIn = (folder: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) =>
+export const logsIn = (directory: string): string[] =>
+  readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) =>
     /^(logs|node-\d+)\/.*\.log$/.test(path),
   );
 
 /** Needs no running cluster. */
-export function* traces(folder: string, { executions, pulses }: Application): Iterable<Entry> {
+export function* traces(directory: string, { executions, pulses }: Application): Iterable<Entry> {
   for (const token of linesOf(executions)) yield { kind: 'execution', token };
   const beats = linesOf(pulses).map((line) => line.split(' '));
   for (const [process, own] of groupBy(beats, ([name = '']) => name)) {
     yield { kind: 'singleton', process, beginMs: Number(own[0][1]), endMs: Number(own.at(-1)?.[1]) };
   }
-  for (const file of logsIn(folder)) {
-    for (const line of linesOf(join(folder, file)))
+  for (const file of logsIn(directory)) {
+    for (const line of linesOf(join(directory, file)))
       if (bugPattern.test(line)) yield { kind: 'log', file, line };
   }
 }

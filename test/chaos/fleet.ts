@@ -7,7 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Collection, Collections } from '../../src/model/kinds.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
-import { tokenOfBox } from '../../src/platform/pki/machine-token.ts';
+import { tokenOfMachine } from '../../src/platform/pki/machine-token.ts';
 import type { ClusterView, List } from '../../src/protocol/api/api.ts';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
@@ -25,7 +25,7 @@ const answerMs = 15_000;
 
 interface FleetOptions {
   /** Has a folder `logs`. */
-  readonly folder: string;
+  readonly directory: string;
   readonly network: Network;
   readonly machines: Machines;
   /** The last one is a spare, for new members. */
@@ -190,19 +190,19 @@ export class Fleet {
   }
 
   #makePeer({ id, host }: Member, members: readonly Member[], more: readonly string[]): Daemon {
-    const { folder } = this.#options;
+    const { directory } = this.#options;
     const tables = members.map((member) => {
       const { api, raft } = this.addressesOf(member.host);
       return `[[peer]]\nid = "${member.id}"\napi = "${api}"\nraft = "${raft}"\n`;
     });
-    const config = join(folder, `${id}.toml`);
+    const config = join(directory, `${id}.toml`);
     writeFileSync(
       config,
       [`[cluster]\nname = "chaos"\ninsecure = ${!isLoopback(host)}\n`, ...tables].join('\n'),
     );
     const dataDir = join(this.machines.diskOf(host), id);
     const args = ['peer', 'start', '--config', config, '--id', id, '--data-dir', dataDir, ...more];
-    const logFile = join(folder, 'logs', `${id}.log`);
+    const logFile = join(directory, 'logs', `${id}.log`);
     return this.#supervise(
       new Program({ id, args, dataDir, logFile, prefix: this.machines.prefixOf(host) }),
       host,
@@ -210,10 +210,10 @@ export class Fleet {
   }
 
   #makeAgent(host: Host): Daemon {
-    const { folder } = this.#options;
+    const { directory } = this.#options;
     const prefix = this.machines.prefixOf(host);
     return this.#supervise(
-      makeAgent({ folder, id: host.name, peers: this.#apis(), insecure: !isLoopback(host), prefix }),
+      makeAgent({ directory, id: host.name, peers: this.#apis(), insecure: !isLoopback(host), prefix }),
       host,
     );
   }
@@ -225,7 +225,7 @@ export class Fleet {
 
   async #equip(): Promise<void> {
     const peers = this.peers.map(({ program, host }) => Object.assign(program, this.addressesOf(host)));
-    const cluster = new Cluster(this.#options.folder, peers);
+    const cluster = new Cluster(this.#options.directory, peers);
     cluster.agents.push(...this.agents.map(({ program }) => program));
     await equip(cluster);
   }
@@ -233,7 +233,7 @@ export class Fleet {
   async #logIn(): Promise<void> {
     const token = await this.until('the harness has a token', async () => {
       const peer = this.#nextPeer();
-      return tokenOfBox({
+      return tokenOfMachine({
         directory: peer.program.dataDir,
         api: await this.reach(peer),
         name: `chaos-${this.#turn}`,

@@ -84,9 +84,9 @@ test('a run goes on until it has reached its kills and its writes', () => {
 });
 
 test('a program sees the clock of its host', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-clock-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const machines = new Machines(folder, { hasClocks: true, hasDisks: false, hasShortLogs: false });
+  const directory = mkdtempSync(join(tmpdir(), 'orion-clock-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const machines = new Machines(directory, { hasClocks: true, hasDisks: false, hasShortLogs: false });
   const host = { name: 'box', address: '127.0.0.1', prefix: [], reach: async (url: string) => url };
   const [command, ...args] = [
     ...machines.prefixOf(host),

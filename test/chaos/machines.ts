@@ -26,13 +26,13 @@ interface Equipment {
 }
 
 export class Machines {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #equipment: Equipment;
   readonly #unmounts: (() => void)[] = [];
   #nameServer: Program | undefined;
 
-  constructor(folder: string, equipment: Equipment) {
-    this.#folder = folder;
+  constructor(directory: string, equipment: Equipment) {
+    this.#directory = directory;
     this.#equipment = equipment;
     if (equipment.hasShortLogs) requireLoaded('src/lib/limits.js');
   }
@@ -41,17 +41,17 @@ export class Machines {
   startNameServer(host: Host, hosts: readonly Host[]): void {
     const table = Object.fromEntries(hosts.map(({ name, address }) => [`${name}.test`, address]));
     const args = [host.address, JSON.stringify(table)];
-    const logFile = join(this.#folder, 'logs/name-server.log');
+    const logFile = join(this.#directory, 'logs/name-server.log');
     this.#nameServer = new Program({
       id: 'name-server',
       args,
-      dataDir: this.#folder,
+      dataDir: this.#directory,
       logFile,
       prefix: host.prefix,
     });
     this.#nameServer.mainFile = join(projectRoot, 'dist/test/chaos/network/name-server-main.js');
     this.#nameServer.start();
-    writeFileSync(join(this.#folder, 'resolv.conf'), `nameserver ${host.address}\n`);
+    writeFileSync(join(this.#directory, 'resolv.conf'), `nameserver ${host.address}\n`);
   }
 
   silenceNameServer(): Heal {
@@ -70,7 +70,7 @@ export class Machines {
     const prefix = [...host.prefix];
     if (this.#nameServer !== undefined) {
       const script = 'mount --bind "$0" /etc/resolv.conf && exec "$@"';
-      prefix.push('unshare', '--mount', 'sh', '-c', script, join(this.#folder, 'resolv.conf'));
+      prefix.push('unshare', '--mount', 'sh', '-c', script, join(this.#directory, 'resolv.conf'));
     }
     if (this.#equipment.hasClocks) {
       this.setClock(host, 0);
@@ -88,7 +88,7 @@ export class Machines {
 
   /** The folder for the data of a peer. */
   diskOf({ name }: Host): string {
-    const disk = join(this.#folder, name);
+    const disk = join(this.#directory, name);
     if (existsSync(disk)) return disk;
     if (this.#equipment.hasDisks) this.#unmounts.push(mountTmpfs(disk, diskMegabytes));
     else mkdirSync(disk);
@@ -111,6 +111,6 @@ export class Machines {
   }
 
   #clockFile({ name }: Host): string {
-    return join(this.#folder, `${name}.clock`);
+    return join(this.#directory, `${name}.clock`);
   }
 }

@@ -20,11 +20,11 @@ import {
   trafficLine,
   verdictText,
 } from './report/figures.ts';
-import { makeFolder, writeReport } from './report/folder.ts';
+import { makeDirectory, writeReport } from './report/folder.ts';
 import { runChaos, type RunOptions } from './run.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
 
-interface Trial extends Omit<RunOptions, 'logFolder' | 'signal' | 'onStep'> {
+interface Trial extends Omit<RunOptions, 'logDirectory' | 'signal' | 'onStep'> {
   readonly name: string;
   readonly command: string;
   readonly keep: boolean;
@@ -50,17 +50,22 @@ async function perform(trial: Trial): Promise<void> {
   if (trial.faults.length === 0) return print('skipped\n');
   if (trial.length.kills !== undefined && !trial.faults.some(isKill))
     throw new Error(`--kills is never reached, because ${name} kills nothing: use --scenario kill`);
-  const folder = makeFolder(`${name}-${seed}`);
-  const history = await runChaos({ ...trial, logFolder: join(folder, 'logs'), signal, onStep: printSteps });
+  const directory = makeDirectory(`${name}-${seed}`);
+  const history = await runChaos({
+    ...trial,
+    logDirectory: join(directory, 'logs'),
+    signal,
+    onStep: printSteps,
+  });
   const verdicts = judge(history, trial.bounds, checksOf(trial));
   const verdict = `${trafficLine(history)}\n${verdictText(verdicts)}`;
   const scores = trial.score(verdicts);
   results.push(...scores);
   steps.push(...stepsOf(history));
   print(`${verdict}\n`);
-  if (!trial.keep && !scores.includes(false)) return rmSync(folder, { recursive: true });
-  await writeReport(folder, history, { title, command, verdict });
-  print(`timeline, history and logs: ${folder}\n`);
+  if (!trial.keep && !scores.includes(false)) return rmSync(directory, { recursive: true });
+  await writeReport(directory, history, { title, command, verdict });
+  print(`timeline, history and logs: ${directory}\n`);
 }
 
 function runScenario(name: ScenarioName, options: Options): Promise<void> {
@@ -78,7 +83,7 @@ function runScenario(name: ScenarioName, options: Options): Promise<void> {
 
 async function runBroken(name: CheckName, options: Options): Promise<void> {
   const bug = bugs[name];
-  const build = makeFolder('build');
+  const build = makeDirectory('build');
   print(`The check "${name}" must fail: ${bug.description}.`);
   try {
     await perform({

@@ -39,7 +39,7 @@ export interface RunOptions extends Design {
   readonly mainFile: string;
   readonly bounds: Bounds;
   /** Gets copies of all logs. */
-  readonly logFolder: string;
+  readonly logDirectory: string;
   readonly signal: AbortSignal;
   /** Gets the part of the history that a step has added. */
   readonly onStep: (entries: History) => void;
@@ -63,7 +63,7 @@ export async function runChaos(options: RunOptions): Promise<History> {
   await run.perform();
   const history = [...run.history, ...traces(folder, application)];
   for (const file of logsIn(folder))
-    cpSync(join(folder, file), join(options.logFolder, file.replace(/^logs\//, '')));
+    cpSync(join(folder, file), join(options.logDirectory, file.replace(/^logs\//, '')));
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   return history;
 }
@@ -71,14 +71,14 @@ export async function runChaos(options: RunOptions): Promise<History> {
 class Run {
   readonly history: Entry[] = [];
   readonly #options: RunOptions;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #application: Application;
   /** Called in reverse order. */
   readonly #closers: (() => unknown)[] = [];
 
   constructor(options: RunOptions, folder: string, application: Application) {
     this.#options = options;
-    this.#folder = folder;
+    this.#directory = folder;
     this.#application = application;
   }
 
@@ -109,7 +109,7 @@ class Run {
     const { setup, peers, agents, faults, partners, bounds, signal } = this.#options;
     const { mainFile } = setup === 'released' ? await buildOf(releasedCommit) : this.#options;
     const used = new Set([...faults, ...partners]);
-    const machines = new Machines(this.#folder, {
+    const machines = new Machines(this.#directory, {
       hasClocks: used.has('clock-jump'),
       hasDisks: used.has('disk-full'),
       hasShortLogs: used.has('snapshot'),
@@ -124,7 +124,7 @@ class Run {
     const agentHosts = nodes.map((name) => network.host(name));
     if (setup === 'named') machines.startNameServer(network.host('client-1'), peerHosts);
     const fleet = new Fleet({
-      folder: this.#folder,
+      directory: this.#directory,
       network,
       machines,
       peerHosts,

@@ -58,12 +58,12 @@ test('tokens are listed with role and end, and revoked by name', async () => {
 });
 
 test('credentials are kept by context, for their owner alone, and the environment takes precedence', async () => {
-  const folder = await tempDirectory();
-  const env = { XDG_CONFIG_HOME: folder };
+  const directory = await tempDirectory();
+  const env = { XDG_CONFIG_HOME: directory };
   keepCredentials('home', { token: 't', ca: 'aa' }, env);
   keepCredentials('work', { token: 'w' }, env);
   keepCredentials('work', undefined, env);
-  expect(statSync(join(folder, 'orion', 'credentials.json')).mode & 0o777).toBe(0o600);
+  expect(statSync(join(directory, 'orion', 'credentials.json')).mode & 0o777).toBe(0o600);
   expect(credentialsFor('home', env)).toEqual({ token: 't', ca: 'aa' });
   expect(credentialsFor('work', env)).toEqual({});
   const claims = Buffer.from(JSON.stringify({ ca: 'bb' })).toString('base64url');

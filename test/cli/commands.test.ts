@@ -168,21 +168,21 @@ test('logs prints replica, time and line', async () => {
 test('logs says on standard error what is missing, prints the rest, and fails if a replica has no other log', async () => {
   const time = '2026-01-01T00:00:00.000Z';
   const missing = { node: 'pi-2', since: time, isReplaced: false };
-  const answerOf = (...lines: readonly object[]): Readonly<Record<string, Canned>> => ({
+  const responseOf = (...lines: readonly object[]): Readonly<Record<string, Canned>> => ({
     'GET /api/services/hello/logs': {
       body: lines.map((line) => `${JSON.stringify(line)}\n`).join(''),
     },
   });
   const line = { index: 0, time, line: 'listening' };
   const lost = { index: 1, time, line: '[orion] the log of replica 1 is missing: node pi-2 ...', missing };
-  expect(await against(answerOf(lost, line), ['logs', 'hello'])).toMatchObject({
+  expect(await against(responseOf(lost, line), ['logs', 'hello'])).toMatchObject({
     stdout: `0 ${time} listening\n`,
     stderr: 'warning: the log of replica 1 is missing: node pi-2 ...\n',
     exitCode: 1,
   });
   const replaced = { ...lost, missing: { ...missing, isReplaced: true } };
   const skipped = { index: 0, time, line: '[orion] 7 line(s) of replica 0 were skipped', skipped: 7 };
-  expect(await against(answerOf(replaced, skipped, line), ['logs', 'hello'])).toMatchObject({
+  expect(await against(responseOf(replaced, skipped, line), ['logs', 'hello'])).toMatchObject({
     stdout: `0 ${time} listening\n`,
     stderr: expect.stringMatching(/^warning: .*pi-2.*\nwarning: 7 line\(s\) of replica 0 were skipped\n$/),
     exitCode: 0,

@@ -55,13 +55,13 @@ test('where nobody answers there are no names, and no noise', async () => {
 });
 
 test('bash asks with the words up to the cursor, and takes values without their descriptions', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-completion-'));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-completion-'));
   try {
     const { stdout: script } = await orion(['completion', 'bash']);
-    writeFileSync(join(folder, 'script'), script);
+    writeFileSync(join(directory, 'script'), script);
     const fake = '#!/bin/sh\nprintf "%s\\n" "$*" >&2\nprintf "hello\\ta service\\n$4\\t\\n"\n';
-    writeFileSync(join(folder, 'orion'), fake.replace('>&2', `> ${folder}/asked`));
-    chmodSync(join(folder, 'orion'), 0o755);
+    writeFileSync(join(directory, 'orion'), fake.replace('>&2', `> ${directory}/asked`));
+    chmodSync(join(directory, 'orion'), 0o755);
     const lines = [
       'source ./script',
       'COMP_WORDS=(./orion logs "he llo" more)',
@@ -71,12 +71,12 @@ test('bash asks with the words up to the cursor, and takes values without their 
       'cat asked',
     ];
     const answer = execFileSync('bash', ['--norc', '-c', lines.join('\n')], {
-      cwd: folder,
+      cwd: directory,
       encoding: 'utf8',
     });
     expect(answer).toBe('hello|he llo|__complete -- logs he llo\n');
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 

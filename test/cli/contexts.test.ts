@@ -9,23 +9,23 @@ import { closedUrl } from '../client/fake-peer.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
 
-let folder = '';
+let directory = '';
 const cwd = process.cwd();
 const apis: FakeApi[] = [];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'orion-contexts-'));
-  process.chdir(folder);
+  directory = mkdtempSync(join(tmpdir(), 'orion-contexts-'));
+  process.chdir(directory);
 });
 
 afterEach(() => {
   process.chdir(cwd);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   for (const api of apis.splice(0)) api.stop();
 });
 
-const env = (): Record<string, string> => ({ XDG_CONFIG_HOME: join(folder, 'config') });
-const file = (): string => join(folder, 'config/orion/config.toml');
+const env = (): Record<string, string> => ({ XDG_CONFIG_HOME: join(directory, 'config') });
+const file = (): string => join(directory, 'config/orion/config.toml');
 const context = (...args: string[]): Promise<Outcome> => orion(['context', ...args], env());
 
 function runDev(api = 'http://127.0.0.1:6071'): void {
@@ -94,11 +94,11 @@ test('a home in which nothing can be made is told as that', async () => {
 });
 
 test('a file that cannot be read or written is told as that', async () => {
-  writeFileSync(join(folder, 'config'), ''); // where the folder should be
+  writeFileSync(join(directory, 'config'), ''); // where the folder should be
   const refused = await context('add', 'home', 'http://pi-1:6060');
   expect(refused).toMatchObject({ exitCode: 1, stdout: '' });
   expect(refused.stderr).toMatch(/^error: cannot write the contexts: ENOTDIR/);
-  rmSync(join(folder, 'config'));
+  rmSync(join(directory, 'config'));
   mkdirSync(file(), { recursive: true });
   expect((await context('ls')).stderr).toMatch(/^error: cannot read the contexts: EISDIR/);
 });
@@ -172,7 +172,7 @@ test.each([
   ['[context.a]\npeers = ["ftp://x"]', /\[context\.a\] needs peers/],
   ['current = "b"\n[context.a]\npeers = ["http://x:1"]', /"current" must name one/],
 ])('a file that holds %j is refused, with its name', async (text, why) => {
-  mkdirSync(join(folder, 'config/orion'), { recursive: true });
+  mkdirSync(join(directory, 'config/orion'), { recursive: true });
   writeFileSync(file(), text);
   const { exitCode, stderr } = await orion(['get', 'nodes'], env());
   expect(exitCode).toBe(1);
@@ -199,7 +199,7 @@ test('a text that is no TOML is told with its place, and with what nobody can se
 });
 
 test('the file may be in UTF-16, and another encoding is named', async () => {
-  mkdirSync(join(folder, 'config/orion'), { recursive: true });
+  mkdirSync(join(directory, 'config/orion'), { recursive: true });
   writeFileSync(
     file(),
     '\ufeff[context.b\u00fcro]\npeers = ["http://x:1"]\n'.replace('b\u00fcro', '"b\u00fcro"'),
@@ -231,8 +231,8 @@ peers = ['http://10.0.0.1:6060']
 `;
 
 test('comments and formatting stay as they are where something is added, changed or removed', async () => {
-  mkdirSync(join(folder, 'config/orion'), { recursive: true });
-  const dotfile = join(folder, 'dotfile.toml');
+  mkdirSync(join(directory, 'config/orion'), { recursive: true });
+  const dotfile = join(directory, 'dotfile.toml');
   writeFileSync(dotfile, written);
   symlinkSync(dotfile, file());
   const now = (): string => readFileSync(dotfile, 'utf8');

@@ -8,21 +8,21 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Child } from '../../src/cli/dev/child.ts';
 import { writeDevState, type DevState } from '../../src/cli/dev/dev-state.ts';
-import { openDevFolder } from '../../src/cli/dev/directory.ts';
+import { openDevDirectory } from '../../src/cli/dev/directory.ts';
 import { isAlive, ownIdentity } from '../../src/cli/dev/process-identity.ts';
 import { until } from '../e2e/until.ts';
 import { builtFile } from '../lib/built.ts';
 
-let folder = '';
+let directory = '';
 const servers: Server[] = [];
 const children: ChildProcess[] = [];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'orion-dev-'));
+  directory = mkdtempSync(join(tmpdir(), 'orion-dev-'));
 });
 afterEach(() => {
   for (const server of servers.splice(0)) server.close();
   for (const child of children.splice(0)) child.kill('SIGKILL');
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function listen(port: number): Promise<void> {
@@ -42,8 +42,8 @@ const state = (dev: DevState['dev']): DevState => ({
 });
 
 test('a new folder gets ports of its own, and keeps them', async () => {
-  const first = await openDevFolder(folder, 3);
-  const again = await openDevFolder(folder, undefined);
+  const first = await openDevDirectory(directory, 3);
+  const again = await openDevDirectory(directory, undefined);
   expect(first.config.peers.map((peer) => peer.id)).toEqual(['peer-1', 'peer-2', 'peer-3']);
   expect(again.config).toEqual(first.config);
 });
@@ -51,7 +51,7 @@ test('a new folder gets ports of its own, and keeps them', async () => {
 test.each(['/proc/nope/deep', '/proc'])(
   'a folder that cannot be used is an error that names it: %s',
   async (path) => {
-    await expect(openDevFolder(path, 1)).rejects.toThrow(
+    await expect(openDevDirectory(path, 1)).rejects.toThrow(
       expect.objectContaining({
         code: 'USAGE',
         message: expect.stringContaining(`${path} cannot`) as string,
@@ -61,56 +61,56 @@ test.each(['/proc/nope/deep', '/proc'])(
 );
 
 test('a number of peers that makes no cluster is refused before anything is written', async () => {
-  await expect(openDevFolder(folder, 2)).rejects.toMatchObject({ code: 'USAGE' });
-  expect((await openDevFolder(folder, 1)).config.peers).toHaveLength(1);
+  await expect(openDevDirectory(directory, 2)).rejects.toMatchObject({ code: 'USAGE' });
+  expect((await openDevDirectory(directory, 1)).config.peers).toHaveLength(1);
 });
 
 test('ports in use are passed over', async () => {
-  const other = join(folder, 'a');
-  const { config } = await openDevFolder(other, 1);
+  const other = join(directory, 'a');
+  const { config } = await openDevDirectory(other, 1);
   const taken = Number(new URL(config.peers[0]?.api ?? '').port);
   await listen(taken);
-  const { config: second } = await openDevFolder(join(folder, 'b'), 1);
+  const { config: second } = await openDevDirectory(join(directory, 'b'), 1);
   expect(Number(new URL(second.peers[0]?.api ?? '').port)).toBeGreaterThan(taken);
 });
 
 test('a port of a known folder that somebody else holds is an error that names it', async () => {
-  const { config } = await openDevFolder(folder, 1);
+  const { config } = await openDevDirectory(directory, 1);
   const { port } = new URL(config.peers[0]?.api ?? '');
   await listen(Number(port));
-  await expect(openDevFolder(folder, undefined)).rejects.toThrow(`port ${port} of peer-1`);
+  await expect(openDevDirectory(directory, undefined)).rejects.toThrow(`port ${port} of peer-1`);
 });
 
 test('a folder is not reopened with another number of peers', async () => {
-  await openDevFolder(folder, 1);
-  await expect(openDevFolder(folder, 3)).rejects.toThrow('holds a cluster of 1 peers');
+  await openDevDirectory(directory, 1);
+  await expect(openDevDirectory(directory, 3)).rejects.toThrow('holds a cluster of 1 peers');
 });
 
 test('two devs do not share a folder', async () => {
-  await openDevFolder(folder, 1);
-  writeDevState(folder, state(ownIdentity()));
-  await expect(openDevFolder(folder, undefined)).rejects.toThrow(`already (pid ${process.pid})`);
+  await openDevDirectory(directory, 1);
+  writeDevState(directory, state(ownIdentity()));
+  await expect(openDevDirectory(directory, undefined)).rejects.toThrow(`already (pid ${process.pid})`);
 });
 
 test('a folder whose dev was killed is opened again, also when its pid was given to somebody else', async () => {
-  await openDevFolder(folder, 1);
-  writeDevState(folder, state({ pid: process.pid, started: '1' }));
-  await expect(openDevFolder(folder, undefined)).resolves.toBeDefined();
+  await openDevDirectory(directory, 1);
+  writeDevState(directory, state({ pid: process.pid, started: '1' }));
+  await expect(openDevDirectory(directory, undefined)).resolves.toBeDefined();
   const gone = spawn(process.execPath, ['--version']);
   await once(gone, 'exit');
   expect(isAlive({ pid: gone.pid ?? 0, started: '' })).toBe(false);
 });
 
 function childOf(script: string, onExit: (how: string) => void = () => {}): Child {
-  const mainFile = join(folder, 'main.mjs');
+  const mainFile = join(directory, 'main.mjs');
   writeFileSync(mainFile, script);
   const id = 'peer-1';
   return new Child({
     id,
     mainFile,
     args: ['go', "it's"],
-    dataDir: folder,
-    logFile: join(folder, 'log'),
+    dataDir: directory,
+    logFile: join(directory, 'log'),
     onExit,
   });
 }
@@ -147,7 +147,7 @@ test('a killed child tells how it ended, keeps its pid, and can be started again
 
 test('the command that starts a child again is ready for a shell', () => {
   const command = childOf('').command();
-  expect(command.endsWith(`${join(folder, 'main.mjs')} go 'it'\\''s'`)).toBe(true);
+  expect(command.endsWith(`${join(directory, 'main.mjs')} go 'it'\\''s'`)).toBe(true);
 });
 
 const stopRequestUrl = pathToFileURL(
@@ -156,8 +156,8 @@ const stopRequestUrl = pathToFileURL(
 
 /** A process that waits to be told to stop, and writes down how. */
 async function waitingProcess(): Promise<{ child: ChildProcess; outcome: () => string }> {
-  const script = join(folder, 'waiting.mjs');
-  const file = join(folder, 'outcome');
+  const script = join(directory, 'waiting.mjs');
+  const file = join(directory, 'outcome');
   writeFileSync(
     script,
     `import { writeFileSync } from 'node:fs';

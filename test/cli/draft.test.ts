@@ -6,15 +6,15 @@ import { Draft } from '../../src/cli/project/draft.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { service } from './objects.ts';
 
-let folder = '';
+let directory = '';
 let draft: Draft;
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'orion-draft-'));
+  directory = mkdtempSync(join(tmpdir(), 'orion-draft-'));
   const one = service('hello');
-  draft = new Draft(join(folder, 'hello.yaml'), { ...one, metadata: { ...one.metadata, owner: 'app' } });
+  draft = new Draft(join(directory, 'hello.yaml'), { ...one, metadata: { ...one.metadata, owner: 'app' } });
   await draft.open();
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 const issuesOf = (text: string): unknown => {
   try {

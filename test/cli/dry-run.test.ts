@@ -2,9 +2,9 @@ import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { paintFor, plain } from '../../src/cli/output/colour.ts';
 import { renderDiff, renderDryRun } from '../../src/cli/output/dry-run.ts';
-import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
+import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 
-const answer: ApplyAnswer = {
+const answer: ApplyResponse = {
   status: 'dryRun',
   resourceVersion: '9',
   changes: [

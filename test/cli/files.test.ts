@@ -24,15 +24,15 @@ import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { assignment, service } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
 
-let folder = '';
+let directory = '';
 const home = process.cwd();
 beforeEach(() => {
-  folder = realpathSync(mkdtempSync(join(tmpdir(), 'orion-cli-')));
-  process.chdir(folder);
+  directory = realpathSync(mkdtempSync(join(tmpdir(), 'orion-cli-')));
+  process.chdir(directory);
 });
 afterEach(() => {
   process.chdir(home);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 const manifest = (services: string): string =>
@@ -104,7 +104,7 @@ test.each([
   for (const [file, text] of Object.entries(files)) writeFileSync(file, text);
   expect((await orion(['init'])).exitCode).toBe(0);
   const manifest = await readManifest();
-  expect(manifest?.owner).toBe(owner ?? basename(folder).toLowerCase());
+  expect(manifest?.owner).toBe(owner ?? basename(directory).toLowerCase());
   expect(manifest?.services).toMatchObject([{ name: 'web', spec: { replicas: 1, ...spec } }]);
   expect(existsSync('server.mjs')).toBe(false);
 });
@@ -154,8 +154,8 @@ test('apply resolves paths against the file, not the working directory', async (
   api.stop();
   const sent = JSON.parse(api.asked[0]?.body ?? '') as { spec: { services: { path: string }[] } };
   expect(sent.spec.services.map((service) => service.path)).toEqual([
-    join(folder, 'app'),
-    join(folder, 'app/dir'),
+    join(directory, 'app'),
+    join(directory, 'app/dir'),
     '/srv/fixed',
   ]);
   expect({ stdout, exitCode }).toEqual({ stdout: 'service/here created\n', exitCode: 0 });
@@ -208,10 +208,10 @@ test('apply sends the files of a folder, by name, and standard input as one requ
   expect(
     sent.map(({ metadata, spec }) => [metadata.name, spec.services[0]?.name, spec.services[0]?.path]),
   ).toEqual([
-    ['a', 'a1', join(folder, 'services')],
-    ['b', 'b1', join(folder, 'services')],
-    ['b', 'b2', join(folder, 'services')],
-    ['c', 'c1', folder],
+    ['a', 'a1', join(directory, 'services')],
+    ['b', 'b1', join(directory, 'services')],
+    ['b', 'b2', join(directory, 'services')],
+    ['c', 'c1', directory],
   ]);
 });
 
@@ -453,9 +453,9 @@ test('a path leads through the links by which the shell came here', async () => 
     const { manifests } = await ManifestFiles.read([file], { ...process, env });
     return manifests.flatMap(({ services }) => services.map(({ spec }) => spec.path));
   };
-  const [current, release] = [join(folder, 'current'), join(folder, 'releases/7')];
+  const [current, release] = [join(directory, 'current'), join(directory, 'releases/7')];
   // The kernel goes from the release to its neighbour, and so does whatever opens ../shared here.
-  const neighbour = join(folder, 'releases/shared');
+  const neighbour = join(directory, 'releases/shared');
   expect(await pathsWith({ PWD: current })).toEqual([current, join(current, 'sub'), neighbour, '/srv']);
   expect(await pathsWith({ PWD: current }, './sub/../orion.yaml')).toEqual([
     current,
@@ -464,7 +464,7 @@ test('a path leads through the links by which the shell came here', async () => 
     '/srv',
   ]);
   expect(await pathsWith({})).toEqual([release, join(release, 'sub'), neighbour, '/srv']);
-  expect(await pathsWith({ PWD: folder })).toEqual([release, join(release, 'sub'), neighbour, '/srv']);
+  expect(await pathsWith({ PWD: directory })).toEqual([release, join(release, 'sub'), neighbour, '/srv']);
 });
 
 test('services that share a large anchor are sent with it: written out, they would outgrow a request', async () => {

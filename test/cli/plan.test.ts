@@ -1,7 +1,7 @@
 // `orion plan --lose NODE`: what the loss of a node would mean.
 
 import { afterEach, expect, test } from 'vitest';
-import type { LossAnswer } from '../../src/protocol/api/api.ts';
+import type { LossResponse } from '../../src/protocol/api/api.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
@@ -10,7 +10,7 @@ afterEach(() => {
   for (const api of apis.splice(0)) api.stop();
 });
 
-async function losing(placement: LossAnswer['placement'], ...args: readonly string[]) {
+async function losing(placement: LossResponse['placement'], ...args: readonly string[]) {
   const api = await FakeApi.start({ 'GET /api/nodes/pi-2/loss': { body: { placement } } });
   apis.push(api);
   return orion(['plan', '--lose', 'pi-2', ...args, '--peers', api.url]);

@@ -70,12 +70,12 @@ test('version names the peers that hold the level back, those that are off among
 });
 
 test('a setting is read from a file, as it is', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-setting-'));
-  const file = join(folder, 'text');
+  const directory = mkdtempSync(join(tmpdir(), 'orion-setting-'));
+  const file = join(directory, 'text');
   writeFileSync(file, 'two\nlines\n');
   const answers = { 'PUT /api/settings/conf': { body: setting('conf', 'x') } };
   const { api, stdout } = await against(answers, 'setting', 'set', 'conf', '-f', file);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   expect(JSON.parse(api.asked[0]?.body ?? '')).toEqual({ data: 'two\nlines\n' });
   expect(stdout).toBe('setting/conf set\n');
 });

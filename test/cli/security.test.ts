@@ -1,7 +1,7 @@
 // `orion cert …` and `orion cluster invite`: what is sent, and what people read.
 
 import { afterEach, expect, test } from 'vitest';
-import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
+import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
@@ -18,7 +18,7 @@ async function apiWith(answers: Parameters<typeof FakeApi.start>[0]): Promise<Fa
 
 const day = (date: string): string => `${date}T00:00:00.000Z`;
 
-const locked: SecurityAnswer = {
+const locked: SecurityResponse = {
   mode: 'locked',
   authorities: [
     { fingerprint: 'aa'.repeat(32), expires: day('2035-01-01') },

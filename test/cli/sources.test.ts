@@ -14,12 +14,12 @@ import { OrionError } from '../../src/lib/errors.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
 
-let folder = '';
-const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
+let directory = '';
+const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'orion-sources-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  directory = mkdtempSync(join(tmpdir(), 'orion-sources-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   write('server.js', 'one');
 });
 
@@ -29,7 +29,7 @@ const manifestOf = (...services: readonly string[]): string =>
     .join('')}`;
 
 const readFiles = (): Promise<ManifestFiles> =>
-  ManifestFiles.read([join(folder, 'orion.yaml')], { ...process, env: {} });
+  ManifestFiles.read([join(directory, 'orion.yaml')], { ...process, env: {} });
 
 const specsOf = async (...services: readonly string[]) => {
   write('orion.yaml', manifestOf(...services));
@@ -60,7 +60,7 @@ class FakeCluster {
 
   /** Names of the files in the archive that `digest` names. */
   async filesIn(digest: string | undefined): Promise<readonly string[]> {
-    const out = mkdtempSync(join(folder, 'out-'));
+    const out = mkdtempSync(join(directory, 'out-'));
     const archive = this.archives.get(digest ?? '') ?? Buffer.of();
     await unpackArchive(
       (async function* () {
@@ -75,7 +75,7 @@ class FakeCluster {
 
 test('an apply uploads the folder without its manifest, a dry run uploads nothing, and only a changed file changes the digest', async () => {
   const cluster = new FakeCluster();
-  mkdirSync(join(folder, '.git'));
+  mkdirSync(join(directory, '.git'));
   write('orion.yaml', manifestOf('source: .', 'source: ./'));
   const files = await readFiles();
   await applyFiles(cluster.client, files, { dryRun: true, prune: false });
@@ -85,8 +85,8 @@ test('an apply uploads the folder without its manifest, a dry run uploads nothin
   expect(cluster.archives.size).toBe(1);
   expect(await cluster.filesIn(digest)).toEqual(['server.js']);
   expect(cluster.applied[1]).toContain(`"source":{"digest":"${digest}","bytes":2048}`);
-  rmSync(folder, { recursive: true });
-  mkdirSync(folder);
+  rmSync(directory, { recursive: true });
+  mkdirSync(directory);
   write('server.js', 'one');
   expect((await specsOf('source: ., replicas: 5'))[0]?.source?.digest).toBe(digest);
   write('server.js', 'two');
@@ -106,7 +106,7 @@ test('packages that are neither sent nor installed are a warning, and files with
   const cluster = new FakeCluster();
   await applyFiles(cluster.client, files, { dryRun: false, prune: false });
   expect(await cluster.filesIn([...cluster.archives.keys()][0])).toEqual(['package.json', 'server.js']);
-  mkdirSync(join(folder, 'node_modules'));
+  mkdirSync(join(directory, 'node_modules'));
   write('node_modules/a.js', '');
   expect((await readFiles()).mistakes).toEqual([]);
 });
@@ -117,24 +117,24 @@ test('a file that changes before it is uploaded ends the apply, and is named', a
   write('server.js', 'three');
   const cluster = new FakeCluster();
   const applying = applyFiles(cluster.client, files, { dryRun: false, prune: false });
-  await expect(applying).rejects.toThrow(`${join(folder, 'server.js')} changed while it was packed`);
+  await expect(applying).rejects.toThrow(`${join(directory, 'server.js')} changed while it was packed`);
   expect(cluster.applied).toEqual([]);
 });
 
 test('what cannot be packed is told with the line of the manifest', async () => {
-  symlinkSync('/etc', join(folder, 'etc'));
+  symlinkSync('/etc', join(directory, 'etc'));
   await expect(specsOf('path: /srv', 'source: .')).rejects.toThrow(
     /orion\.yaml:7: spec\.services\[1\]\.source: .* cannot be packed: etc: its target \/etc is absolute/,
   );
   await expect(specsOf('source: nowhere')).rejects.toThrow(
     /:6: spec\.services\[0\]\.source: cannot read the folder/,
   );
-  mkdirSync(join(folder, 'empty'));
+  mkdirSync(join(directory, 'empty'));
   await expect(specsOf('source: empty')).rejects.toThrow('empty holds no files');
 });
 
 test('a revision of a git repository is packed as it was committed, whatever its .gitignore says', async () => {
-  const repository = join(folder, 'repository');
+  const repository = join(directory, 'repository');
   const git = (...args: readonly string[]): string =>
     execFileSync('git', ['-C', repository, '-c', 'user.name=a', '-c', 'user.email=a@b.c', ...args], {
       encoding: 'utf8',
@@ -158,12 +158,12 @@ test('a revision of a git repository is packed as it was committed, whatever its
   expect(short?.source?.git?.url).toBe(`file://${repository}`);
   expect(main?.source?.digest).not.toBe(tag?.source?.digest);
   const cluster = new FakeCluster();
-  vi.stubEnv('TMPDIR', folder);
+  vi.stubEnv('TMPDIR', directory);
   onTestFinished(() => void vi.unstubAllEnvs());
   const files = await readFiles();
   await applyFiles(cluster.client, files, { dryRun: false, prune: false });
   expect(await cluster.filesIn(tag?.source?.digest)).toEqual(['.gitignore', 'built.js']);
-  expect(readdirSync(folder).filter((name) => name.startsWith('orion-git-'))).toEqual([]);
+  expect(readdirSync(directory).filter((name) => name.startsWith('orion-git-'))).toEqual([]);
   await expect(specsOf('source: "repository#v2"')).rejects.toThrow('has no branch, tag or commit "v2"');
   await expect(specsOf('source: "repository#abcdef12"')).rejects.toThrow(
     'has no branch, tag or commit "abcdef12"',
@@ -211,7 +211,7 @@ test('edits are applied once nothing changes any more, and a failure ends nothin
   const told: string[] = [];
   const steps = [
     () => write('server.js', 'next'),
-    () => rmSync(join(folder, '.env')),
+    () => rmSync(join(directory, '.env')),
     () => write('new.js', ''),
     () => stop.abort(),
   ];
@@ -230,7 +230,7 @@ test('edits are applied once nothing changes any more, and a failure ends nothin
     signal: stop.signal,
   });
   expect(told).toEqual(['server.js', '.env', 'new.js']);
-  expect(existsSync(join(folder, '.env'))).toBe(false);
+  expect(existsSync(join(directory, '.env'))).toBe(false);
 });
 
 test('peers of the first release are told apart from a cluster that lacks the archive', async () => {

@@ -85,9 +85,9 @@ test('started again, it keeps what is not said anew, and runs even if it was sto
 
 test('a folder updates the service that was started from it, and no other of the same name', async () => {
   const [own, other] = [join(await tempDirectory(), 'web'), join(await tempDirectory(), 'web')];
-  for (const folder of [own, other]) {
-    mkdirSync(folder);
-    writeFileSync(join(folder, 'index.html'), 'hello');
+  for (const directory of [own, other]) {
+    mkdirSync(directory);
+    writeFileSync(join(directory, 'index.html'), 'hello');
   }
   const program = present(programAt(own, {}, '/'), 'it is a site');
   const wishes = { name: 'web', publish: undefined, replicas: undefined, env: {} };

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { PeerList } from '../../src/client/peer-list.ts';
-import { firstAnswer } from '../../src/client/race.ts';
+import { firstResponse } from '../../src/client/race.ts';
 
 const never = (): Promise<never> => new Promise(() => {});
 
 test('the first one that answers is taken, and nobody else is asked', async () => {
   const asked: string[] = [];
-  const winner = await firstAnswer(
+  const winner = await firstResponse(
     ['a', 'b'],
     async (peer) => {
       asked.push(peer);
@@ -20,7 +20,7 @@ test('the first one that answers is taken, and nobody else is asked', async () =
 
 test('who says nothing is not waited for: the next one is asked beside, and the slow one is told to stop', async () => {
   let slow: AbortSignal | undefined;
-  const winner = await firstAnswer(
+  const winner = await firstResponse(
     ['slow', 'b'],
     (peer, signal) => {
       if (peer !== 'slow') return Promise.resolve(1);
@@ -35,7 +35,7 @@ test('who says nothing is not waited for: the next one is asked beside, and the 
 
 test('a slow one that answers before the others wins all the same', async () => {
   let answer: (value: number) => void = () => {};
-  const winner = await firstAnswer(
+  const winner = await firstResponse(
     ['slow', 'b'],
     (peer) => {
       if (peer === 'slow') return new Promise<number>((resolve) => (answer = resolve));
@@ -50,12 +50,12 @@ test('a slow one that answers before the others wins all the same', async () => 
 test('one that fails makes room for the next at once, and when all have failed there is no winner', async () => {
   const failed: string[] = [];
   const ask = (peer: string): Promise<never> => Promise.reject(new Error(peer));
-  const winner = await firstAnswer(['a', 'b', 'c'], ask, (peer, error) =>
+  const winner = await firstResponse(['a', 'b', 'c'], ask, (peer, error) =>
     failed.push(`${peer} ${String(error)}`),
   );
   expect(winner).toBeUndefined();
   expect(failed).toEqual(['a Error: a', 'b Error: b', 'c Error: c']);
-  expect(await firstAnswer([], never, () => {})).toBeUndefined();
+  expect(await firstResponse([], never, () => {})).toBeUndefined();
 });
 
 test('peers are asked in the order of who answered last and who failed last', () => {

@@ -40,7 +40,7 @@ async function age(cluster: Cluster): Promise<void> {
   const [peer] = cluster.peers;
   await peer!.kill();
   rmSync(peer!.dataDir, { recursive: true });
-  const file = join(cluster.folder, 'aged.backup');
+  const file = join(cluster.directory, 'aged.backup');
   writeFileSync(file, await backupOf(agedState()));
   const where = ['--config', cluster.configFile, '--id', peer!.id, '--data-dir', peer!.dataDir];
   await promisify(execFile)(process.execPath, [mainFile, 'restore', file, ...where]);

@@ -5,7 +5,7 @@ import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { limits, servingLimits } from '../../src/lib/limits.ts';
 import type { Event, Node } from '../../src/model/objects.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { AuditResponse } from '../../src/protocol/api/operations.ts';
 import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
@@ -185,7 +185,7 @@ test('objects come and change', async () => {
   await ask('get /api/assignments/{name}', '200', { path });
   await ask('get /api/assignments/{name}', '304', { path, ...known });
   const audit = await ask('get /api/audit', '200', { query: 'limit=1' });
-  const { id } = (JSON.parse(audit.text) as AuditAnswer).items[0]!;
+  const { id } = (JSON.parse(audit.text) as AuditResponse).items[0]!;
   await ask('get /api/operations/{id}', '200', { path: { id } });
   await cluster.until('an event tells of it', async () => {
     const [event] = await cluster.list<Event>('events');

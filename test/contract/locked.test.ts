@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
-import { type InviteAnswer, provedText } from '../../src/protocol/api/machines.ts';
+import { type InviteResponse, provedText } from '../../src/protocol/api/machines.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
@@ -63,7 +63,7 @@ test('every operation of a locked cluster answers what the document says', async
     await ask(`delete /api/${kind}/{name}`);
   }
   const { secret } = parseInvitation(
-    ((await ask('post /api/invites', { role: 'agent' })) as InviteAnswer).token,
+    ((await ask('post /api/invites', { role: 'agent' })) as InviteResponse).token,
   );
   const { publicKey, privateKey, box } = newMachineKeys();
   const machine = { role: 'agent', name: 'one', publicKey, box: box.publicKey, addresses: [] } as const;

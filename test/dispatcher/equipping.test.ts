@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { NewMachine } from '../../src/protocol/api/machines.ts';
-import { type AgentLocking, Equipping } from '../../src/server/dispatcher/enrolment.ts';
+import { type AgentLocking, AgentEnrolment } from '../../src/server/dispatcher/enrolment.ts';
 import type { Session } from '../../src/server/dispatcher/session.ts';
 
 interface FakeSession {
@@ -38,22 +38,27 @@ test('agents get credentials one after the other, except those of the first rele
   ] as const;
   const [old, second, , fourth, fifth] = sessions;
   const equipped: string[] = [];
-  const locking: AgentLocking & { mayEquipAgents: boolean } = {
-    mayEquipAgents: false,
+  const locking: AgentLocking & { mayEnrolAgents: boolean } = {
+    mayEnrolAgents: false,
     isWaiting: (_role, node) => node !== 'n5',
-    equipAgent: async (node) => {
+    enrolAgent: async (node) => {
       equipped.push(node);
       return { certificate: 'PEM', authorities: ['CA'], crosses: [] };
     },
   };
   let nowMs = 0;
-  const equipping = new Equipping({ locking, sessions: () => sessions, nowMs: () => nowMs, log: () => {} });
+  const equipping = new AgentEnrolment({
+    locking,
+    sessions: () => sessions,
+    nowMs: () => nowMs,
+    log: () => {},
+  });
   const asked = (): readonly string[] =>
     sessions.filter(({ received }) => received.length > 0).map(({ node }) => node);
 
   equipping.look(); // peers come first
   expect(asked()).toEqual([]);
-  locking.mayEquipAgents = true;
+  locking.mayEnrolAgents = true;
   equipping.look();
   equipping.look();
   expect(asked()).toEqual(['n2']);

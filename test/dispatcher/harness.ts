@@ -15,7 +15,7 @@ import {
 } from '../../src/protocol/agent/agent.ts';
 import { hostGuard } from '../../src/protocol/api/hosts.ts';
 import { routeUpgrades } from '../../src/server/api/upgrades.ts';
-import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
+import { createDispatcher, type Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -24,7 +24,7 @@ export let server: Server;
 export let sockets: Set<Socket>;
 export let peer: FakeControlPlane;
 export let clock: FakeClock;
-export let gateway: Gateway;
+export let gateway: Dispatcher;
 export let liveness: string[];
 export let events: Event['spec'][];
 let agents: FakeAgent[];
@@ -136,7 +136,7 @@ export function useGateway(): void {
     liveness = [];
     events = [];
     agents = [];
-    gateway = createGateway({
+    gateway = createDispatcher({
       controlPlane: peer,
       liveness: {
         sessionOpened: (node) => liveness.push(`opened ${node}`),

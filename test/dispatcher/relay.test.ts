@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
-import { createGateway, type Gateway } from '../../src/server/dispatcher/dispatcher.ts';
+import { createDispatcher, type Dispatcher } from '../../src/server/dispatcher/dispatcher.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -16,7 +16,7 @@ import { gateway, hello, liveness, peer, server as leader, until, useGateway } f
 useGateway();
 
 let follower: Server;
-let before: Gateway;
+let before: Dispatcher;
 let plane: FakeControlPlane;
 
 const urlOf = (server: Server): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -25,7 +25,7 @@ beforeEach(async () => {
   plane = new FakeControlPlane();
   plane.term = undefined;
   plane.leader = urlOf(leader);
-  before = createGateway({
+  before = createDispatcher({
     controlPlane: plane,
     liveness: { sessionOpened: () => {}, sessionClosed: () => {}, heartbeat: () => {} },
     onEvent: () => {},

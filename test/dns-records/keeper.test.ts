@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { RecordKeeper, type RecordKeeperOptions } from '../../src/features/dns-records/controller.ts';
+import {
+  DnsRecordController,
+  type DnsRecordControllerOptions,
+} from '../../src/features/dns-records/controller.ts';
 import { ProviderError } from '../../src/features/dns-records/provider.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { systemClock } from '../../src/lib/clock.ts';
@@ -38,10 +41,10 @@ function cluster() {
       values: () => [...hosts].map((host) => ({ spec: { host } })),
       get: () => ({ metadata: { resourceVersion: state.secretVersion } }),
     }),
-  } as unknown as RecordKeeperOptions['view'];
+  } as unknown as DnsRecordControllerOptions['view'];
   const zones = new DnsZones({ view, secret: () => 'token', clock: systemClock });
-  const peer = (): RecordKeeper =>
-    new RecordKeeper({
+  const peer = (): DnsRecordController =>
+    new DnsRecordController({
       view,
       zones: {
         all: zones.all,
@@ -60,7 +63,7 @@ function cluster() {
       nowMs: () => state.nowMs,
       random: () => 0,
     });
-  const pass = async (keeper: RecordKeeper, ms: number): Promise<void> => {
+  const pass = async (keeper: DnsRecordController, ms: number): Promise<void> => {
     for (const end = state.nowMs + ms; state.nowMs < end; state.nowMs += 500) {
       keeper.tick();
       await flush();

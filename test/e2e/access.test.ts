@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
+import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
@@ -13,7 +13,7 @@ let developer: Record<string, string>;
 
 /** With the context of the first machine, unless `env` says otherwise. */
 const run = (args: string, input = '', env: Record<string, string> = {}): Promise<Outcome> =>
-  orion(args.split(' '), { HOME: join(cluster.folder, 'home'), ...env }, {}, { input });
+  orion(args.split(' '), { HOME: join(cluster.directory, 'home'), ...env }, {}, { input });
 
 async function newToken(name: string, role: string): Promise<Record<string, string>> {
   const { stdout } = await run(`token create --role ${role} --name ${name}`);
@@ -47,7 +47,7 @@ test('contexts and tokens outlive a rotation; --finish ends tokens, and stores a
   expect(await run('cert rotate')).toMatchObject({ exitCode: 0 });
   const later = await newToken('later', 'readonly');
   await cluster.until('the earlier CA is retired', async () => {
-    const { authorities } = JSON.parse((await run('cert status -o json')).stdout) as SecurityAnswer;
+    const { authorities } = JSON.parse((await run('cert status -o json')).stdout) as SecurityResponse;
     return authorities.length === 1;
   });
   expect(await run('whoami', '', developer)).toMatchObject({ stdout: 'dev (developer)\n' });

@@ -17,7 +17,7 @@ async function move(peer: Peer): Promise<void> {
   await peer.kill('SIGTERM');
   const [api, raft] = await freePorts(2);
   Object.assign(peer, { api: `http://127.0.0.1:${api}`, raft: `127.0.0.1:${raft}` });
-  const file = configFileOf(cluster.folder, peer.id);
+  const file = configFileOf(cluster.directory, peer.id);
   writeFileSync(file, configOf(cluster.peers));
   const args = peer.args.map((arg, i) => (peer.args[i - 1] === '--config' ? file : arg));
   Object.assign(peer, { args });

@@ -5,7 +5,7 @@ import { Program } from './program.ts';
 
 export function makeAgent(options: {
   /** Has a folder `logs`. */
-  readonly folder: string;
+  readonly directory: string;
   /** Of its node. */
   readonly id: string;
   /** URLs. */
@@ -18,11 +18,11 @@ export function makeAgent(options: {
   /** Of the command that starts it ({@link Program}). */
   readonly prefix?: readonly string[];
 }): Program {
-  const { folder, id, peers, labels = {}, insecure = false, more = [], prefix = [] } = options;
-  const dataDir = join(folder, id);
+  const { directory, id, peers, labels = {}, insecure = false, more = [], prefix = [] } = options;
+  const dataDir = join(directory, id);
   const args = ['agent', 'start', '--peers', peers.join(','), '--node-id', id, '--data-dir', dataDir];
   for (const [key, value] of Object.entries(labels)) args.push('--label', `${key}=${value}`);
   if (insecure) args.push('--insecure');
   args.push(...more);
-  return new Program({ id, args, dataDir, logFile: join(folder, 'logs', `${id}.log`), prefix });
+  return new Program({ id, args, dataDir, logFile: join(directory, 'logs', `${id}.log`), prefix });
 }

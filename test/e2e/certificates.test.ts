@@ -53,7 +53,7 @@ async function apply(hosts: readonly string[], tls = 'auto'): Promise<void> {
     readonly spec: object;
   };
   const routes = hosts.map((host) => ({ host, path: '/', service: 'web', tls }));
-  const file = join(cluster.folder, 'shop.json');
+  const file = join(cluster.directory, 'shop.json');
   writeFileSync(file, JSON.stringify({ ...manifest, spec: { ...manifest.spec, routes } }));
   const applied = await orion(['apply', '-f', file, '--peers', cluster.peerUrls().join(',')], env);
   expect(applied.stderr + applied.stdout).toContain('web');
@@ -69,7 +69,7 @@ const issued = (name: string): Promise<Certificate> =>
 
 /** What curl gets that trusts `authority` alone. */
 async function curl(host: string, authority: string): Promise<string> {
-  const file = join(cluster.folder, 'root.pem');
+  const file = join(cluster.directory, 'root.pem');
   writeFileSync(file, authority);
   const address = ['--resolve', `${host}:${https}:127.0.0.1`, `https://${host}:${https}/`];
   const { stdout } = await promisify(execFile)('curl', ['-sS', '--fail', '--cacert', file, ...address]);
@@ -132,9 +132,9 @@ test('a route shows a certificate from files; files that do not fit are refused 
     key: privateKey,
     other: newKeyPair().privateKey,
   };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cluster.folder, name), text);
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cluster.directory, name), text);
   const set = (key: string) => {
-    const paths = ['--chain', join(cluster.folder, 'chain'), '--key', join(cluster.folder, key)];
+    const paths = ['--chain', join(cluster.directory, 'chain'), '--key', join(cluster.directory, key)];
     return orion(['cert', 'set', 'own', ...paths, '--peers', cluster.peerUrls().join(',')], env);
   };
   expect((await set('other')).stderr).toContain('this private key fits no certificate of the chain');

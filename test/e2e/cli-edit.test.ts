@@ -15,7 +15,7 @@ let shell: Shell;
 beforeAll(async () => {
   cluster = await Cluster.start({ peers: 1, agents: 0 });
   shell = new Shell(cluster);
-  vi.stubEnv('TMPDIR', cluster.folder); // Texts that are kept go with the cluster.
+  vi.stubEnv('TMPDIR', cluster.directory); // Texts that are kept go with the cluster.
   await shell.run('apply', '-f', shell.manifest('shop', { web: { replicas: 2 } }));
 });
 afterAll(async () => {
@@ -29,7 +29,7 @@ const replicas = async (): Promise<number> =>
 
 /** An editor that is a node script; `log` of what it saw at each of its runs. */
 function editor(name: string, script: string): Readonly<Record<string, string>> {
-  const file = join(cluster.folder, `${name}.mjs`);
+  const file = join(cluster.directory, `${name}.mjs`);
   const prelude =
     `import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';\n` +
     `const file = process.argv[2];\nconst text = readFileSync(file, 'utf8');\n` +
@@ -109,9 +109,9 @@ writeFileSync(file, text.replace('replicas: 3', 'replicas: 2'));`;
 });
 
 test('edit changes nothing when the file is left as it is, and without an editor says so', async () => {
-  const folders = (): number =>
-    readdirSync(cluster.folder).filter((name) => name.startsWith('orion-edit-')).length;
-  const before = folders();
+  const directories = (): number =>
+    readdirSync(cluster.directory).filter((name) => name.startsWith('orion-edit-')).length;
+  const before = directories();
   expect(await edit(editor('idle', ''))).toMatchObject({
     exitCode: 0,
     stdout: '',
@@ -120,5 +120,5 @@ test('edit changes nothing when the file is left as it is, and without an editor
   const none = await edit({ EDITOR: '/nowhere/editor' });
   expect([none.exitCode, none.stderr]).toEqual([2, expect.stringContaining('set EDITOR')]);
   expect((await edit(editor('broken', 'process.exit(1);'))).exitCode).toBe(2);
-  expect(folders()).toBe(before);
+  expect(directories()).toBe(before);
 });

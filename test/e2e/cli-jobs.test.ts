@@ -81,8 +81,8 @@ test('why names what a waiting run lacks, and run -f ends when its job is delete
 });
 
 test('start --every makes a job of a file, and keeps its variables and zone when the schedule changes', async () => {
-  mkdirSync(join(cluster.folder, 'app'));
-  const file = join(cluster.folder, 'app', 'report.js');
+  mkdirSync(join(cluster.directory, 'app'));
+  const file = join(cluster.directory, 'app', 'report.js');
   writeFileSync(file, 'console.log(process.env.WORD)');
   const first = await call([
     'start',

@@ -1,7 +1,7 @@
 // `orion cluster add|promote|remove` against real peers: what they print, their JSON, their exit codes, a failure of each.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { MembersAnswer } from '../../src/protocol/api/api.ts';
+import type { MembersResponse } from '../../src/protocol/api/api.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
 
@@ -33,7 +33,7 @@ test('a peer is added as a learner, promoted, and removed again', async () => {
 
   const promoted = await cluster.until('it is promoted', async () => {
     const outcome = await run('promote', joiner.id, '--yes', '-o', 'json');
-    if (outcome.exitCode === 0) return JSON.parse(outcome.stdout) as MembersAnswer;
+    if (outcome.exitCode === 0) return JSON.parse(outcome.stdout) as MembersResponse;
     throw new Error(outcome.stderr);
   });
   expect(promoted.voters).toEqual({ before: 1, after: 2 });

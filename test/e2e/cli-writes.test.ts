@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Service } from '../../src/model/objects.ts';
 import type { Rollout } from '../../src/model/services/rollout.ts';
-import type { ApplyAnswer, List, RevisionView } from '../../src/protocol/api/api.ts';
+import type { ApplyResponse, List, RevisionView } from '../../src/protocol/api/api.ts';
 import type { Why } from '../../src/views/explain/why.ts';
 import { orion } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
@@ -38,7 +38,7 @@ test('apply --wait follows several files to their end, and says what it did', as
   expect([exitCode, stdout]).toEqual([0, 'service/web created\nservice/posts created\n']);
   expect(stderr).toMatch(/^service\/web revision 1: complete: 2\/2 updated, 2 ready/m);
   expect(stderr).not.toContain('\u001b');
-  const again = await shell.json<ApplyAnswer>('apply', '-f', files[0] ?? '');
+  const again = await shell.json<ApplyResponse>('apply', '-f', files[0] ?? '');
   expect(again).toMatchObject({ status: 'accepted', changes: [{ name: 'web', action: 'unchanged' }] });
 });
 
@@ -136,7 +136,7 @@ test('diff ends with 0 when nothing differs, with 1 when something does, and wit
   expect([asJson.exitCode, JSON.parse(asJson.stdout)]).toMatchObject([1, { status: 'dryRun' }]);
   writeFileSync(file, 'apiVersion: orion/v1\n');
   expect((await shell.run('diff', '-f', file)).exitCode).toBe(2);
-  expect((await shell.run('diff', '-f', join(cluster.folder, 'nowhere.yaml'))).exitCode).toBe(2);
+  expect((await shell.run('diff', '-f', join(cluster.directory, 'nowhere.yaml'))).exitCode).toBe(2);
   expect(
     (await orion(['diff', '-f', shell.manifest('shop', { web: {} }), '--peers', 'http://127.0.0.1:9']))
       .exitCode,

@@ -56,7 +56,7 @@ interface List<T> {
 
 export class Cluster {
   /** Its temporary folder: cluster.toml, one folder a member, `logs/`. */
-  readonly folder: string;
+  readonly directory: string;
   readonly configFile: string;
   readonly peers: Peer[];
   readonly agents: Program[] = [];
@@ -68,9 +68,9 @@ export class Cluster {
   #answeredLast: Peer | undefined;
 
   /** Of members that were made elsewhere; `folder` and its `cluster.toml` are there. */
-  constructor(folder: string, peers: Peer[]) {
-    this.folder = folder;
-    this.configFile = join(folder, 'cluster.toml');
+  constructor(directory: string, peers: Peer[]) {
+    this.directory = directory;
+    this.configFile = join(directory, 'cluster.toml');
     this.peers = peers;
   }
 
@@ -95,20 +95,20 @@ export class Cluster {
 
   /** Writes the folder and the configuration; nothing runs yet. */
   static async create(options: ClusterOptions = {}): Promise<Cluster> {
-    const folder = mkdtempSync(join(tmpdir(), 'orion-e2e-'));
-    mkdirSync(join(folder, 'logs'));
+    const directory = mkdtempSync(join(tmpdir(), 'orion-e2e-'));
+    mkdirSync(join(directory, 'logs'));
     const count = options.peers ?? 3;
     const ports = await freePorts(count * 2);
     const peers = Array.from({ length: count }, (_, i) =>
       makePeer({
-        folder,
+        directory,
         id: `peer-${i + 1}`,
         ports: [ports[i * 2], ports[i * 2 + 1]],
         join: [],
         host: options.hosts?.[i] ?? '127.0.0.1',
       }),
     );
-    const cluster = new Cluster(folder, peers);
+    const cluster = new Cluster(directory, peers);
     writeFileSync(cluster.configFile, configOf(peers) + (options.moreConfig ?? ''));
     for (let i = 0; i < (options.agents ?? 1); i += 1) cluster.addAgent({}, options.agentArgs);
     for (const program of [...peers, ...cluster.agents]) program.mainFile = options.mainFile ?? mainFile;
@@ -118,7 +118,7 @@ export class Cluster {
   /** One more agent, `node-N`, with `labels`; not started. */
   addAgent(labels: Readonly<Record<string, string>> = {}, more: readonly string[] = []): Program {
     const id = `node-${this.agents.length + 1}`;
-    const agent = makeAgent({ folder: this.folder, id, peers: this.peerUrls(), labels, more });
+    const agent = makeAgent({ directory: this.directory, id, peers: this.peerUrls(), labels, more });
     this.agents.push(agent);
     return agent;
   }
@@ -126,9 +126,14 @@ export class Cluster {
   /** One more peer, with an empty disk, that joins; not started, and not added to the cluster. */
   async addPeer(): Promise<Peer> {
     const id = `peer-${this.peers.length + 1}`;
-    const peer = makePeer({ folder: this.folder, id, ports: await freePorts(2), join: this.peerUrls() });
+    const peer = makePeer({
+      directory: this.directory,
+      id,
+      ports: await freePorts(2),
+      join: this.peerUrls(),
+    });
     this.peers.push(peer);
-    writeFileSync(configFileOf(this.folder, id), configOf(this.peers));
+    writeFileSync(configFileOf(this.directory, id), configOf(this.peers));
     return peer;
   }
 
@@ -252,7 +257,7 @@ export class Cluster {
   }
 
   #scriptService(service: ScriptService): object {
-    const path = join(this.folder, 'services', service.name);
+    const path = join(this.directory, 'services', service.name);
     mkdirSync(path, { recursive: true });
     writeFileSync(join(path, 'main.mjs'), service.script);
     return {
@@ -291,7 +296,7 @@ export class Cluster {
     });
     for (const { dataDir } of this.agents) killProxy(dataDir);
     for (const close of this.closers.splice(0)) close();
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** The peer called `id`. */

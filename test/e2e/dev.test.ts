@@ -15,14 +15,14 @@ import { mainFile } from './program.ts';
 import { echoScript } from './services.ts';
 import { until } from './until.ts';
 
-let folder = '';
+let directory = '';
 let devs: Dev[] = [];
 
 beforeEach(() => {
-  folder = realpathSync(mkdtempSync(join(tmpdir(), 'orion-dev-e2e-')));
-  writeFileSync(join(folder, 'main.mjs'), echoScript());
+  directory = realpathSync(mkdtempSync(join(tmpdir(), 'orion-dev-e2e-')));
+  writeFileSync(join(directory, 'main.mjs'), echoScript());
   writeFileSync(
-    join(folder, 'orion.yaml'),
+    join(directory, 'orion.yaml'),
     'apiVersion: orion/v1\nkind: Config\nmetadata: { name: app }\nspec:\n  services:\n' +
       '    - { name: echo, runtime: node, entry: main.mjs, replicas: 2, ports: [{ name: http }] }\n',
   );
@@ -31,12 +31,12 @@ beforeEach(() => {
 afterEach(async () => {
   for (const dev of devs) dev.process.kill('SIGKILL');
   await until('nothing of it is left', () => {
-    const pids = pidsWritingBelow(folder);
+    const pids = pidsWritingBelow(directory);
     for (const pid of pids) killHard(pid);
     return pids.length === 0;
   });
   devs = [];
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 const isAlive = (pid: number): boolean => lives({ pid, started: '' });
@@ -48,7 +48,7 @@ class Dev {
   output = '';
 
   constructor(...args: string[]) {
-    this.process = spawn(process.execPath, [mainFile, 'dev', ...args], { cwd: folder });
+    this.process = spawn(process.execPath, [mainFile, 'dev', ...args], { cwd: directory });
     this.exit = once(this.process, 'exit');
     for (const stream of [this.process.stdout, this.process.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -72,7 +72,7 @@ class Dev {
   }
 
   get state(): DevState {
-    return present(readDevState(join(folder, '.orion/dev')), 'dev.json is there');
+    return present(readDevState(join(directory, '.orion/dev')), 'dev.json is there');
   }
 }
 
@@ -84,7 +84,7 @@ interface Run {
 
 /** Any other command in the same folder: it finds the cluster by itself. */
 async function orion(...args: string[]): Promise<Run> {
-  const child = spawn(process.execPath, [mainFile, ...args], { cwd: folder });
+  const child = spawn(process.execPath, [mainFile, ...args], { cwd: directory });
   let stdout = '';
   let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
@@ -125,7 +125,7 @@ test('dev runs a service, prints how to break it, outlives its leader, and takes
   expect(scaled.stdout).toBe('service/echo scaled to 3\n');
   expect((await fetch(url)).status).toBe(200);
 
-  const byHand = spawn('sh', ['-c', `exec ${restart}`], { cwd: folder, stdio: 'ignore' });
+  const byHand = spawn('sh', ['-c', `exec ${restart}`], { cwd: directory, stdio: 'ignore' });
   await until('the peer started by hand leads or follows', async () => {
     const view = await orion('cluster', 'status', '--peers', leader.api, '-o', 'json');
     return (JSON.parse(view.stdout) as { leader: string | null }).leader !== null;
@@ -135,17 +135,17 @@ test('dev runs a service, prints how to break it, outlives its leader, and takes
   dev.process.kill('SIGINT');
   expect(await dev.exit).toEqual([0, null]);
   expect(pids.filter(isAlive)).toEqual([]);
-  expect(pidsWritingBelow(join(folder, '.orion/dev/node-1'))).toEqual([]);
+  expect(pidsWritingBelow(join(directory, '.orion/dev/node-1'))).toEqual([]);
   expect(isAlive(byHand.pid ?? 0)).toBe(true);
   byHand.kill('SIGTERM');
   await once(byHand, 'exit');
 });
 
 test('a service that crashes is told at once, with what it wrote, the others run, and edits are deployed', async () => {
-  const manifest = join(folder, 'orion.yaml');
+  const manifest = join(directory, 'orion.yaml');
   writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('runtime: node', 'source: .'));
   const bad = '    - { name: bad, runtime: command, command: [sh, -c, "echo no database; exit 3"] }\n';
-  writeFileSync(join(folder, 'bad.yaml'), readFileSync(join(folder, 'orion.yaml'), 'utf8') + bad);
+  writeFileSync(join(directory, 'bad.yaml'), readFileSync(join(directory, 'orion.yaml'), 'utf8') + bad);
   const dev = new Dev('--peer-count', '1', '--apply', 'bad.yaml', '--watch');
   await dev.printed(/Stop it all/);
   const summary = dev.output.indexOf('PROCESS');
@@ -155,8 +155,8 @@ test('a service that crashes is told at once, with what it wrote, the others run
   expect(dev.output).toContain('more: orion logs bad; orion why bad');
   expect(dev.output.slice(summary)).toMatch(/^echo\/1 +node-1 +running/m);
   await dev.printed(/watching for changes/);
-  writeFileSync(join(folder, 'main.mjs'), echoScript('edited'));
-  writeFileSync(join(folder, 'bad.yaml'), readFileSync(manifest));
+  writeFileSync(join(directory, 'main.mjs'), echoScript('edited'));
+  writeFileSync(join(directory, 'bad.yaml'), readFileSync(manifest));
   await dev.printed(/everything runs as asked/);
   expect(dev.output).toMatch(/^changed: bad.yaml, main.mjs$/m);
   const { stdout } = await orion('get', 'assignments', '-o', 'json');

@@ -42,9 +42,9 @@ async function untilReady(peer: Peer): Promise<void> {
 
 /** `peer` again, as one that joins: to be started on an empty directory. */
 function joining(peer: Peer, leader: Peer): Peer {
-  writeFileSync(configFileOf(cluster.folder, peer.id), configOf(cluster.peers));
+  writeFileSync(configFileOf(cluster.directory, peer.id), configOf(cluster.peers));
   const ports = [Number(new URL(peer.api).port), Number(peer.raft.split(':')[1])];
-  const joiner = makePeer({ folder: cluster.folder, id: peer.id, ports, join: [leader.api] });
+  const joiner = makePeer({ directory: cluster.directory, id: peer.id, ports, join: [leader.api] });
   cluster.peers[cluster.peers.indexOf(peer)] = joiner;
   return joiner;
 }
@@ -74,7 +74,7 @@ test('a backup taken under load from a follower makes a new cluster with the sam
   const second = await put(one, 'once', 'second');
   const [follower] = await cluster.followers();
   const load = new WriteLoad(cluster.peers);
-  const file = join(cluster.folder, 'home.backup');
+  const file = join(cluster.directory, 'home.backup');
   const told = await orion('backup', file, '--peers', follower!.api);
   await load.stop();
   expect(told).toContain('cluster e2e at index');
@@ -165,12 +165,12 @@ test('with two of three disks lost, what the third has is recovered, and the dea
 test('rubbish is refused, and leaves nothing behind', async () => {
   const [one] = cluster.peers as [Peer];
   await put(one, 'a', 'x');
-  const file = join(cluster.folder, 'home.backup');
+  const file = join(cluster.directory, 'home.backup');
   await orion('backup', file, '--peers', one.api);
   const bytes = readFileSync(file);
   const flipped = Buffer.from(bytes);
   flipped[bytes.length >> 1] = (flipped[bytes.length >> 1] ?? 0) ^ 1;
-  const target = join(cluster.folder, 'restored');
+  const target = join(cluster.directory, 'restored');
   const where = ['--config', cluster.configFile, '--id', one.id, '--data-dir', target];
   for (const content of [flipped, bytes.subarray(0, -1), Buffer.from('rubbish')]) {
     writeFileSync(file, content);

@@ -14,7 +14,7 @@ export function writtenBytes(pid: number): number {
 
 /** Counts every call that makes something durable, in all `pids`, until it is stopped. Needs strace. */
 export class SyncCounter {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'orion-syncs-'));
+  readonly #directory = mkdtempSync(join(tmpdir(), 'orion-syncs-'));
   readonly #tracers: readonly ReturnType<typeof spawn>[];
   readonly #pids: readonly number[];
 
@@ -22,7 +22,7 @@ export class SyncCounter {
     this.#pids = pids;
     this.#tracers = pids.map((pid) => {
       const calls = 'trace=fsync,fdatasync,msync,sync,syncfs,sync_file_range';
-      const output = join(this.#folder, String(pid));
+      const output = join(this.#directory, String(pid));
       return spawn('strace', ['-f', '-q', '-e', calls, '-e', 'signal=none', '-o', output, '-p', String(pid)]);
     });
   }
@@ -47,11 +47,11 @@ export class SyncCounter {
       }),
     );
     const counts = this.#pids.map((pid) => {
-      const lines = readFileSync(join(this.#folder, String(pid)), 'utf8').split('\n');
+      const lines = readFileSync(join(this.#directory, String(pid)), 'utf8').split('\n');
       return lines.filter((line) => /^\d+ +(fsync|fdatasync|msync|sync|syncfs|sync_file_range)\(/u.test(line))
         .length;
     });
-    rmSync(this.#folder, { recursive: true });
+    rmSync(this.#directory, { recursive: true });
     return counts;
   }
 }

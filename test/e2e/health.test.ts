@@ -36,7 +36,7 @@ test('checks decide who is ready and what is started again, and go on after a re
     { name: 'web', script, ports: ['http'], health },
     { name: 'stuck', script, ports: ['http'], health },
   ]);
-  const file = (service: string, name: string): string => join(on.folder, 'services', service, name);
+  const file = (service: string, name: string): string => join(on.directory, 'services', service, name);
   writeFileSync(file('stuck', 'hang'), '');
   await on.until('the manifest is applied, at the level that it needs', async () => {
     const answer = await request(`${(await on.leader()).api}/api/apply`, { method: 'POST', body });

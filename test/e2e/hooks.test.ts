@@ -20,10 +20,10 @@ test('hooks run once for each rollout, though a leader and an agent are killed m
   cluster = await Cluster.start({ peers: 3, agents: 2 });
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
-  const told = join(cluster.folder, 'told');
+  const told = join(cluster.directory, 'told');
   const tell = (text: string): string => `sh -c 'echo "${text}" >> ${told}'`;
   const apply = (version: string): ReturnType<Shell['run']> => {
-    const file = join(cluster.folder, 'shop.json');
+    const file = join(cluster.directory, 'shop.json');
     const env = { VERSION: version };
     const more = {
       health: { ready: { http: '/', everySeconds: 0.2 } },

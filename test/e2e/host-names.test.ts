@@ -21,9 +21,9 @@ const ids = ['alpha', 'beta', 'gamma'];
 test.skipIf(!canOwnHosts)(
   'two of three peers and an agent go on, also after restarts, while the name of the third has no answer',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'orion-names-'));
-    closers.push(() => rmSync(folder, { recursive: true }));
-    const names = await ownHostNames(folder);
+    const directory = mkdtempSync(join(tmpdir(), 'orion-names-'));
+    closers.push(() => rmSync(directory, { recursive: true }));
+    const names = await ownHostNames(directory);
     closers.push(() => names.close());
     names.know(ids);
     const ports = await freePorts(6);
@@ -32,10 +32,10 @@ test.skipIf(!canOwnHosts)(
       (id, i) =>
         `[[peer]]\nid = "${id}"\napi = "http://${id}:${ports[i * 2]}"\nraft = "${id}:${ports[i * 2 + 1]}"\n`,
     );
-    const config = join(folder, 'cluster.toml');
+    const config = join(directory, 'cluster.toml');
     writeFileSync(config, `[cluster]\nname = "names"\ninsecure = true\n${tables.join('')}`);
     const program = (id: string, args: readonly string[]): Program => {
-      const dataDir = join(folder, id);
+      const dataDir = join(directory, id);
       mkdirSync(dataDir);
       const one = new Program({
         id,

@@ -21,15 +21,15 @@ export interface HostNames {
   close(): void;
 }
 
-export async function ownHostNames(folder: string): Promise<HostNames> {
+export async function ownHostNames(directory: string): Promise<HostNames> {
   const server = createSocket('udp4');
   const asked = new Set<string>();
   server.on('message', (query) => void asked.add(nameIn(query)));
   const address = `127.53.${randomByte()}.${randomByte()}`;
   server.bind(53, address);
   await once(server, 'listening');
-  const hosts = join(folder, 'hosts');
-  const resolv = join(folder, 'resolv.conf');
+  const hosts = join(directory, 'hosts');
+  const resolv = join(directory, 'resolv.conf');
   const know = (names: readonly string[]): void =>
     writeFileSync(hosts, `127.0.0.1 localhost ${names.join(' ')}\n`);
   know([]);

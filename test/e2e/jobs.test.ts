@@ -36,7 +36,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.stop());
 
-const clockOf = ({ id }: Program): string => join(cluster.folder, `${id}.clock`);
+const clockOf = ({ id }: Program): string => join(cluster.directory, `${id}.clock`);
 
 function setClock(peer: Program, offset: string): void {
   writeFileSync(`${clockOf(peer)}.new`, offset);
@@ -68,8 +68,8 @@ test('examples/jobs runs from its source, and starts the job that follows it', a
     cluster.peerUrls().join(','),
   ]);
   expect(applied.stdout).toContain('job/disk-report created');
-  const { metadata } = await client.runJob('disk-report', { args: [cluster.folder] });
-  expect((await output(`run/${metadata.name}`, true)).at(-1)).toContain(`MiB free in ${cluster.folder}`);
+  const { metadata } = await client.runJob('disk-report', { args: [cluster.directory] });
+  expect((await output(`run/${metadata.name}`, true)).at(-1)).toContain(`MiB free in ${cluster.directory}`);
   expect((await reaches('announce-1', 'succeeded')).status.lastLines).toEqual(['The disk report is ready']);
   for (const job of ['announce', 'disk-report']) await client.delete('jobs', job);
 });
@@ -95,12 +95,15 @@ test('runs fail and are cancelled, and their logs live as long as they do', asyn
     async () => (await output('job/shell')).join() === 'one,three',
   );
   await client.delete('jobs', 'shell');
-  const folders = cluster.agents.map(({ dataDir }) => join(dataDir, 'logs/runs')).filter(existsSync);
-  await cluster.until('no log is left', () => folders.flatMap((folder) => readdirSync(folder)).length === 0);
+  const directories = cluster.agents.map(({ dataDir }) => join(dataDir, 'logs/runs')).filter(existsSync);
+  await cluster.until(
+    'no log is left',
+    () => directories.flatMap((directory) => readdirSync(directory)).length === 0,
+  );
 });
 
 test('every tick fires once or is reported as missed, through leader failures, pauses, clock jumps and power losses', async () => {
-  const starts = join(cluster.folder, 'starts');
+  const starts = join(cluster.directory, 'starts');
   const ledger = new TickLedger('tick');
   const { resourceVersion } = await apply({
     tick: {

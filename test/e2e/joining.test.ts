@@ -27,7 +27,7 @@ interface Box {
   readonly agent: Program;
 }
 
-let folder: string;
+let directory: string;
 let cluster: Cluster;
 let founded: Founded;
 let client: OrionClient;
@@ -36,9 +36,9 @@ let token: string;
 let recoveryKey: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'orion-locked-'));
-  mkdirSync(join(folder, 'logs'));
-  cluster = new Cluster(folder, []);
+  directory = mkdtempSync(join(tmpdir(), 'orion-locked-'));
+  mkdirSync(join(directory, 'logs'));
+  cluster = new Cluster(directory, []);
   const { peer, agent, name } = await makeBox('pi-1', []);
   for (const { dataDir } of [peer, agent]) mkdirSync(dataDir);
   writeFileSync(cluster.configFile, configOf([peer]));
@@ -63,26 +63,26 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function makeBox(name: string, urls: readonly string[]): Promise<Box> {
-  const peer = makePeer({ folder, id: name, ports: await freePorts(2), join: urls });
-  const agent = makeAgent({ folder, id: `${name}-agent`, peers: [peer.api, ...urls] });
+  const peer = makePeer({ directory, id: name, ports: await freePorts(2), join: urls });
+  const agent = makeAgent({ directory, id: `${name}-agent`, peers: [peer.api, ...urls] });
   cluster.peers.push(peer);
   cluster.agents.push(agent);
   return { name, peer, agent };
 }
 
 /** As `orion cluster join` does on a new box. */
-async function joinBox({ name, peer, agent }: Box, invitation: string): Promise<string> {
+async function joinMachine({ name, peer, agent }: Box, invitation: string): Promise<string> {
   const joins = { api: peer.api, raft: peer.raft };
   const answer = await joinCluster(invitation, [
     { role: 'peer', name, directory: peer.dataDir, addresses: ownAddresses(), joins },
     { role: 'agent', name: agent.id, directory: agent.dataDir, addresses: [] },
   ]);
   const others = cluster.peers.filter(({ id }) => answer.peers.some((one) => one.id === id && id !== name));
-  writeFileSync(configFileOf(folder, name), configOf([...others, peer]));
+  writeFileSync(configFileOf(directory, name), configOf([...others, peer]));
   peer.start();
   agent.start();
   return answer.next ?? '';
@@ -98,13 +98,13 @@ test('three boxes become three voters, each with a node', async () => {
   const [first] = cluster.peers;
   const urls = [first?.api ?? ''];
   const second = await makeBox('pi-2', urls);
-  token = await joinBox(second, token);
+  token = await joinMachine(second, token);
   await cluster.until('the second box is a learner', async () => {
     const { peers } = await client.cluster();
     return peers.some(({ id, role }) => id === 'pi-2' && role === 'learner');
   });
   expect(await voters()).toEqual(['pi-1']);
-  token = await joinBox(await makeBox('pi-3', urls), token);
+  token = await joinMachine(await makeBox('pi-3', urls), token);
   await cluster.until('three peers vote', async () => (await voters()).length === 3);
   await cluster.until('three nodes are ready', async () => (await readyNodes()) === 3);
   const { mode, machines } = await client.security();
@@ -122,7 +122,7 @@ test('a box that lost its disks comes back under its name', async () => {
   for (const { dataDir } of [peer, agent]) rmSync(dataDir, { recursive: true });
   const { token: invitation } = await client.invite({ role: 'peer' });
   // Refused while the box may be there.
-  await cluster.until('it joins again', async () => (await joinBox(box, invitation)) !== '');
+  await cluster.until('it joins again', async () => (await joinMachine(box, invitation)) !== '');
   await cluster.until('three peers vote again', async () => {
     const { peers } = await client.cluster();
     return peers.length === 3 && peers.every(({ voter, lastContactMs }) => voter && lastContactMs !== null);
@@ -131,19 +131,19 @@ test('a box that lost its disks comes back under its name', async () => {
 });
 
 test('the recovery key brings the cluster back from a backup, with the access tokens of before', async () => {
-  const backupFile = join(folder, 'home.backup');
+  const backupFile = join(directory, 'home.backup');
   await pipeline(client.backup(), createWriteStream(backupFile));
   await Promise.all([...cluster.peers, ...cluster.agents].map((one) => one.kill()));
-  const keyFile = join(folder, 'recovery-key');
+  const keyFile = join(directory, 'recovery-key');
   writeFileSync(keyFile, recoveryKey);
   const first = present(cluster.peers[0], 'there is a first box');
-  const dataDir = join(folder, 'restored');
+  const dataDir = join(directory, 'restored');
   const place = ['--config', cluster.configFile, '--id', first.id, '--data-dir', dataDir];
   const restore = (...more: string[]): Promise<unknown> =>
     promisify(execFile)(process.execPath, [mainFile, 'restore', backupFile, ...place, ...more]);
   await expect(restore()).rejects.toThrow('of a locked cluster');
   await restore('--key', keyFile);
-  const logFile = join(folder, 'logs', 'restored.log');
+  const logFile = join(directory, 'logs', 'restored.log');
   const restored = new Program({ id: 'restored', args: ['peer', 'start', ...place], dataDir, logFile });
   cluster.peers.push(Object.assign(restored, { api: first.api, raft: first.raft }));
   restored.start();

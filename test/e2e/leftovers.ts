@@ -6,11 +6,11 @@ import { basename, dirname, join } from 'node:path';
 import { proxySocket } from '../../agent/network/proxy-socket.ts';
 
 /** Pids of processes whose standard output or error is a file below `folder`. Linux only, like all that needs it. */
-export function pidsWritingBelow(folder: string): number[] {
+export function pidsWritingBelow(directory: string): number[] {
   return readdirSync('/proc')
     .map(Number)
     .filter((pid) => Number.isInteger(pid) && pid !== process.pid)
-    .filter((pid) => [1, 2].some((fd) => linkOf(pid, fd).startsWith(`${folder}/`)));
+    .filter((pid) => [1, 2].some((fd) => linkOf(pid, fd).startsWith(`${directory}/`)));
 }
 
 function linkOf(pid: number, fd: number): string {

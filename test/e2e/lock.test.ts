@@ -29,7 +29,7 @@ async function startOpen(options: ClusterOptions): Promise<Opened> {
   const cluster = await Cluster.start(options);
   onTestFinished(() => cluster.stop());
   await cluster.atHighestLevel();
-  const env = { XDG_CONFIG_HOME: join(cluster.folder, 'config') };
+  const env = { XDG_CONFIG_HOME: join(cluster.directory, 'config') };
   await orion(['context', 'add', 'home', cluster.peerUrls().join(',')], env);
   return {
     cluster,

@@ -8,12 +8,12 @@ import { present } from '../../src/lib/assert.ts';
 import { recipientOf } from '../../src/model/security/security.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { certify, newMachineKeys, recordOf, type Signer, signerOf } from '../../src/platform/pki/certify.ts';
-import { newSecret, sealAuthorityKey, sealSecret } from '../../src/platform/pki/cluster-secret.ts';
+import { newSecret, sealCaKey, sealSecret } from '../../src/platform/pki/cluster-secret.ts';
 import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
 import { writeFirstCommand } from '../../src/platform/pki/first-command.ts';
 import { type Identity, newDomain } from '../../src/platform/pki/identity.ts';
-import { newAuthority } from '../../src/platform/pki/issuing.ts';
-import { tokenOfBox } from '../../src/platform/pki/machine-token.ts';
+import { newCa } from '../../src/platform/pki/issuing.ts';
+import { tokenOfMachine } from '../../src/platform/pki/machine-token.ts';
 import { keyHashOf } from '../../src/platform/pki/public-key.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
@@ -39,14 +39,14 @@ export async function startLocked(options: ClusterOptions = {}): Promise<LockedC
 /** An admin token of this name, as people on the box of its first peer get it. */
 export function tokenFor(cluster: Cluster, name: string): Promise<string> {
   const { dataDir, api } = present(cluster.peers[0], 'a cluster has peers');
-  return cluster.until(`${name} has a token`, () => tokenOfBox({ directory: dataDir, api, name }));
+  return cluster.until(`${name} has a token`, () => tokenOfMachine({ directory: dataDir, api, name }));
 }
 
 /** Writes the credentials of a locked cluster into its data directories, before its first start. */
 export async function equip(cluster: Cluster): Promise<Signer> {
   const nowMs = Date.now();
   const domain = newDomain();
-  const signer = signerOf(domain, await newAuthority(domain, nowMs, issueHere));
+  const signer = signerOf(domain, await newCa(domain, nowMs, issueHere));
   const identities: readonly Identity[] = [
     ...cluster.peers.map(({ id }) => ({ role: 'peer', name: id }) as const),
     ...cluster.agents.map(({ id }) => ({ role: 'agent', name: id }) as const),
@@ -68,7 +68,7 @@ export async function equip(cluster: Cluster): Promise<Signer> {
     mode: 'locked',
     domain,
     authority: recordOf(signer),
-    authorityKey: sealAuthorityKey(secret, signer, domain),
+    authorityKey: sealCaKey(secret, signer, domain),
     secret: Object.fromEntries(boxes.map(([to = '', box = '']) => [to, sealSecret(secret, domain, box)])),
     recoveryKey: recovery,
     machines: machines.map(({ record }) => record),

@@ -5,8 +5,8 @@ import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import type { Setting } from '../../src/model/objects.ts';
-import type { ClusterView, MembersAnswer, Problem } from '../../src/protocol/api/api.ts';
-import type { AuditAnswer, OperationView } from '../../src/protocol/api/operations.ts';
+import type { ClusterView, MembersResponse, Problem } from '../../src/protocol/api/api.ts';
+import type { AuditResponse, OperationView } from '../../src/protocol/api/operations.ts';
 import { Cluster } from './cluster.ts';
 import { request, type Answer } from './http.ts';
 import { WriteLoad } from './load.ts';
@@ -49,7 +49,7 @@ async function startJoiner(joiner: Peer): Promise<void> {
 async function memberOperations({ api }: Peer): Promise<readonly OperationView[]> {
   const found: OperationView[] = [];
   for (let next = ''; ;) {
-    const { body } = await request<AuditAnswer>(`${api}/api/audit?limit=500${next}`);
+    const { body } = await request<AuditResponse>(`${api}/api/audit?limit=500${next}`);
     found.push(...body.items.filter(({ members, leader }) => members !== undefined || leader !== undefined));
     if (body.continue === undefined) return found;
     next = `&continue=${body.continue}`;
@@ -144,7 +144,7 @@ test('what can not be done is refused with its reason, and changes nothing', asy
   const [follower] = await cluster.followers();
   const peers = `${follower!.api}/api/cluster/peers`;
   const before = await cluster.clusterView(await cluster.leader());
-  const add = (body: object): Promise<Answer<Problem & MembersAnswer>> =>
+  const add = (body: object): Promise<Answer<Problem & MembersResponse>> =>
     request(peers, { method: 'POST', body });
   const address = { api: 'http://127.0.0.1:1', raft: '127.0.0.1:1' };
 
@@ -182,7 +182,7 @@ test('what can not be done is refused with its reason, and changes nothing', asy
     const learning = view.peers.find(({ id }) => id === joiner.id);
     return learning?.role === 'learner' && learning.match === view.commitIndex;
   });
-  const removed = await request<MembersAnswer>(`${peers}/${joiner.id}`, { method: 'DELETE' });
+  const removed = await request<MembersResponse>(`${peers}/${joiner.id}`, { method: 'DELETE' });
   expect([removed.status, removed.body.voters]).toEqual([200, { before: 3, after: 3 }]);
   const back = await add({ id: joiner.id, api: joiner.api, raft: joiner.raft });
   expect([back.status, back.body.code]).toEqual([409, 'REMOVED']);

@@ -60,24 +60,24 @@ function hasRoomFor(file: number, chunk: Buffer): boolean {
 }
 
 /** Whether this machine lets us mount what `mount` mounts. */
-function works(mount: (folder: string) => () => void): boolean {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-mount-'));
+function works(mount: (directory: string) => () => void): boolean {
+  const directory = mkdtempSync(join(tmpdir(), 'orion-mount-'));
   try {
-    mount(folder)();
+    mount(directory)();
     return true;
   } catch {
     return false;
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-export const canMountTmpfs = works((folder) => mountTmpfs(join(folder, 'mount'), 1));
+export const canMountTmpfs = works((directory) => mountTmpfs(join(directory, 'mount'), 1));
 if (!canMountTmpfs) process.stderr.write('no tmpfs can be mounted here: what needs a full disk is skipped\n');
 
-export const canMountImages = works((folder) => {
-  const image = join(folder, 'image');
+export const canMountImages = works((directory) => {
+  const image = join(directory, 'image');
   makeImage(image, 8);
-  mkdirSync(join(folder, 'mount'));
-  return mountImage(image, join(folder, 'mount'));
+  mkdirSync(join(directory, 'mount'));
+  return mountImage(image, join(directory, 'mount'));
 });

@@ -33,7 +33,7 @@ async function untilSays(peer: Peer, reason: string): Promise<void> {
 test('an old copy of a disk is refused, counts for nothing however often it is started, and can be replaced', async () => {
   cluster = await Cluster.start({ peers: 3, agents: 0 });
   const [first, second, third] = cluster.peers as [Peer, Peer, Peer];
-  const copy = join(cluster.folder, 'copy');
+  const copy = join(cluster.directory, 'copy');
   await third.kill('SIGTERM');
   cpSync(third.dataDir, copy, { recursive: true });
   third.start(); // once is enough: the run after the copy is not the one that the copy makes
@@ -63,7 +63,7 @@ test('an old copy of a disk is refused, counts for nothing however often it is s
   await untilWritten(first, 'both');
   await third.kill('SIGTERM');
   rmSync(third.dataDir, { recursive: true });
-  const config = configFileOf(cluster.folder, third.id);
+  const config = configFileOf(cluster.directory, third.id);
   writeFileSync(config, configOf(cluster.peers));
   const { id, dataDir, logFile, api, raft } = third;
   const urls = `${first.api},${second.api}`;

@@ -13,7 +13,7 @@ test.skipIf(!canMountTmpfs)(
   'a cluster works while the disk of its own logs is full, and tells what happened once there is room',
   async () => {
     cluster = await Cluster.create({ peers: 1 });
-    const logs = join(cluster.folder, 'logs');
+    const logs = join(cluster.directory, 'logs');
     cluster.closers.push(mountTmpfs(logs, 1));
     const makeRoom = fillUp(logs, 0);
     await cluster.startAll();

@@ -11,7 +11,7 @@ export interface Peer extends Program {
 }
 
 export function makePeer(options: {
-  readonly folder: string;
+  readonly directory: string;
   readonly id: string;
   /** Of its API, and of its Raft transport. */
   readonly ports: readonly (number | undefined)[];
@@ -21,25 +21,25 @@ export function makePeer(options: {
   /** Of the command that starts it ({@link Program}). */
   readonly prefix?: readonly string[];
 }): Peer {
-  const { folder, id, ports, join: urls, host = '127.0.0.1', prefix = [] } = options;
-  const dataDir = join(folder, id);
+  const { directory, id, ports, join: urls, host = '127.0.0.1', prefix = [] } = options;
+  const dataDir = join(directory, id);
   const args = [
     'peer',
     'start',
     '--config',
-    urls.length === 0 ? join(folder, 'cluster.toml') : configFileOf(folder, id),
+    urls.length === 0 ? join(directory, 'cluster.toml') : configFileOf(directory, id),
     '--id',
     id,
     '--data-dir',
     dataDir,
   ];
   if (urls.length > 0) args.push('--join', urls.join(','));
-  const program = new Program({ id, args, dataDir, logFile: join(folder, 'logs', `${id}.log`), prefix });
+  const program = new Program({ id, args, dataDir, logFile: join(directory, 'logs', `${id}.log`), prefix });
   return Object.assign(program, { api: `http://${host}:${ports[0]}`, raft: `${host}:${ports[1]}` });
 }
 
 /** Of a peer that joined: the founders keep theirs. */
-export const configFileOf = (folder: string, id: string): string => join(folder, `cluster-${id}.toml`);
+export const configFileOf = (directory: string, id: string): string => join(directory, `cluster-${id}.toml`);
 
 /** cluster.toml. */
 export function configOf(peers: readonly Peer[]): string {

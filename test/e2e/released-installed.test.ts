@@ -3,7 +3,7 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { agentArguments, peerArguments, readBox } from '../../src/cli/install/machine.ts';
+import { agentArguments, peerArguments, readMachine } from '../../src/cli/install/machine.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { supportedLevel } from '../../src/model/level.ts';
@@ -27,7 +27,7 @@ import { freePorts } from './ports.ts';
 import { Program } from './program.ts';
 import { until } from './until.ts';
 
-const machine = new Machine({ root: home.folder, id: home.peerId, address: home.address });
+const machine = new Machine({ root: home.directory, id: home.peerId, address: home.address });
 const { directory } = machine;
 let leave: () => Promise<void>;
 let expected: { readonly contents: Record<string, unknown>; readonly last: object };
@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => leave());
 
 function run(id: 'peer' | 'agent', more: readonly string[] = []): Program {
-  const box = present(readBox(directory), 'it is an installed machine');
+  const box = present(readMachine(directory), 'it is an installed machine');
   const args = [...(id === 'peer' ? peerArguments : agentArguments)(box, directory), ...more];
   const program = new Program({ id, args, dataDir: join(directory, id), logFile: home.path(`${id}.out`) });
   program.start();
@@ -50,7 +50,7 @@ function run(id: 'peer' | 'agent', more: readonly string[] = []): Program {
 
 /** Resolves once the peer is at the level of this build, and has all that the release stored. */
 async function expectContents(): Promise<OrionClient> {
-  const client = clientFor(accessTo(home.folder, [machine]));
+  const client = clientFor(accessTo(home.directory, [machine]));
   await until('the level has risen', async () => (await client.cluster()).level?.active === supportedLevel);
   expect(await contentsOf(client)).toMatchObject(expected.contents);
   return client;
@@ -74,10 +74,10 @@ test('peer and agent continue with their data, and the manifest is unchanged', a
   const route = { port: https, rejectUnauthorized: false }; // The stored certificate may have expired.
   await until('the route responds', async () => (await askRoute('shop.lan', route)) === webResponse);
   await until('the access log has the request', async () =>
-    (await orionOf(currentBuild, home.folder, 'logs', 'web', '--access')).includes('shop.lan'),
+    (await orionOf(currentBuild, home.directory, 'logs', 'web', '--access')).includes('shop.lan'),
   );
-  expect(await applySample(currentBuild, home.folder)).toMatch(/^(\S+ unchanged\n){13}$/);
-  expect(await callWebhook(accessTo(home.folder, [machine]))).toBe(201);
+  expect(await applySample(currentBuild, home.directory)).toMatch(/^(\S+ unchanged\n){13}$/);
+  expect(await callWebhook(accessTo(home.directory, [machine]))).toBe(201);
 });
 
 test('the backup and the recovery key become a cluster with the same data', async () => {

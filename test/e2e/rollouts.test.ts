@@ -15,14 +15,14 @@ afterEach(() => cluster.stop());
 
 interface Rollout {
   readonly version: string;
-  readonly isSound?: boolean;
+  readonly isIntact?: boolean;
   readonly replicas?: number;
 }
 
 /** Applies a version of the service `web`, and follows its rollout. */
-function apply(shell: Shell, { version, isSound = true, replicas = 3 }: Rollout): ReturnType<Shell['run']> {
-  const file = join(cluster.folder, 'shop.json');
-  const script = versionScript({ version, isSound });
+function apply(shell: Shell, { version, isIntact = true, replicas = 3 }: Rollout): ReturnType<Shell['run']> {
+  const file = join(cluster.directory, 'shop.json');
+  const script = versionScript({ version, isIntact });
   const env = { VERSION: version };
   const more = {
     health: { ready: { http: '/', everySeconds: 0.2 } },
@@ -43,7 +43,7 @@ test('a version that never becomes ready is reverted, and no request to a ready 
     await cluster.until('the load has begun', () => load.answered > 0);
     expect((await apply(shell, { version: 'two' })).exitCode).toBe(0);
     const before = await cluster.untilRuns('web', 3);
-    const failed = await apply(shell, { version: 'three', isSound: false });
+    const failed = await apply(shell, { version: 'three', isIntact: false });
     expect(failed.exitCode).toBe(1);
     expect(failed.stderr).toMatch(/replica 0 on node-\d was not ready within 10 s/);
     await cluster.until('the rollout has gone back', async () => {
@@ -93,11 +93,11 @@ test('a stop-first rollout keeps the old replica through a failed build, and out
   cluster = await Cluster.start({ peers: 1, agents: 1 });
   await cluster.atHighestLevel();
   const shell = new Shell(cluster);
-  const source = join(cluster.folder, 'app');
+  const source = join(cluster.directory, 'app');
   mkdirSync(source);
   writeFileSync(join(source, 'main.js'), 'setInterval(() => {}, 1000)');
   const deploy = (build: string): ReturnType<Shell['run']> => {
-    const file = join(cluster.folder, 'app.json');
+    const file = join(cluster.directory, 'app.json');
     const rollout = { strategy: 'recreate', deadlineSeconds: 10, healthySeconds: 0 };
     const spec = { services: [{ name: 'app', source, entry: 'main.js', build, rollout }] };
     writeFileSync(

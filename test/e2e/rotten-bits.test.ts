@@ -16,9 +16,9 @@ let cluster: Cluster;
 afterEach(() => cluster.stop());
 
 /** Flips a bit in the middle of the last file of `folder` whose name ends so. */
-function flipIn(folder: string, ending: string): void {
-  const names = readdirSync(folder).filter((name) => name.endsWith(ending));
-  const path = join(folder, present(names.toSorted().at(-1), `there is a ${ending} in ${folder}`));
+function flipIn(directory: string, ending: string): void {
+  const names = readdirSync(directory).filter((name) => name.endsWith(ending));
+  const path = join(directory, present(names.toSorted().at(-1), `there is a ${ending} in ${directory}`));
   const bytes = readFileSync(path);
   const middle = bytes.length >> 1;
   bytes[middle] = (bytes[middle] ?? 0) ^ 1;

@@ -76,9 +76,9 @@ async function untilTold(secret: string): Promise<Assignment> {
 }
 
 /** Whether `bytes` stands in a file below `folder`. */
-function filesWith(folder: string, bytes: string): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .map((name) => join(folder, name))
+function filesWith(directory: string, bytes: string): string[] {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => join(directory, name))
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true)
     .filter((file) => readFileSync(file).includes(bytes));
 }
@@ -168,11 +168,11 @@ test('a replica has its secret, and no file, answer, backup or other process doe
   const others = pidsOf([...cluster.peers, ...cluster.agents]).filter((pid) => pid !== replica);
   expect(others.length).toBeGreaterThan(5);
   expect(others.filter((pid) => hasInMemory(pid, secret))).toEqual([]);
-  expect(filesWith(cluster.folder, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
+  expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
 
-  const backup = join(cluster.folder, 'backup');
+  const backup = join(cluster.directory, 'backup');
   expect(await run(['backup', backup])).toMatchObject({ exitCode: 0 });
-  expect(filesWith(cluster.folder, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
+  expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
   const { items } = await client.list('secrets');
   expect(items.map(({ spec }) => spec)).toEqual([{ version: expect.any(String), bytes: secret.length }]);
   expect((await run(['secret', 'ls'])).stdout).toMatch(/^NAME .*\ndb /);
@@ -183,7 +183,7 @@ test('a replica has its secret, and no file, answer, backup or other process doe
 
 test('another secret reaches the service by itself; a replica starts again while no peer answers', async () => {
   const secret = newSecret();
-  const file = join(cluster.folder, 'given');
+  const file = join(cluster.directory, 'given');
   writeFileSync(file, secret, { mode: 0o600 });
   await run(['secret', 'set', 'db', '-f', file]);
   const { status } = await untilTold(secret);
@@ -218,7 +218,7 @@ test('secrets stay readable when all keys of the cluster are replaced', async ()
     const now = await running();
     return now.length === 1 && now[0] !== before[0];
   });
-  const told = digest(readFileSync(join(cluster.folder, 'given'), 'utf8'));
+  const told = digest(readFileSync(join(cluster.directory, 'given'), 'utf8'));
   await cluster.until('it has the secret', async () => (await lastLine()) === `${told} ${told}`);
 });
 

@@ -18,12 +18,12 @@ http.createServer((request, response) => {
 /** Answers every request with its version. It starts slowly, and ends at once when it is asked to stop. */
 export function versionScript({
   version,
-  isSound = true,
+  isIntact = true,
   host = '127.0.0.1',
 }: {
   readonly version: string;
   /** Whether it ever becomes ready. */
-  readonly isSound?: boolean;
+  readonly isIntact?: boolean;
   readonly host?: string;
 }): string {
   return `
@@ -36,7 +36,7 @@ http.createServer((request, response) => {
   response.end('${version}');
 }).listen(Number(process.env.PORT), '${host}');
 await sleep(500);
-isReady = ${isSound};
+isReady = ${isIntact};
 `;
 }
 

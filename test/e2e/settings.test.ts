@@ -73,7 +73,7 @@ test('a changed setting replaces the replicas that use it: they find the new val
     ['hello world, ${settings.who}', 'a=1'],
     ['hello world, ${settings.who}', 'a=1'],
   ]);
-  expect(statSync(join(cluster.folder, 'services/web/app.conf')).mode & 0o777).toBe(0o600);
+  expect(statSync(join(cluster.directory, 'services/web/app.conf')).mode & 0o777).toBe(0o600);
 
   expect(await put('who', 'moon-secret')).toBe(200);
   const second = await found(2);

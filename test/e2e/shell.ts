@@ -41,7 +41,7 @@ export class Shell {
 
   /** Writes the manifest of `owner`, whose services run scripts; answers its file, the same for the same owner. */
   manifest(owner: string, services: Readonly<Record<string, Entry>>): string {
-    const path = join(this.#cluster.folder, 'manifests');
+    const path = join(this.#cluster.directory, 'manifests');
     mkdirSync(path, { recursive: true });
     const entries: object[] = [];
     for (const [name, { script = echoScript(), entry = `${name}.mjs`, ...rest }] of Object.entries(

@@ -26,7 +26,7 @@ interface Modes {
 }
 
 export class Pane {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'orion-tmux-'));
+  readonly #directory = mkdtempSync(join(tmpdir(), 'orion-tmux-'));
 
   constructor({ command, env = {}, width = 80, height = 24 }: PaneOptions) {
     const set = Object.entries({ LANG: 'C.UTF-8', LC_ALL: 'C.UTF-8', ...env }).flatMap(([key, value]) => [
@@ -126,11 +126,11 @@ export class Pane {
 
   stop(): void {
     spawnSync('tmux', ['-S', this.#socket, 'kill-server']);
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   get #socket(): string {
-    return join(this.#folder, 'socket');
+    return join(this.#directory, 'socket');
   }
 
   #format(format: string): string {

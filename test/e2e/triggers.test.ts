@@ -39,7 +39,7 @@ const priorityOf = (message: number): number => (message * 7) % 10;
 const logIndex = async (): Promise<number> => Number((await client.list('settings')).resourceVersion);
 
 function linesOf(name: string): { message: number; attempt: number; by: string }[] {
-  const file = join(cluster.folder, name);
+  const file = join(cluster.directory, name);
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
   return lines.map((line) => {
     const [message, attempt, by = ''] = line.split(' ');
@@ -76,7 +76,7 @@ async function killLeader(): Promise<void> {
 }
 
 async function applyJob(name: string, script: string, more: object): Promise<void> {
-  const jobs = [{ name, path: cluster.folder, command: ['sh', '-c', script], ...more }];
+  const jobs = [{ name, path: cluster.directory, command: ['sh', '-c', script], ...more }];
   const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec: { jobs } };
   await client.apply(JSON.stringify(manifest), { format: 'json' });
 }
@@ -88,7 +88,7 @@ function startWorker(slot: number): ChildProcess {
     PEERS,
     CA: ca,
     TOKEN: token,
-    OUT: join(cluster.folder, 'work'),
+    OUT: join(cluster.directory, 'work'),
     CONSUMERS: String(consumersPerWorker),
   };
   const worker = fork(join(projectRoot, 'dist/test/e2e/queue-worker.js'), { env, execArgv: [] });
@@ -192,5 +192,5 @@ test('a signed webhook needs no token, and no peer accepts its replay after a ch
   await killLeader();
   expect(await everywhere()).toEqual([409, 409, 409]);
   expect((await client.get('jobs', 'deploy')).status.runs).toBe(1);
-  expect(readFileSync(join(cluster.folder, 'payload'), 'utf8')).toBe(body);
+  expect(readFileSync(join(cluster.directory, 'payload'), 'utf8')).toBe(body);
 });

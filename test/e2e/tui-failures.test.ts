@@ -29,7 +29,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     const urls = [peer, ...cluster.peers.filter((one) => one !== peer)].map((one) => one.api);
     pane = new Pane({
       command: `node ${mainFile} tui --peers ${urls.join(',')}; exec cat`,
-      env: { XDG_STATE_HOME: join(cluster.folder, 'state') },
+      env: { XDG_STATE_HOME: join(cluster.directory, 'state') },
     });
     await pane.shows(`via ${peer.id} ● live`);
     pane.keys('3', 'd');
@@ -98,7 +98,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     leader.pause();
     pane = new Pane({
       command: `node ${mainFile} tui --peers ${leader.api}; exec cat`,
-      env: { XDG_STATE_HOME: join(cluster.folder, 'other') },
+      env: { XDG_STATE_HOME: join(cluster.directory, 'other') },
     });
     await pane.shows('waiting for the first answer of a peer');
     await pane.shows(/NOT CONNECTED \d+ s, trying 127\.0\.0\.1:/);

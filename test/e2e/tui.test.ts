@@ -52,7 +52,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   ): Pane => {
     const { args = '', env = {}, width = 80, state = `state-${(states += 1)}` } = more;
     const command = `node ${mainFile} tui --peers ${cluster.peerUrls().join(',')} ${args}; echo left with $?; exec cat`;
-    pane = new Pane({ command, width, env: { XDG_STATE_HOME: join(cluster.folder, state), ...env } });
+    pane = new Pane({ command, width, env: { XDG_STATE_HOME: join(cluster.directory, state), ...env } });
     return pane;
   };
 
@@ -122,7 +122,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
 
   test('services are scaled, restarted, undone, edited and deleted, and each that destroys asks', async () => {
-    const editor = join(cluster.folder, 'editor.sh');
+    const editor = join(cluster.directory, 'editor.sh');
     writeFileSync(editor, '#!/bin/sh\nsed -i "s/replicas: 3/replicas: 1/; s/args: .*/args: [again]/" "$1"\n');
     chmodSync(editor, 0o755);
     const screen = open({ env: { EDITOR: editor, VISUAL: editor }, width: 100 }); // Revisions are shown from 90 on.
@@ -238,7 +238,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     ['SIGHUP', 'left with'],
     ['a crash', 'left with'],
   ])('after %s the terminal is as it was', async (end, said) => {
-    const crash = join(cluster.folder, 'crash.mjs');
+    const crash = join(cluster.directory, 'crash.mjs');
     writeFileSync(
       crash,
       `process.on('SIGUSR2', () => { throw new Error('boom'); });

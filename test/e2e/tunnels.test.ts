@@ -97,22 +97,22 @@ test('files and folders go there and back', async () => {
       ORION_TOKEN: credentials.token,
       ORION_CA: credentials.ca,
     });
-  const folder = join(cluster.folder, 'copied');
-  mkdirSync(join(folder, 'a/b'), { recursive: true });
-  writeFileSync(join(folder, 'a/b/c'), 'content');
+  const directory = join(cluster.directory, 'copied');
+  mkdirSync(join(directory, 'a/b'), { recursive: true });
+  writeFileSync(join(directory, 'a/b/c'), 'content');
   for (const args of [
-    [join(folder, 'a'), 'web:there'], // a new name
-    [join(folder, 'a'), 'web:there'], // into the folder
-    ['web/0:there/a/b/c', join(folder, 'back')],
+    [join(directory, 'a'), 'web:there'], // a new name
+    [join(directory, 'a'), 'web:there'], // into the folder
+    ['web/0:there/a/b/c', join(directory, 'back')],
   ]) {
     expect(await run(...args)).toMatchObject({ exitCode: 0, stderr: '' });
   }
-  expect(readFileSync(join(folder, 'back'), 'utf8')).toBe('content');
-  expect(await run('web:nothing', join(folder, 'x'))).toMatchObject({
+  expect(readFileSync(join(directory, 'back'), 'utf8')).toBe('content');
+  expect(await run('web:nothing', join(directory, 'x'))).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('nothing does not exist on this node'),
   });
-  expect(existsSync(join(folder, 'x'))).toBe(false);
+  expect(existsSync(join(directory, 'x'))).toBe(false);
 });
 
 test('a port of a replica answers through a tunnel', async () => {

@@ -13,10 +13,11 @@ const size = 20;
 interface Program {
   /** Of its manifest entry. */
   readonly fields: object;
-  write(folder: string): void;
+  write(directory: string): void;
 }
 
-const script = (file: string, text: string) => (folder: string) => writeFileSync(join(folder, file), text);
+const script = (file: string, text: string) => (directory: string) =>
+  writeFileSync(join(directory, file), text);
 
 const programs: Readonly<Partial<Record<RuntimeName | 'typescript', Program>>> = {
   node: {
@@ -37,8 +38,8 @@ const programs: Readonly<Partial<Record<RuntimeName | 'typescript', Program>>> =
   },
   wasm: {
     fields: { entry: 'waiter.wasm' },
-    write: (folder) =>
-      copyFileSync(join(projectRoot, 'test/agent/wasm/program.wasm'), join(folder, 'waiter.wasm')),
+    write: (directory) =>
+      copyFileSync(join(projectRoot, 'test/agent/wasm/program.wasm'), join(directory, 'waiter.wasm')),
   },
   bun: {
     fields: { runtime: 'bun', entry: 'main.mjs', ports: [{ name: 'http' }] },
@@ -61,14 +62,14 @@ const programs: Readonly<Partial<Record<RuntimeName | 'typescript', Program>>> =
 export class Fleet {
   readonly names: readonly string[];
   readonly manifestFile: string;
-  readonly #folder: string;
+  readonly #directory: string;
   /** Rises with each deployment of a service. */
   readonly #versions = new Map<string, number>();
 
   /** Writes everything below `folder`. `runtimes`: those of the nodes. */
-  constructor(folder: string, runtimes: ReadonlySet<string>) {
-    this.#folder = folder;
-    this.manifestFile = join(folder, 'orion.yaml');
+  constructor(directory: string, runtimes: ReadonlySet<string>) {
+    this.#directory = directory;
+    this.manifestFile = join(directory, 'orion.yaml');
     const usable = Object.entries(programs).filter(
       ([name]) => runtimes.has(name) || (name === 'typescript' && runtimes.has('node')),
     );
@@ -76,8 +77,8 @@ export class Fleet {
       const [kind, program] = usable[number % usable.length] ?? ['', { fields: {}, write: () => {} }];
       const name = `${kind}-${number}`;
       const source = join('services', name);
-      mkdirSync(join(folder, source), { recursive: true });
-      program.write(join(folder, source));
+      mkdirSync(join(directory, source), { recursive: true });
+      program.write(join(directory, source));
       return {
         name,
         ...(kind !== 'container' && { source }),
@@ -105,6 +106,6 @@ export class Fleet {
     const version = (this.#versions.get(service) ?? 0) + 1;
     this.#versions.set(service, version);
     if (service.startsWith('container')) return;
-    writeFileSync(join(this.#folder, 'services', service, 'version.txt'), `${version}\n`);
+    writeFileSync(join(this.#directory, 'services', service, 'version.txt'), `${version}\n`);
   }
 }

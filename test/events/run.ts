@@ -54,7 +54,7 @@ export async function runEvents(options: {
   const prefix =
     options.engine === undefined ? [] : ['env', `CONTAINER_HOST=unix://${options.engine.socket}`];
   for (const id of ['node-1', 'node-2']) {
-    const agent = makeAgent({ folder: cluster.folder, id, peers: cluster.peerUrls(), prefix });
+    const agent = makeAgent({ directory: cluster.directory, id, peers: cluster.peerUrls(), prefix });
     mkdirSync(agent.dataDir, { recursive: true, mode: 0o700 });
     if (canMountTmpfs) cluster.closers.push(mountTmpfs(agent.dataDir, diskMegabytes));
     cluster.agents.push(agent);
@@ -116,9 +116,9 @@ class World {
       return all.every(({ status }) => status.runtimeVersions !== undefined) && all;
     });
     const runtimes = new Set<string>(nodes.flatMap(({ status }) => status.runtimes));
-    const folder = join(cluster.folder, 'fleet');
-    mkdirSync(folder);
-    this.#fleet = new Fleet(folder, runtimes);
+    const directory = join(cluster.directory, 'fleet');
+    mkdirSync(directory);
+    this.#fleet = new Fleet(directory, runtimes);
     this.#agentIds = new Set(cluster.agents.map(agentIdOf));
     await this.#orion('apply', '-f', this.fleet.manifestFile, '--wait', '--timeout', '5m');
     const timer = setInterval(() => this.#look(), lookMs);
@@ -314,9 +314,9 @@ class World {
       agent.start();
     }
     await this.#cluster.until('no surplus folder is left', () => {
-      const folders = this.#cluster.agents.flatMap(surplusSourcesOf);
-      if (folders.length === 0) return true;
-      throw new Error(folders.join(' '));
+      const directories = this.#cluster.agents.flatMap(surplusSourcesOf);
+      if (directories.length === 0) return true;
+      throw new Error(directories.join(' '));
     });
   }
 
@@ -347,9 +347,9 @@ function agentIdOf({ dataDir }: Program): string {
 /** An agent keeps a limited number of complete versions for `undo`, and no other folders. */
 function surplusSourcesOf({ dataDir }: Program): readonly string[] {
   const entries = readdirSync(join(dataDir, 'sources'), { withFileTypes: true });
-  const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-  if (folders.length > sourceLimits.keptMax) return folders;
-  return folders.filter((folder) => !entries.some(({ name }) => name === `${folder}.json`));
+  const directories = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  if (directories.length > sourceLimits.keptMax) return directories;
+  return directories.filter((directory) => !entries.some(({ name }) => name === `${directory}.json`));
 }
 
 function footprintOf({ pid }: Program): Footprint {

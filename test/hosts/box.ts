@@ -27,7 +27,7 @@ const outputBytesMax = 64 * 1024 ** 2;
 export class Box {
   readonly name: string;
   address: string;
-  readonly folder: string;
+  readonly directory: string;
   /** Starts the program behind it in the box, under the same pid. */
   readonly prefix: readonly string[];
   readonly #inside: Namespace;
@@ -44,20 +44,20 @@ export class Box {
   constructor(options: {
     readonly name: string;
     readonly address: string;
-    readonly folder: string;
+    readonly directory: string;
     readonly inside: Namespace;
     readonly network: Namespace;
     readonly port: string;
   }) {
     this.name = options.name;
     this.address = options.address;
-    this.folder = options.folder;
+    this.directory = options.directory;
     this.#inside = options.inside;
     this.#network = options.network;
     this.#port = options.port;
-    const environment = ['-u', 'XDG_CONFIG_HOME', '-u', 'ORION_PEERS', `HOME=${this.folder}`];
+    const environment = ['-u', 'XDG_CONFIG_HOME', '-u', 'ORION_PEERS', `HOME=${this.directory}`];
     this.prefix = [...this.#inside.prefix, 'env', ...environment];
-    mkdirSync(this.folder, { recursive: true });
+    mkdirSync(this.directory, { recursive: true });
   }
 
   /** DHCP gives the box another address: connections to the one before are lost. */
@@ -74,7 +74,7 @@ export class Box {
       const child = execFile(
         program,
         rest,
-        { cwd: this.folder, maxBuffer: outputBytesMax },
+        { cwd: this.directory, maxBuffer: outputBytesMax },
         (error, stdout, stderr) => {
           if (child.exitCode === null && error !== null) reject(error);
           else resolve({ exitCode: child.exitCode ?? 0, stdout, stderr });
@@ -90,7 +90,7 @@ export class Box {
 
   /** A daemon of this box, `orion ARGS`; not started. Its log is in `folder`. */
   program(id: string, args: readonly string[]): Program {
-    const dataDir = join(this.folder, id);
+    const dataDir = join(this.directory, id);
     const program = new Program({ id, args, dataDir, logFile: `${dataDir}.log`, prefix: this.prefix });
     this.install(program);
     return program;
@@ -136,7 +136,7 @@ export class Box {
 
   /** Delays every packet on the cable, each way, until the returned function is called. */
   delay(delay: Delay): Promise<() => Promise<void>> {
-    return delayPort({ network: this.#network, port: this.#port, folder: this.folder, delay });
+    return delayPort({ network: this.#network, port: this.#port, directory: this.directory, delay });
   }
 
   /** Undoes every {@link cut} that concerns this box, and {@link slow}. */

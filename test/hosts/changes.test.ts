@@ -6,10 +6,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { authorityIn } from '../../src/cli/connection/credentials.ts';
+import { caIn } from '../../src/cli/connection/credentials.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
-import type { SecurityAnswer } from '../../src/protocol/api/machines.ts';
+import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { WriteLoad } from '../e2e/load.ts';
 import type { Peer } from '../e2e/peer.ts';
@@ -70,7 +70,7 @@ async function whileUsed(
 ): Promise<readonly string[]> {
   const load = new BoxLoad(hosts, first, {
     peers: urls(),
-    ...(access !== undefined && { access: { token: access, ca: authorityIn(access) } }),
+    ...(access !== undefined && { access: { token: access, ca: caIn(access) } }),
     service: 'web',
     settings: name,
   });
@@ -115,7 +115,7 @@ describe.skipIf(!canHost || process.env['CHANGES'] === undefined)('under load', 
   test('an open cluster is locked, and no request of a program fails', async () => {
     await orion('context', 'add', 'home', urls().join(','));
     const service = { name: 'web', script: echoScript('a', '0.0.0.0'), replicas: 3, ports: ['http'] };
-    writeFileSync(join(first.folder, 'orion.json'), JSON.stringify(cluster.manifest('web', [service])));
+    writeFileSync(join(first.directory, 'orion.json'), JSON.stringify(cluster.manifest('web', [service])));
     await orion('apply', '-f', 'orion.json', '--wait');
     const plain = await whileUsed('plain', undefined, async () => {
       await orion('cluster', 'lock');
@@ -143,7 +143,7 @@ describe.skipIf(!canHost || process.env['CHANGES'] === undefined)('under load', 
       await orion('cert', 'rotate');
       await cluster.until('every machine has a certificate of the new authority', async () => {
         takeAccess();
-        const { authorities, machines } = (await cluster.get<SecurityAnswer>('/api/security')).body;
+        const { authorities, machines } = (await cluster.get<SecurityResponse>('/api/security')).body;
         if (authorities.length === 1 && machines.every(({ renewed }) => renewed)) return true;
         throw new Error(JSON.stringify({ authorities, machines }));
       });

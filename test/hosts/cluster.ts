@@ -15,19 +15,19 @@ const ports = [6060, 7060];
  * reaches a peer, also one that is cut off; clients that look for further peers themselves must run in a box.
  */
 export async function startCluster(hosts: Hosts): Promise<Cluster> {
-  const folder = mkdtempSync(join(hosts.folder, 'cluster-'));
-  const agentsFolder = join(folder, 'agents');
-  for (const one of [folder, agentsFolder]) mkdirSync(join(one, 'logs'), { recursive: true });
+  const directory = mkdtempSync(join(hosts.directory, 'cluster-'));
+  const agentsFolder = join(directory, 'agents');
+  for (const one of [directory, agentsFolder]) mkdirSync(join(one, 'logs'), { recursive: true });
   const peers = hosts.boxes.map(({ name: id, address: host, prefix }) =>
-    makePeer({ folder, id, ports, join: [], host, prefix }),
+    makePeer({ directory, id, ports, join: [], host, prefix }),
   );
-  const cluster = new Cluster(folder, peers);
+  const cluster = new Cluster(directory, peers);
   writeFileSync(cluster.configFile, configOf(peers));
   const urls = cluster.peerUrls();
   for (const peer of peers) {
     const box = hosts.box(peer.id);
     const agent = makeAgent({
-      folder: agentsFolder,
+      directory: agentsFolder,
       id: box.name,
       peers: urls,
       insecure: true,

@@ -22,10 +22,10 @@ export const canDelay = (): boolean =>
 export async function delayPort(options: {
   readonly network: Namespace;
   readonly port: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly delay: Delay;
 }): Promise<() => Promise<void>> {
-  const { network, port, folder, delay } = options;
+  const { network, port, directory, delay } = options;
   const [side, near, far] = [`${port}-side`, `${port}-near`, `${port}-far`];
   const attach = (link: string, bridge: string): string =>
     network.do('ip', 'link', 'set', link, 'master', bridge, 'up');
@@ -33,7 +33,7 @@ export async function delayPort(options: {
   for (const tap of [near, far]) network.do('ip', 'tuntap', 'add', tap, 'mode', 'tap');
   attach(near, side);
   attach(far, 'bridge');
-  const hub = join(mkdtempSync(join(folder, 'delay-')), 'hub');
+  const hub = join(mkdtempSync(join(directory, 'delay-')), 'hub');
   const stopHub = start(network, ['vde_switch', '--hub', '--tap', near, '--sock', hub]);
   await until('vde_switch listens', () => existsSync(join(hub, 'ctl')));
   const stopFilter = start(network, [

@@ -124,12 +124,12 @@ test.skipIf(!canHost)('boxes end with the process that made them, even if it is 
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const [text] = (await once(child.stdout, 'data')) as [Buffer];
-  const { folder, pids } = JSON.parse(text.toString()) as { folder: string; pids: number[] };
+  const { directory, pids } = JSON.parse(text.toString()) as { directory: string; pids: number[] };
   expect(pids).toHaveLength(1);
   child.kill('SIGKILL');
   await until('its processes are gone', () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
   await start(); // or another test that runs beside this one
-  expect(existsSync(folder)).toBe(false);
+  expect(existsSync(directory)).toBe(false);
 });
 
 test.skipIf(!canHost)('three boxes run a service, also while the leader is cut off', async () => {

@@ -32,11 +32,11 @@ const boxesMax = 1_000;
 export class Hosts {
   readonly boxes: Box[] = [];
   /** For all that belongs to these boxes; `close` removes it. */
-  readonly folder: string;
+  readonly directory: string;
   readonly #namespaces: readonly Namespace[];
 
-  private constructor(folder: string, namespaces: readonly Namespace[]) {
-    this.folder = folder;
+  private constructor(directory: string, namespaces: readonly Namespace[]) {
+    this.directory = directory;
     this.#namespaces = namespaces;
   }
 
@@ -45,10 +45,10 @@ export class Hosts {
     assert(names.length <= boxesMax, `a network has at most ${boxesMax} boxes`);
     assert(new Set(names).size === names.length, 'each box has a name of its own');
     await removeLeftovers();
-    const folder = mkdtempSync(join(tmpdir(), `${prefixOf(ownIdentity)}-`));
+    const directory = mkdtempSync(join(tmpdir(), `${prefixOf(ownIdentity)}-`));
     const network = await Namespace.start();
     const insides = await Promise.all(names.map(() => Namespace.start()));
-    const hosts = new Hosts(folder, [network, ...insides]);
+    const hosts = new Hosts(directory, [network, ...insides]);
     try {
       network.do('ip', 'link', 'add', 'bridge', 'type', 'bridge');
       network.do('ip', 'link', 'set', 'bridge', 'up');
@@ -57,7 +57,7 @@ export class Hosts {
         const address = addressOf(i + 1);
         const port = `port-${i + 1}`;
         plugIn(inside, { network, port, address });
-        hosts.boxes.push(new Box({ name, address, folder: join(folder, name), inside, network, port }));
+        hosts.boxes.push(new Box({ name, address, directory: join(directory, name), inside, network, port }));
       }
       return hosts;
     } catch (error) {
@@ -76,7 +76,7 @@ export class Hosts {
   /** Ends everything in the boxes, and removes them with all their files. */
   async close(): Promise<void> {
     await Promise.all(this.#namespaces.map((namespace) => namespace.close()));
-    await remove(this.folder);
+    await remove(this.directory);
   }
 }
 
@@ -109,11 +109,11 @@ async function removeLeftovers(): Promise<void> {
 }
 
 /** Removes a folder, and what still runs there if the holder of its box was killed. */
-async function remove(folder: string): Promise<void> {
-  await until(`nothing runs in ${folder}`, () => {
-    const pids = pidsWritingBelow(folder);
+async function remove(directory: string): Promise<void> {
+  await until(`nothing runs in ${directory}`, () => {
+    const pids = pidsWritingBelow(directory);
     for (const pid of pids) killHard(pid);
     return pids.length === 0;
   });
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }

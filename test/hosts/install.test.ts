@@ -139,7 +139,7 @@ test.skipIf(!canHost)(
       '--id',
       'pi-1',
       '--data-dir',
-      box.folder,
+      box.directory,
     ]);
     const untilReady = (times: number): Promise<unknown> =>
       until('it runs', () => {
@@ -148,10 +148,10 @@ test.skipIf(!canHost)(
       });
     terminal.start();
     await untilReady(1);
-    writeFileSync(join(box.folder, 'server.mjs'), echoScript());
+    writeFileSync(join(box.directory, 'server.mjs'), echoScript());
     writeFileSync(
-      join(box.folder, 'orion.yaml'),
-      manifest.replace('/opt/web', box.folder).replace('replicas: 4', 'replicas: 1'),
+      join(box.directory, 'orion.yaml'),
+      manifest.replace('/opt/web', box.directory).replace('replicas: 4', 'replicas: 1'),
     );
     expect((await box.orion('apply', '-f', 'orion.yaml')).exitCode).toBe(0);
     const untilRuns = async (): Promise<readonly string[]> => {
@@ -175,7 +175,7 @@ test.skipIf(!canHost)(
     await untilReady(2);
     expect(await untilRuns()).toEqual(['web-0']);
 
-    const other = join(box.folder, 'other');
+    const other = join(box.directory, 'other');
     const join2 = ['cluster', 'join', token, '--foreground', '--data-dir', other];
     const taken = await box.orion(...join2, '--id', 'pi-2');
     expect([taken.exitCode, taken.stderr]).toEqual([5, expect.stringContaining('port 6060 is taken')]);
@@ -185,7 +185,7 @@ test.skipIf(!canHost)(
       expect.stringContaining('"pi-1" runs: name this box with --id'),
     ]);
     expect(readdirSync(other)).toEqual([]);
-    const again = ['cluster', 'init', '--foreground', '--data-dir', box.folder];
+    const again = ['cluster', 'init', '--foreground', '--data-dir', box.directory];
     expect((await box.orion(...again)).stderr).toContain('pi-1 in cluster home runs already');
     expect((await box.orion(...again, '--name', 'other')).stderr).toContain(
       'belongs to cluster home already',

@@ -35,14 +35,14 @@ export class Machine {
 
   constructor(box: Box) {
     this.box = box;
-    this.#root = join(box.folder, 'disk');
+    this.#root = join(box.directory, 'disk');
     this.format();
   }
 
   /** Puts an empty disk into the box, with a fresh system. Nothing runs there. */
   format(): void {
     rmSync(this.#root, { recursive: true, force: true });
-    for (const folder of [
+    for (const directory of [
       ...ownFolders,
       'bin',
       'home/ann',
@@ -50,7 +50,7 @@ export class Machine {
       'etc/systemd/system',
       'var/lib',
     ]) {
-      mkdirSync(join(this.#root, folder), { recursive: true });
+      mkdirSync(join(this.#root, directory), { recursive: true });
     }
     const files = {
       passwd: `root:x:0:0:root:/root:/bin/sh\nann:x:${annId}:${annId}::/home/ann:/bin/sh\n`,
@@ -87,8 +87,8 @@ export class Machine {
   }
 
   /** Names of what is in these folders. */
-  files(...folders: readonly string[]): readonly string[] {
-    return folders.flatMap((folder) => readdirSync(join(this.#root, folder)));
+  files(...directories: readonly string[]): readonly string[] {
+    return directories.flatMap((directory) => readdirSync(join(this.#root, directory)));
   }
 
   /** What ann types at this box behind `sudo`. */

@@ -36,9 +36,9 @@ class User {
   }
 
   /** Applies a version and follows its rollout. */
-  apply(version: string, { isSound }: { readonly isSound: boolean }): Promise<Outcome> {
-    const file = join(this.#cluster.folder, 'shop.json');
-    const script = versionScript({ version, isSound, host: '0.0.0.0' });
+  apply(version: string, { isIntact }: { readonly isIntact: boolean }): Promise<Outcome> {
+    const file = join(this.#cluster.directory, 'shop.json');
+    const script = versionScript({ version, isIntact, host: '0.0.0.0' });
     const env = { VERSION: version };
     const more = {
       health: { ready: { http: '/', everySeconds: 0.2 } },
@@ -69,19 +69,19 @@ test.skipIf(!canHost || rollouts === 0)(
     const cluster = await startCluster(hosts);
     await cluster.atHighestLevel();
     const user = new User(hosts, cluster);
-    expect(await user.apply('v1', { isSound: true })).toMatchObject({ exitCode: 0 });
+    expect(await user.apply('v1', { isIntact: true })).toMatchObject({ exitCode: 0 });
     const load = new BoxLoad(hosts, user.box, { peers: user.peers, service: 'web' });
     await cluster.until('the load has begun', () => load.seen.answered > 0);
 
     const newest = rollouts + 1;
     for (let revision = 2; revision <= newest; revision += 1) {
-      const rollout = user.apply(`v${revision}`, { isSound: true });
+      const rollout = user.apply(`v${revision}`, { isIntact: true });
       await strike(cluster, revision);
       expect(await rollout).toMatchObject({ exitCode: 0 });
       await cluster.ready();
     }
 
-    const rollout = user.apply('broken', { isSound: false });
+    const rollout = user.apply('broken', { isIntact: false });
     await strike(cluster, newest + 1);
     const { exitCode, stderr } = await rollout;
     expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/was not ready within 10 s/)]);

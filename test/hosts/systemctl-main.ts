@@ -20,7 +20,7 @@ import { identify, isAlive } from '../../agent/runtimes/process/process-table.ts
 const units = '/etc/systemd/system';
 const enabled = join(units, 'multi-user.target.wants');
 const running = '/run/units';
-for (const folder of [enabled, running, '/var/log']) mkdirSync(folder, { recursive: true });
+for (const directory of [enabled, running, '/var/log']) mkdirSync(directory, { recursive: true });
 
 const valuesIn = (file: string): Map<string, string> =>
   new Map(

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { Assignment } from '../../src/model/objects.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
-import { type Authority, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { type Authority, newCa } from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { projectRoot } from '../e2e/program.ts';
 import type { Box } from './box.ts';
@@ -50,8 +50,8 @@ async function writeCertificate(box: Box, authority: Authority): Promise<void> {
     signingKey: authority.privateKey,
     issuer: authority.certificate,
   });
-  writeFileSync(join(box.folder, 'chain.pem'), chain + '\n' + authority.certificate);
-  writeFileSync(join(box.folder, 'key.pem'), privateKey);
+  writeFileSync(join(box.directory, 'chain.pem'), chain + '\n' + authority.certificate);
+  writeFileSync(join(box.directory, 'key.pem'), privateKey);
 }
 
 test.skipIf(!canHost)(
@@ -71,7 +71,7 @@ test.skipIf(!canHost)(
     await orion('cluster', 'lock', '--finish');
     cluster.security = new CredentialFile(cluster.peer(first.name).dataDir).current;
 
-    const authority = await newAuthority(host, Date.now(), issueHere);
+    const authority = await newCa(host, Date.now(), issueHere);
     const setCertificate = async (): Promise<void> => {
       await writeCertificate(first, authority);
       await orion('cert', 'set', 'shop', '--chain', 'chain.pem', '--key', 'key.pem');
@@ -84,7 +84,7 @@ test.skipIf(!canHost)(
       const { spec } = manifest as { spec: object };
       const routes = [{ host, service: 'web', tls: 'shop' }];
       writeFileSync(
-        join(first.folder, 'shop.json'),
+        join(first.directory, 'shop.json'),
         JSON.stringify({ ...manifest, spec: { ...spec, routes } }),
       );
       await orion('apply', '-f', 'shop.json', '--wait');

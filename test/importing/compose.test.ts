@@ -11,8 +11,8 @@ const imported = async (
   files: Readonly<Record<string, string>> = {},
   options: { profiles?: string[]; env?: Record<string, string> } = {},
 ): Promise<string> => {
-  const folder = folderWith({ 'compose.yaml': compose, ...files });
-  return importFile(join(folder, 'compose.yaml'), {
+  const directory = folderWith({ 'compose.yaml': compose, ...files });
+  return importFile(join(directory, 'compose.yaml'), {
     environment: undefined,
     profiles: [],
     env: {},

@@ -12,13 +12,13 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 export function folderWith(files: Readonly<Record<string, string>>, name = 'shop'): string {
   const parent = mkdtempSync(join(tmpdir(), 'orion-import-'));
   onTestFinished(() => rmSync(parent, { recursive: true }));
-  const folder = join(parent, name);
-  mkdirSync(folder);
+  const directory = join(parent, name);
+  mkdirSync(directory);
   for (const [file, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, file)), { recursive: true });
-    writeFileSync(join(folder, file), text);
+    mkdirSync(dirname(join(directory, file)), { recursive: true });
+    writeFileSync(join(directory, file), text);
   }
-  return folder;
+  return directory;
 }
 
 /** The services of a manifest whose sources were packed. */

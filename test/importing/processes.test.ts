@@ -9,11 +9,11 @@ import { folderWith, servicesIn } from './folder.ts';
 async function imported(
   files: Readonly<Record<string, string>>,
   environment?: string,
-): Promise<{ readonly text: string; readonly folder: string }> {
-  const folder = folderWith(files);
+): Promise<{ readonly text: string; readonly directory: string }> {
+  const directory = folderWith(files);
   const [file = ''] = Object.keys(files);
-  const text = await importFile(join(folder, file), { environment, profiles: [], env: {} });
-  return { text, folder };
+  const text = await importFile(join(directory, file), { environment, profiles: [], env: {} });
+  return { text, directory };
 }
 
 const ecosystem = `
@@ -62,9 +62,9 @@ let wrote = 'no';
 try { fs.writeFileSync(__dirname + '/mark', ''); wrote = 'yes'; } catch {}
 module.exports = { apps: [{ name: 'x', script: 'a.js', env: { wrote, seen: String(process.env.HOME) } }] };
 `;
-  const { text, folder } = await imported({ 'ecosystem.config.js': spying, 'a.js': '' });
+  const { text, directory } = await imported({ 'ecosystem.config.js': spying, 'a.js': '' });
   expect(servicesIn(text)['x']?.env).toEqual({ wrote: 'no', seen: 'undefined' });
-  expect(existsSync(join(folder, 'mark'))).toBe(false);
+  expect(existsSync(join(directory, 'mark'))).toBe(false);
   await expect(imported({ 'ecosystem.config.js': 'module.exports = nothing;' })).rejects.toThrow(
     'ReferenceError: nothing is not defined',
   );

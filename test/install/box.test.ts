@@ -5,23 +5,23 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
-  beginBox,
-  type Box,
-  clearBox,
+  beginMachine,
+  type InstalledMachine,
+  clearMachine,
   clusterFile,
-  finishBox,
+  finishMachine,
   isUnfinished,
-  readBox,
-  writeBox,
+  readMachine,
+  writeMachine,
 } from '../../src/cli/install/machine.ts';
 import { ownName, ownPlace } from '../../src/cli/install/own-name.ts';
 import type { Runner } from '../../src/cli/install/runner.ts';
-import { foundBox } from '../../src/cli/install/set-up.ts';
+import { bootstrapMachine } from '../../src/cli/install/set-up.ts';
 import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
-const box: Box = {
+const box: InstalledMachine = {
   role: 'member',
   name: 'pi-2',
   cluster: 'home',
@@ -30,28 +30,31 @@ const box: Box = {
 const place = { api: { host: '10.0.0.2', port: 6_060 }, raft: { host: '10.0.0.2', port: 7_060 } };
 
 test('a box is found again once it is finished, with a configuration that loads', async () => {
-  const folder = join(await tempDirectory(), 'orion');
-  expect(readBox(folder)).toBeUndefined();
-  beginBox(folder);
-  writeBox(box, place, folder);
-  expect([readBox(folder), isUnfinished(folder)]).toEqual([undefined, true]);
-  finishBox(folder);
-  expect(readBox(folder)).toEqual(box);
-  const { name, peers } = loadCluster(clusterFile(folder), { isEncrypted: true });
+  const directory = join(await tempDirectory(), 'orion');
+  expect(readMachine(directory)).toBeUndefined();
+  beginMachine(directory);
+  writeMachine(box, place, directory);
+  expect([readMachine(directory), isUnfinished(directory)]).toEqual([undefined, true]);
+  finishMachine(directory);
+  expect(readMachine(directory)).toEqual(box);
+  const { name, peers } = loadCluster(clusterFile(directory), { isEncrypted: true });
   expect([name, peers]).toMatchObject([
     'home',
     [{ id: 'pi-2', api: 'https://10.0.0.2:6060', raft: '10.0.0.2:7060' }],
   ]);
-  clearBox(folder);
-  expect(readBox(folder)).toBeUndefined();
+  clearMachine(directory);
+  expect(readMachine(directory)).toBeUndefined();
 });
 
 test('the data of a peer that was set up by hand is never touched', async () => {
-  const folder = await tempDirectory();
-  mkdirSync(join(folder, 'peer'));
-  writeFileSync(join(folder, 'peer', 'superblock-a'), '');
-  expect(() => beginBox(folder)).toThrow(/has the data of a peer or agent already/);
-  expect([existsSync(join(folder, 'peer', 'superblock-a')), isUnfinished(folder)]).toEqual([true, false]);
+  const directory = await tempDirectory();
+  mkdirSync(join(directory, 'peer'));
+  writeFileSync(join(directory, 'peer', 'superblock-a'), '');
+  expect(() => beginMachine(directory)).toThrow(/has the data of a peer or agent already/);
+  expect([existsSync(join(directory, 'peer', 'superblock-a')), isUnfinished(directory)]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test('a box gets the name of its machine, as far as a node can have it', () => {
@@ -76,22 +79,22 @@ test('a port that is taken and an address of another machine are refused with th
 test('a machine whose clock was never set founds nothing, and leaves nothing behind', async () => {
   vi.useFakeTimers({ toFake: ['Date'], now: 0 });
   onTestFinished(() => void vi.useRealTimers());
-  const folder = join(await tempDirectory(), 'orion');
+  const directory = join(await tempDirectory(), 'orion');
   const runner: Runner = {
     start: async () => {},
     failure: () => undefined,
     logs: '',
     remove: async () => {},
   };
-  const founding = foundBox({ folder, runner }, { cluster: 'home', name: 'pi-1', place });
+  const founding = bootstrapMachine({ directory, runner }, { cluster: 'home', name: 'pi-1', place });
   await expect(founding).rejects.toThrow(
     '1970-01-01: set it first, for example with `timedatectl set-ntp true`',
   );
-  expect(existsSync(folder)).toBe(false);
+  expect(existsSync(directory)).toBe(false);
 });
 
 test('a peer that does not start leaves nothing behind, and the command can be repeated', async () => {
-  const folder = join(await tempDirectory(), 'orion');
+  const directory = join(await tempDirectory(), 'orion');
   let removed = 0;
   const runner: Runner = {
     start: () => Promise.reject(new Error('no systemd')),
@@ -99,11 +102,14 @@ test('a peer that does not start leaves nothing behind, and the command can be r
     logs: '',
     remove: async () => void (removed += 1),
   };
-  beginBox(folder); // by a command that was killed
-  writeFileSync(join(folder, 'peer', 'superblock-a'), '');
+  beginMachine(directory); // by a command that was killed
+  writeFileSync(join(directory, 'peer', 'superblock-a'), '');
   for (const times of [2, 3]) {
-    const founding = foundBox({ folder, runner }, { cluster: 'home', name: 'pi-1', place, issue: issueHere });
+    const founding = bootstrapMachine(
+      { directory, runner },
+      { cluster: 'home', name: 'pi-1', place, issue: issueHere },
+    );
     await expect(founding).rejects.toThrow('no systemd');
-    expect([readdirSync(folder), removed]).toEqual([[], times]);
+    expect([readdirSync(directory), removed]).toEqual([[], times]);
   }
 });

@@ -5,31 +5,36 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { examine } from '../../src/cli/install/checks.ts';
 import type { Examined, Finding } from '../../src/cli/install/finding.ts';
-import type { Box } from '../../src/cli/install/machine.ts';
+import type { InstalledMachine } from '../../src/cli/install/machine.ts';
 import { askNeighbours } from '../../src/cli/install/neighbours.ts';
 import type { System } from '../../src/cli/install/system.ts';
 import { testCluster } from '../security/test-cluster.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
-const box: Box = { role: 'founder', name: 'pi-1', cluster: 'home', peers: ['https://10.0.0.1:6060'] };
+const box: InstalledMachine = {
+  role: 'founder',
+  name: 'pi-1',
+  cluster: 'home',
+  peers: ['https://10.0.0.1:6060'],
+};
 const answers = { url: 'https://10.0.0.1:6060', aheadMs: 300, problem: '' };
 
 /** `run`: answers what `systemctl` does. */
 async function siteOf(changes: Partial<Examined>, run: System['run'] = () => ''): Promise<Examined> {
-  const folder = await tempDirectory();
+  const directory = await tempDirectory();
   const cluster = await testCluster();
   for (const role of ['peer', 'agent'] as const) {
-    mkdirSync(join(folder, role), { mode: 0o700 });
-    await cluster.equip(join(folder, role), { role, name: 'pi-1' });
+    mkdirSync(join(directory, role), { mode: 0o700 });
+    await cluster.equip(join(directory, role), { role, name: 'pi-1' });
   }
-  const units = join(folder, 'etc/systemd/system');
+  const units = join(directory, 'etc/systemd/system');
   mkdirSync(units, { recursive: true });
-  writeFileSync(join(units, 'orion-agent.service'), `EnvironmentFile=${folder}/orion.env\n`);
+  writeFileSync(join(units, 'orion-agent.service'), `EnvironmentFile=${directory}/orion.env\n`);
   return {
     box,
-    folder,
+    directory,
     neighbours: [answers],
-    system: { root: folder, isRoot: true, hasSystemd: true, run, asRoot: () => 1 },
+    system: { root: directory, isRoot: true, hasSystemd: true, run, asRoot: () => 1 },
     ...changes,
   };
 }
@@ -50,7 +55,7 @@ test('services that have ended, silent peers, wrong clocks and open keys are fou
   const site = await siteOf({ neighbours: [answers, silent, ahead] }, () => {
     throw new Error('inactive');
   });
-  chmodSync(join(site.folder, 'agent', 'credentials.json'), 0o644);
+  chmodSync(join(site.directory, 'agent', 'credentials.json'), 0o644);
   const findings = await examine(site);
   expect(about(findings, 'services')).toMatchObject({
     state: 'wrong',
@@ -71,7 +76,7 @@ test('services that have ended, silent peers, wrong clocks and open keys are fou
 });
 
 test('a damaged list of peers does not keep the doctor from its work', async () => {
-  const { folder } = await siteOf({});
-  writeFileSync(join(folder, 'agent', 'peers.json'), '{"format":1,"pe');
-  expect(await askNeighbours({ ...box, peers: [] }, folder)).toEqual([]);
+  const { directory } = await siteOf({});
+  writeFileSync(join(directory, 'agent', 'peers.json'), '{"format":1,"pe');
+  expect(await askNeighbours({ ...box, peers: [] }, directory)).toEqual([]);
 });

@@ -5,13 +5,13 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Finding } from '../../src/cli/install/finding.ts';
 import { examineInstallation, type Installation } from '../../src/cli/install/installed-checks.ts';
-import type { Box } from '../../src/cli/install/machine.ts';
+import type { InstalledMachine } from '../../src/cli/install/machine.ts';
 import { daemonsOf } from '../../src/cli/install/units.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf, stampFile } from '../../src/platform/build.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
-const box: Box = { role: 'founder', name: 'pi-1', cluster: 'home', peers: [] };
+const box: InstalledMachine = { role: 'founder', name: 'pi-1', cluster: 'home', peers: [] };
 const cgroup = '/system.slice/orion-replicas.service';
 const agent = {
   uid: 0,

@@ -36,12 +36,12 @@ describe.skipIf(process.getuid?.() !== 0)('as root', () => {
 
   test('only links of root are followed, and only through directories that services cannot change', async () => {
     const root = await tempDirectory();
-    const [folder, link] = [join(root, 'orion'), join(root, 'link')];
-    put(join(folder, 'peer/file'), '');
-    fs.symlinkSync(join(folder, 'peer'), link);
-    give(folder);
-    expect(() => assertOutOfReach(link, user)).toThrow(`services can replace ${folder}/peer`);
-    reclaimDirectory(folder, user);
+    const [directory, link] = [join(root, 'orion'), join(root, 'link')];
+    put(join(directory, 'peer/file'), '');
+    fs.symlinkSync(join(directory, 'peer'), link);
+    give(directory);
+    expect(() => assertOutOfReach(link, user)).toThrow(`services can replace ${directory}/peer`);
+    reclaimDirectory(directory, user);
     assertOutOfReach(link, user);
     give(link);
     expect(() => assertOutOfReach(join(link, 'file'), user)).toThrow('a service may have made');

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { agentArguments, type Box, peerArguments } from '../../src/cli/install/machine.ts';
+import { agentArguments, type InstalledMachine, peerArguments } from '../../src/cli/install/machine.ts';
 import { forServices } from '../../src/cli/install/program.ts';
 import { assertUsable } from '../../src/cli/install/services.ts';
 import type { System } from '../../src/cli/install/system.ts';
@@ -14,7 +14,7 @@ import { agentUnit, daemonsOf, installedDaemons, peerUnit, unitsOf } from '../..
 import { mainFile, projectRoot } from '../e2e/program.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
-const box: Box = {
+const box: InstalledMachine = {
   role: 'member',
   name: 'pi-2',
   cluster: 'home',
@@ -33,23 +33,23 @@ function upgrade(system: System): void {
 
 test.each(['/var/lib/orion', '/mnt/ssd/orion'])(
   'units start what a terminal would, with data in %s',
-  async (folder) => {
+  async (directory) => {
     const system = await fakeSystem();
-    const units = unitsOf(daemonsOf(box, folder), program);
+    const units = unitsOf(daemonsOf(box, directory), program);
     for (const [name, text] of units) writeUnit(name, text, system);
     const { peer, agent } = installedDaemons(system);
     const filled = (args = ''): readonly string[] =>
       args.replace('${ORION_ID}', box.name).replace('${ORION_PEERS}', box.peers.join(',')).split(' ');
-    expect(filled(peer?.args)).toEqual(peerArguments(box, folder));
-    expect(filled(agent?.args)).toEqual([...agentArguments(box, folder), ...users]);
+    expect(filled(peer?.args)).toEqual(peerArguments(box, directory));
+    expect(filled(agent?.args)).toEqual([...agentArguments(box, directory), ...users]);
     expect([valuesIn(system, peerUnit, 'User'), valuesIn(system, agentUnit, 'User')]).toEqual([
       ['orion-peer'],
       [],
     ]);
     const all = [...units.values()].join('\n');
     expect(all).not.toMatch(/insecure|\/etc\/orion|\/opt\/orion/);
-    expect(all.includes('StateDirectory=orion/peer')).toBe(folder === '/var/lib/orion');
-    expect(all.includes('ReadWritePaths=/mnt/ssd/orion/peer')).toBe(folder !== '/var/lib/orion');
+    expect(all.includes('StateDirectory=orion/peer')).toBe(directory === '/var/lib/orion');
+    expect(all.includes('ReadWritePaths=/mnt/ssd/orion/peer')).toBe(directory !== '/var/lib/orion');
     if (!canVerify) return;
     const paths = [...units.keys()]
       .filter((name) => name.endsWith('.service'))

@@ -22,19 +22,19 @@ process.on('message', () => process.exit(0));
 
 test('logs stay bounded while the box runs', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-  const folder = await tempDirectory();
-  const mainFile = join(folder, 'main.mjs');
+  const directory = await tempDirectory();
+  const mainFile = join(directory, 'main.mjs');
   writeFileSync(mainFile, talkative);
-  const terminal = new Terminal({ folder, mainFile, say: () => {} });
+  const terminal = new Terminal({ directory, mainFile, say: () => {} });
   await terminal.start({ role: 'agent', name: 'pi-1', cluster: 'home', peers: [] });
   const ended = terminal.untilInterrupted();
-  const log = join(folder, 'logs', 'agent.log');
+  const log = join(directory, 'logs', 'agent.log');
   const lines = (file: string): readonly string[] => readFileSync(file, 'utf8').match(/line \d+/g) ?? [];
   await until('its log is long', () => lines(log).length > 0);
   vi.advanceTimersByTime(10_000);
   expect(statSync(`${log}.1`).size).toBeGreaterThan(17 * 1024 ** 2);
   expect(statSync(log).size).toBeLessThan(1024 ** 2);
-  writeFileSync(join(folder, 'go'), '');
+  writeFileSync(join(directory, 'go'), '');
   await until('it writes on', () => lines(log).length > 10);
   process.emit('SIGHUP');
   await ended;

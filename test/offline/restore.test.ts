@@ -13,23 +13,23 @@ import { hashOfRows } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { backupOf, look, makeDirectory, originOf, startMs, writeConfig } from './fixtures.ts';
 
-let folder: string;
+let directory: string;
 let backup: Buffer;
 let oldClusterId: string;
 
 beforeEach(async () => {
-  folder = await tempDirectory();
-  const old = join(folder, 'old');
-  writeConfig(folder);
+  directory = await tempDirectory();
+  const old = join(directory, 'old');
+  writeConfig(directory);
   ({ clusterId: oldClusterId } = await makeDirectory(old, ['a', 'b']));
-  await recover({ configFile: join(folder, 'cluster.toml'), id: 'pi-1', dataDir: old, apply: true });
+  await recover({ configFile: join(directory, 'cluster.toml'), id: 'pi-1', dataDir: old, apply: true });
   backup = await backupOf(old);
 });
 
-function restore(bytes: Buffer, dataDir = join(folder, 'new')) {
-  const backupFile = join(folder, 'home.backup');
+function restore(bytes: Buffer, dataDir = join(directory, 'new')) {
+  const backupFile = join(directory, 'home.backup');
   writeFileSync(backupFile, bytes);
-  return restoreBackup({ backupFile, configFile: join(folder, 'cluster.toml'), id: 'pi-1', dataDir });
+  return restoreBackup({ backupFile, configFile: join(directory, 'cluster.toml'), id: 'pi-1', dataDir });
 }
 
 test('a backup becomes a new cluster of one voter with the same objects, and versions far above', async () => {
@@ -37,24 +37,24 @@ test('a backup becomes a new cluster of one voter with the same objects, and ver
   expect(restored.index).toBe(restored.header.index + 2 ** 32);
   expect(restored.clusterId).not.toBe(oldClusterId);
   expect(restored.others).toEqual(['pi-2', 'pi-3']);
-  const now = await look(join(folder, 'new'));
+  const now = await look(join(directory, 'new'));
   expect(now.identity).toMatchObject({ clusterId: restored.clusterId, epoch: 0 });
   expect(now.restored.genesis?.founders.map(({ storeId }) => storeId)).toEqual([now.identity.storeId]);
   expect(now.restored).toMatchObject({ lastIndex: restored.index, hardState: { vote: undefined } });
   expect(now.restored.base.configuration?.voters.map(({ peerId }) => peerId)).toEqual(['pi-1']);
-  const then = await look(join(folder, 'old'));
+  const then = await look(join(directory, 'old'));
   const objects = (rows: typeof now.rows): unknown => rows.filter((row) => 'metadata' in row);
   expect(objects(now.rows)).toEqual(objects(then.rows));
   const { index } = restored;
   expect(now.rows.flatMap((row) => (row.kind === 'Changes' ? decodeBundle(row) : []))).toEqual([
     [index, index, expect.any(String), []], // whoever watched looks anew
   ]);
-  expect(existsSync(join(folder, 'new.partial'))).toBe(false);
+  expect(existsSync(join(directory, 'new.partial'))).toBe(false);
 });
 
 test('a write that the backup holds is remembered: tried again over the restore it is answered, not done twice', async () => {
   const { index: applied } = await restore(backup);
-  const { rows } = await look(join(folder, 'new'));
+  const { rows } = await look(join(directory, 'new'));
   const byKey = new Map(rows.map((row) => [keyOf(row), row]));
   const state = new State({ applied, clusterId: 'new', rows: byKey, hash: hashOfRows(byKey) });
   const put = (name: string, index: number) => {
@@ -84,7 +84,7 @@ test('a write that the backup holds is remembered: tried again over the restore 
 });
 
 test('a directory that is there and empty is taken, one that holds anything is not touched', async () => {
-  const taken = join(folder, 'taken');
+  const taken = join(directory, 'taken');
   mkdirSync(taken);
   await restore(backup, taken);
   expect((await look(taken)).rows.filter((row) => row.kind === 'Setting')).toHaveLength(2);
@@ -94,10 +94,10 @@ test('a directory that is there and empty is taken, one that holds anything is n
 });
 
 test('a backup of the format before is restored, too', async () => {
-  const older = await backupOf(join(folder, 'old'), { format: 1, version: '0.1.0' });
+  const older = await backupOf(join(directory, 'old'), { format: 1, version: '0.1.0' });
   const { header } = await restore(older);
   expect(header.format).toBe(1);
-  expect((await look(join(folder, 'new'))).rows.filter((row) => row.kind === 'Setting')).toHaveLength(2);
+  expect((await look(join(directory, 'new'))).rows.filter((row) => row.kind === 'Setting')).toHaveLength(2);
 });
 
 test('files of services are restored with the state, and leave nothing behind if they are damaged', async () => {
@@ -105,14 +105,14 @@ test('files of services are restored with the state, and leave nothing behind if
   const andOneAgain = [...archives, ...archives.slice(0, 1)];
   const listed = { archives: andOneAgain.map(({ digest, bytes }) => ({ digest, bytes })) };
   const read = ({ digest }: { digest: string }) => archives.find((one) => one.digest === digest)!.read(0);
-  await restore(await backupOf(join(folder, 'old'), listed, read));
+  await restore(await backupOf(join(directory, 'old'), listed, read));
   const names = archives.map(({ digest }) => `${digest.slice(7)}.tar`).toSorted();
-  expect(readdirSync(join(folder, 'new', 'archives')).toSorted()).toEqual(names);
-  const wrong = await backupOf(join(folder, 'old'), listed, ({ bytes }) =>
+  expect(readdirSync(join(directory, 'new', 'archives')).toSorted()).toEqual(names);
+  const wrong = await backupOf(join(directory, 'old'), listed, ({ bytes }) =>
     archiveOf(Buffer.alloc(bytes)).read(0),
   );
-  await expect(restore(wrong, join(folder, 'other'))).rejects.toThrow('digest');
-  expect([existsSync(join(folder, 'other')), existsSync(join(folder, 'other.partial'))]).toEqual([
+  await expect(restore(wrong, join(directory, 'other'))).rejects.toThrow('digest');
+  expect([existsSync(join(directory, 'other')), existsSync(join(directory, 'other.partial'))]).toEqual([
     false,
     false,
   ]);
@@ -123,15 +123,15 @@ test('what is no whole backup leaves nothing behind', async () => {
   flipped[backup.length >> 1] = (flipped[backup.length >> 1] ?? 0) ^ 4;
   for (const bytes of [Buffer.alloc(0), Buffer.from('rubbish'), backup.subarray(0, -1), flipped]) {
     await expect(restore(bytes)).rejects.toMatchObject({ code: 'MALFORMED' });
-    expect(readdirSync(folder).toSorted()).toEqual(['cluster.toml', 'home.backup', 'old']);
+    expect(readdirSync(directory).toSorted()).toEqual(['cluster.toml', 'home.backup', 'old']);
   }
 });
 
 test('rows that are not those of the state hash are refused, and leave nothing behind', async () => {
-  const lying = await backupOf(join(folder, 'old'), { hash: 'e'.repeat(32) });
+  const lying = await backupOf(join(directory, 'old'), { hash: 'e'.repeat(32) });
   await expect(restore(lying)).rejects.toMatchObject({ code: 'MALFORMED' });
-  expect(existsSync(join(folder, 'new'))).toBe(false);
-  expect(existsSync(join(folder, 'new.partial'))).toBe(false);
+  expect(existsSync(join(directory, 'new'))).toBe(false);
+  expect(existsSync(join(directory, 'new.partial'))).toBe(false);
 });
 
 test('a place where nothing can be made is told as that', async () => {
@@ -142,12 +142,12 @@ test('a place where nothing can be made is told as that', async () => {
 });
 
 test('a file that is not there, a peer that is not listed: said, with nothing made', async () => {
-  const configFile = join(folder, 'cluster.toml');
-  const dataDir = join(folder, 'new');
-  const missing = { backupFile: join(folder, 'nothing'), configFile, id: 'pi-1', dataDir };
+  const configFile = join(directory, 'cluster.toml');
+  const dataDir = join(directory, 'new');
+  const missing = { backupFile: join(directory, 'nothing'), configFile, id: 'pi-1', dataDir };
   await expect(restoreBackup(missing)).rejects.toMatchObject({ code: 'USAGE' });
-  writeFileSync(join(folder, 'home.backup'), backup);
-  const stranger = { ...missing, backupFile: join(folder, 'home.backup'), id: 'pi-9' };
+  writeFileSync(join(directory, 'home.backup'), backup);
+  const stranger = { ...missing, backupFile: join(directory, 'home.backup'), id: 'pi-9' };
   await expect(restoreBackup(stranger)).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
   expect(existsSync(dataDir)).toBe(false);
 });

@@ -72,7 +72,7 @@ export async function tryCluster(project: Project, programFile: string): Promise
 
 /** Compiles the program as every kind of TypeScript project does; answers the file that came of it. */
 export async function compileProgram(project: Project, compiler: string): Promise<string> {
-  writeFileSync(join(project.folder, 'program.ts'), program);
+  writeFileSync(join(project.directory, 'program.ts'), program);
   for (const [module, resolution] of [
     ['esnext', 'bundler'],
     ['node16', 'node16'],
@@ -89,7 +89,7 @@ export async function compileProgram(project: Project, compiler: string): Promis
       outDir: 'out',
     };
     writeFileSync(
-      join(project.folder, 'tsconfig.json'),
+      join(project.directory, 'tsconfig.json'),
       JSON.stringify({ compilerOptions, files: ['program.ts'] }),
     );
     await project.run('node', compiler, '-p', '.');

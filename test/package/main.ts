@@ -14,7 +14,7 @@ import { Project } from './npm.ts';
 const nodeVersions = ['20.19.0', '22', '24'];
 
 const root = resolve(import.meta.dirname, '../../..');
-const folder = mkdtempSync(join(tmpdir(), 'orion-package-'));
+const directory = mkdtempSync(join(tmpdir(), 'orion-package-'));
 const hereFolder = dirname(process.execPath);
 const compiler = join(root, 'node_modules/typescript/bin/tsc');
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
@@ -35,7 +35,7 @@ async function check(name: string, body: () => Promise<void>): Promise<void> {
 
 /** A repository whose one commit holds the sources as they are now, committed or not. */
 function writeRepository(): string {
-  const repository = join(folder, 'repository');
+  const repository = join(directory, 'repository');
   const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', '--deduplicate'];
   const deleted = new Set(git(root, 'ls-files', '-z', '--deleted').split('\0'));
   for (const file of git(root, ...list).split('\0')) {
@@ -55,10 +55,12 @@ function git(cwd: string, ...args: string[]): string {
 
 /** The folder of that Node's binary; undefined where the registry does not have it for this machine. */
 async function installNode(version: string): Promise<string | undefined> {
-  const project = new Project(join(folder, `node-${version}`), hereFolder, { allowScripts: { node: true } });
+  const project = new Project(join(directory, `node-${version}`), hereFolder, {
+    allowScripts: { node: true },
+  });
   try {
     await project.run('npm', 'install', '--no-audit', '--no-fund', `node@${version}`);
-    const nodeFolder = join(project.folder, 'node_modules/node/bin');
+    const nodeFolder = join(project.directory, 'node_modules/node/bin');
     write(`Node ${(await project.run(join(nodeFolder, 'node'), '--version')).trim()}`);
     return nodeFolder;
   } catch (error) {
@@ -68,23 +70,26 @@ async function installNode(version: string): Promise<string | undefined> {
 }
 
 const filesOf = (project: Project): string[] =>
-  readdirSync(join(project.folder, 'node_modules/orion'), { recursive: true, encoding: 'utf8' }).toSorted();
+  readdirSync(join(project.directory, 'node_modules/orion'), {
+    recursive: true,
+    encoding: 'utf8',
+  }).toSorted();
 
 try {
-  const packed = new Project(join(folder, 'packed'), hereFolder);
+  const packed = new Project(join(directory, 'packed'), hereFolder);
   let program = '';
   let archive = '';
 
   const packing = check('npm pack, install, compile a program', async () => {
     // The build that runs this test. The installation from git builds anew, and must have the same files.
-    await packed.run('npm', 'pack', '--loglevel=error', '--pack-destination', folder, root);
-    archive = join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? 'no archive');
+    await packed.run('npm', 'pack', '--loglevel=error', '--pack-destination', directory, root);
+    archive = join(directory, readdirSync(directory).find((name) => name.endsWith('.tgz')) ?? 'no archive');
     await packed.install(archive, '@types/node@20');
-    program = join(packed.folder, await compileProgram(packed, compiler));
+    program = join(packed.directory, await compileProgram(packed, compiler));
   });
 
   const cloning = check('npm install from git', async () => {
-    const cloned = new Project(join(folder, 'cloned'), hereFolder);
+    const cloned = new Project(join(directory, 'cloned'), hereFolder);
     await cloned.install(`git+file://${writeRepository()}`);
     await packing;
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
@@ -102,10 +107,10 @@ try {
     const [nodeFolder] = await Promise.all([installNode(version), packing]);
     if (nodeFolder === undefined) return void (figures.skipped += 1);
     await check(`install and run a cluster on Node ${version}`, async () => {
-      const project = new Project(join(folder, `on-${version}`), nodeFolder);
+      const project = new Project(join(directory, `on-${version}`), nodeFolder);
       // Without install scripts: nothing may have to be downloaded or compiled. The first check has just asked the registry.
       await project.install('--ignore-scripts', '--prefer-offline', archive);
-      cpSync(program, join(project.folder, 'program.js'));
+      cpSync(program, join(project.directory, 'program.js'));
       const tried = lastCluster.then(() => tryCluster(project, 'program.js'));
       lastCluster = tried.catch(() => undefined);
       await tried;
@@ -114,7 +119,7 @@ try {
 
   await Promise.all([cloning, ...nodeVersions.map(tryOn)]);
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 write(`${figures.passed} passed, ${figures.failed} failed, ${figures.skipped} skipped`);
 process.exit(figures.failed === 0 ? 0 : 1);

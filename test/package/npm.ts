@@ -25,22 +25,22 @@ function environmentOf(nodeFolder: string): NodeJS.ProcessEnv {
 
 /** A folder with a package of its own, and the `node` that its commands use. */
 export class Project {
-  readonly folder: string;
+  readonly directory: string;
   readonly #nodeFolder: string;
 
-  constructor(folder: string, nodeFolder: string, fields: object = {}) {
-    this.folder = folder;
+  constructor(directory: string, nodeFolder: string, fields: object = {}) {
+    this.directory = directory;
     this.#nodeFolder = nodeFolder;
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(directory, { recursive: true });
     writeFileSync(
-      join(folder, 'package.json'),
+      join(directory, 'package.json'),
       JSON.stringify({ name: 'user', private: true, type: 'module', ...fields }),
     );
   }
 
   start(command: string, ...args: string[]): ChildProcess {
     return spawn(command, args, {
-      cwd: this.folder,
+      cwd: this.directory,
       env: environmentOf(this.#nodeFolder),
       stdio: ['ignore', 'pipe', 'pipe'],
     });

@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { asIndex, asRequestId, asStoreId, asTerm, type RequestId } from '../../raft/types.ts';
-import { answerForward, forwardWrite } from '../../src/server/peer/forwarding.ts';
+import { handleForward, forwardWrite } from '../../src/server/peer/forwarding.ts';
 import { PeerRequests } from '../../src/server/peer/peer-requests.ts';
-import type { ForwardAnswer, PeerMessage } from '../../src/server/peer/ports.ts';
+import type { ForwardReply, PeerMessage } from '../../src/server/peer/ports.ts';
 import { Proposals, type Settlement } from '../../src/server/peer/proposals.ts';
 import { createCommandCodec } from '../../src/server/storage/codec.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -14,7 +14,7 @@ const codec = createCommandCodec();
 const data = codec.encode({ kind: 'setting.delete', schema: 1, requestId: 'r', name: 's' });
 
 function setUp(options: { linked?: boolean; waitingMax?: number } = {}): {
-  requests: PeerRequests<ForwardAnswer>;
+  requests: PeerRequests<ForwardReply>;
   sent: PeerMessage[];
   settled: Settlement[];
   submit: () => void;
@@ -22,7 +22,7 @@ function setUp(options: { linked?: boolean; waitingMax?: number } = {}): {
   const { linked = true, waitingMax = 1 } = options;
   const sent: PeerMessage[] = [];
   const settled: Settlement[] = [];
-  const requests = new PeerRequests<ForwardAnswer>({
+  const requests = new PeerRequests<ForwardReply>({
     clock: new FakeClock(),
     waitingMax,
     incarnation: 1,
@@ -63,7 +63,7 @@ test('a write that was queued is unknown once the link goes down, and what comes
 });
 
 test('the answer of the leader is how the write ended', async () => {
-  const answers: readonly [ForwardAnswer, Settlement][] = [
+  const answers: readonly [ForwardReply, Settlement][] = [
     [
       { kind: 'applied', index: asIndex(9), result: { kind: 'done' } },
       { kind: 'applied', applied: { index: 9, result: { kind: 'done' } } },
@@ -93,7 +93,7 @@ function leaderSide(): { proposals: Proposals; pushed: RequestId[] } {
 test('a peer that does not lead the term a write is meant for refuses it, definitely', async () => {
   const { proposals, pushed } = leaderSide();
   for (const leadsTerm of [undefined, asTerm(2), asTerm(4)]) {
-    const answer = await answerForward({ proposals, codec, leadsTerm, term: asTerm(3), data });
+    const answer = await handleForward({ proposals, codec, leadsTerm, term: asTerm(3), data });
     expect(answer).toEqual({ kind: 'refused', reason: 'NOT_LEADER' });
   }
   expect(pushed).toEqual([]);
@@ -104,11 +104,11 @@ test('a leader does not append a command of a later version: once committed it w
   const term = asTerm(3);
   const later = codec.encode({ kind: 'setting.paint', schema: 1, requestId: 'r' } as never);
   for (const unknown of [later, new Uint8Array([0xc1])]) {
-    const answer = await answerForward({ proposals, codec, leadsTerm: term, term, data: unknown });
+    const answer = await handleForward({ proposals, codec, leadsTerm: term, term, data: unknown });
     expect(answer).toEqual({ kind: 'refused', reason: 'UNKNOWN_COMMAND' });
   }
   expect(pushed).toEqual([]);
-  const known = answerForward({ proposals, codec, leadsTerm: term, term, data });
+  const known = handleForward({ proposals, codec, leadsTerm: term, term, data });
   expect(pushed).toHaveLength(1);
   proposals.onOutcome({ kind: 'refused', requestId: asRequestId(1), reason: 'BUSY' });
   expect(await known).toEqual({ kind: 'refused', reason: 'BUSY' });

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
 import { type PeerRequestOutcome, PeerRequests } from '../../src/server/peer/peer-requests.ts';
-import type { CallAnswer, PeerMessage } from '../../src/server/peer/ports.ts';
+import type { CallReply, PeerMessage } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 const leader = asStoreId('leader');
@@ -15,15 +15,15 @@ const firstId = 2 * 2 ** 32 + 1;
 
 function setUp(linked = true): {
   clock: FakeClock;
-  requests: PeerRequests<CallAnswer>;
+  requests: PeerRequests<CallReply>;
   sent: PeerMessage[];
-  outcomes: PeerRequestOutcome<CallAnswer>[];
+  outcomes: PeerRequestOutcome<CallReply>[];
   ask: () => void;
 } {
   const clock = new FakeClock();
   const sent: PeerMessage[] = [];
-  const outcomes: PeerRequestOutcome<CallAnswer>[] = [];
-  const requests = new PeerRequests<CallAnswer>({
+  const outcomes: PeerRequestOutcome<CallReply>[] = [];
+  const requests = new PeerRequests<CallReply>({
     clock,
     waitingMax,
     incarnation: 2,

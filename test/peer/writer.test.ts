@@ -6,7 +6,7 @@ import { isOrionError, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { LeadershipTracker } from '../../src/server/peer/leadership-tracker.ts';
 import { PeerRequests } from '../../src/server/peer/peer-requests.ts';
-import type { ForwardAnswer } from '../../src/server/peer/ports.ts';
+import type { ForwardReply } from '../../src/server/peer/ports.ts';
 import { Proposals } from '../../src/server/peer/proposals.ts';
 import { type Route, Writer } from '../../src/server/peer/writer.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -48,7 +48,7 @@ test.each([
 test('a write that the leader does not know is refused at once, and says what to do', async () => {
   const clock = new FakeClock();
   const proposals = new Proposals({ clock, push: () => true });
-  const forwards = new PeerRequests<ForwardAnswer>({
+  const forwards = new PeerRequests<ForwardReply>({
     clock,
     waitingMax: 1,
     incarnation: 0,
@@ -75,7 +75,7 @@ test('a write that the leader does not know is refused at once, and says what to
 function follower() {
   const clock = new FakeClock();
   const sent: { to: StoreId; requestId: number; term: number; data: Uint8Array }[] = [];
-  const forwards = new PeerRequests<ForwardAnswer>({
+  const forwards = new PeerRequests<ForwardReply>({
     clock,
     waitingMax: 8,
     incarnation: 0,
@@ -102,14 +102,14 @@ function follower() {
     life.route = { kind: 'leader', storeId: asStoreId(name), term: asTerm(term) };
     leadership.wake();
   };
-  const answer = (position: number, given: ForwardAnswer): void => {
+  const answer = (position: number, given: ForwardReply): void => {
     const question = present(sent[position], 'it was asked');
     forwards.onAnswer(question.to, question.requestId, given);
   };
   return { clock, sent, forwards, leadership, life, ends, write, lead, answer };
 }
 
-const done: ForwardAnswer = { kind: 'applied', index: asIndex(9), result: { kind: 'done' } };
+const done: ForwardReply = { kind: 'applied', index: asIndex(9), result: { kind: 'done' } };
 
 test('a write whose leader went away is sent to the next one, the same bytes, and answered by that one', async () => {
   const { sent, forwards, ends, write, lead, answer } = follower();
@@ -156,7 +156,7 @@ test('at most one copy is waited for: the next is sent when nobody waits for the
   expect(sent).toHaveLength(1);
 });
 
-test.each<ForwardAnswer>([
+test.each<ForwardReply>([
   { kind: 'refused', reason: 'NOT_LEADER' },
   { kind: 'refused', reason: 'OVERTAKEN' },
   { kind: 'refused', reason: 'BUSY' },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Assignment, Event, Node, Service } from '../../src/model/objects.ts';
 import { workloadWith } from '../../src/model/services/references.ts';
-import { judgeNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
+import { checkNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
 import { assignment, node, service } from '../cli/objects.ts';
 
 /** Needs two cores, 1 GiB, port 80 and a node with an ssd. */
@@ -26,7 +26,7 @@ function replica(index: number, change: Partial<Assignment['spec']> = {}): Assig
 
 test('each node says filter by filter what it has for one more replica', () => {
   const nodes = [pi('pi-2', {}, { state: 'down', runtimes: ['deno'] }), pi('pi-1', { disk: 'ssd' })];
-  const verdicts = judgeNodes(asking, nodes, []);
+  const verdicts = checkNodes(asking, nodes, []);
   expect(verdicts.map(({ node, fits }) => [node, fits])).toEqual([
     ['pi-1', true],
     ['pi-2', false],
@@ -46,7 +46,7 @@ test('each node says filter by filter what it has for one more replica', () => {
 
 test('a runtime of a later version is explained, too', () => {
   const later = { ...asking, spec: { ...demanding, runtime: 'later' as 'node' } };
-  const [verdict] = judgeNodes(later, [pi('pi-1', { disk: 'ssd' })], []);
+  const [verdict] = checkNodes(later, [pi('pi-1', { disk: 'ssd' })], []);
   expect(verdict?.filters).toContainEqual({
     filter: 'runtime',
     passed: false,
@@ -58,12 +58,12 @@ test('a runtime of a later version is explained, too', () => {
 test('what stands on a node is taken from what it has, and given back for the replica that would make way', () => {
   const taken = replica(0, { workload: workloadWith(demanding, () => undefined) });
   const nodes = [pi('pi-1', { disk: 'ssd' }, { capacity: { cpu: 3, memory: 2 ** 31 } })];
-  const failing = judgeNodes(asking, nodes, [taken])[0]?.filters.filter(({ passed }) => !passed);
+  const failing = checkNodes(asking, nodes, [taken])[0]?.filters.filter(({ passed }) => !passed);
   expect(failing?.map(({ filter, detail }) => [filter, detail])).toEqual([
     ['cpu', 'needs 2, has 1'],
     ['ports', '80 in use'],
   ]);
-  expect(judgeNodes(asking, nodes, [taken], taken)[0]?.fits).toBe(true);
+  expect(checkNodes(asking, nodes, [taken], taken)[0]?.fits).toBe(true);
 });
 
 test('a replica is missing when no live assignment of the current revision holds its index', () => {

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { isJoint, judgeChange, leaveJoint, membersOf, type MemberFacts } from '../../raft/membership.ts';
+import { isJoint, validateChange, leaveJoint, membersOf, type MemberFacts } from '../../raft/membership.ts';
 import {
   asIndex,
   type Configuration,
@@ -28,7 +28,7 @@ const learner = (name: string): Membership['learners'][number] => ({
 });
 
 function reasonOf(from: Configuration, change: MemberChange, facts = everything): string {
-  const judged = judgeChange(from, change, facts);
+  const judged = validateChange(from, change, facts);
   return judged.kind === 'refused' ? judged.reason : 'allowed';
 }
 
@@ -129,7 +129,7 @@ describe('a change', () => {
   test('of addresses alone moves voters and learners at once, without a joint configuration', () => {
     const from = configuration({ voters: abc.voters, learners: [learner('d')], removed: [store('e')] });
     const places = [placeOf('b', 'new-b'), placeOf('d', 'new-d')];
-    const judged = judgeChange(from, { kind: 'readdress', places }, everything);
+    const judged = validateChange(from, { kind: 'readdress', places }, everything);
     const { index: _, ...membership } = from;
     expect(judged).toEqual({
       kind: 'allowed',
@@ -149,7 +149,7 @@ describe('a change', () => {
         const twin = new Twin();
         let current: Configuration = abc;
         for (const { kind, name, other } of asked) {
-          const judged = judgeChange(current, changeOf(kind, name, other), everything);
+          const judged = validateChange(current, changeOf(kind, name, other), everything);
           expect([kind, name, other, judged.kind]).toEqual([
             kind,
             name,
@@ -176,26 +176,26 @@ describe('a change', () => {
 
   test('of voters is joint, one of learners alone is not (§4.3)', () => {
     const learning = configuration({ ...abc, learners: [learner('d')] });
-    const promoted = judgeChange(learning, { kind: 'promote', storeId: store('d') }, everything);
+    const promoted = validateChange(learning, { kind: 'promote', storeId: store('d') }, everything);
     expect(promoted).toMatchObject({ kind: 'allowed', membership: { outgoing: abc.voters, learners: [] } });
-    const added = judgeChange(abc, { kind: 'add', member: member('d'), wants: 'learner' }, everything);
+    const added = validateChange(abc, { kind: 'add', member: member('d'), wants: 'learner' }, everything);
     expect(added).toMatchObject({ kind: 'allowed', membership: { outgoing: [], voters: abc.voters } });
   });
 
   test('keeps voters sorted, so that every peer stores the same bytes', () => {
     const learning = configuration({ ...abc, learners: [learner('aa')] });
-    const judged = judgeChange(learning, { kind: 'promote', storeId: store('aa') }, everything);
+    const judged = validateChange(learning, { kind: 'promote', storeId: store('aa') }, everything);
     const voters = judged.kind === 'allowed' ? judged.membership.voters : [];
     expect(voters.map(({ storeId }) => storeId)).toEqual(['a', 'aa', 'b', 'c']);
   });
 
   test('a replaced voter votes until the new disk has caught up, and leaves in the same joint change', () => {
     const fresh = { ...member('x'), peerId: present(abc.voters[1], 'b').peerId };
-    const first = judgeChange(abc, { kind: 'replace', old: store('b'), member: fresh }, everything);
+    const first = validateChange(abc, { kind: 'replace', old: store('b'), member: fresh }, everything);
     expect(first).toMatchObject({ kind: 'allowed', membership: { voters: abc.voters, outgoing: [] } });
     if (first.kind === 'refused') return;
     const learning = { ...first.membership, index: asIndex(2) };
-    const second = judgeChange(learning, { kind: 'promote', storeId: store('x') }, everything);
+    const second = validateChange(learning, { kind: 'promote', storeId: store('x') }, everything);
     if (second.kind === 'refused') throw new Error(second.reason);
     expect(second.membership.voters.map(({ storeId }) => storeId)).toEqual(['a', 'c', 'x']);
     expect(second.membership.outgoing).toEqual(abc.voters);
@@ -206,7 +206,7 @@ describe('a change', () => {
     const name = present(abc.voters[1], 'b').peerId;
     const replace = (from: Configuration, old: string, disk: string): Configuration => {
       const fresh = { ...member(disk), peerId: name };
-      const judged = judgeChange(from, { kind: 'replace', old: store(old), member: fresh }, everything);
+      const judged = validateChange(from, { kind: 'replace', old: store(old), member: fresh }, everything);
       if (judged.kind === 'refused') throw new Error(judged.reason);
       return { ...judged.membership, index: asIndex(from.index + 1) };
     };

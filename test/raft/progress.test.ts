@@ -127,8 +127,8 @@ class Twins {
     const { progress } = this;
     this.#now += elapsedMs;
     if (heard) this.#heardMs = this.#now;
-    const isUnderWay = progress.kind === 'replicate' && this.#underWay.length > 0;
-    const isStuck = isUnderWay && this.#now - progress.movedMs >= patienceMs;
+    const isInFlight = progress.kind === 'replicate' && this.#underWay.length > 0;
+    const isStuck = isInFlight && this.#now - progress.movedMs >= patienceMs;
     const waited = progress.kind === 'snapshot' && progress.state === 'waiting';
     this.progress = onTime(progress, { now: this.#now, patienceMs, lastHeardMs: this.#heardMs });
     equal(this.progress.kind, isStuck ? 'probe' : progress.kind);

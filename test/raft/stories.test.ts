@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { replay } from './story/replay.ts';
 
-const folder = join(import.meta.dirname, 'stories');
-const files = readdirSync(folder)
+const directory = join(import.meta.dirname, 'stories');
+const files = readdirSync(directory)
   .filter((name) => name.endsWith('.story'))
   .sort();
 const isUpdate = process.env['UPDATE_STORIES'] === '1';
 
 describe('golden stories', () => {
   test.each(files)('%s', (name) => {
-    const path = join(folder, name);
+    const path = join(directory, name);
     const text = readFileSync(path, 'utf8');
     const replayed = replay(text);
     if (isUpdate) writeFileSync(path, replayed);
@@ -22,7 +22,10 @@ describe('golden stories', () => {
   });
 
   test('every story begins with a heading that says what it shows and where that is written', () => {
-    const headings = files.map((name) => [name, readFileSync(join(folder, name), 'utf8').split('\n', 1)[0]]);
+    const headings = files.map((name) => [
+      name,
+      readFileSync(join(directory, name), 'utf8').split('\n', 1)[0],
+    ]);
     const wrong = headings.filter(
       ([, heading]) => !/^# .+ \(.*(§|R\d|raft\.md|#\d).*\)$/u.test(heading ?? ''),
     );

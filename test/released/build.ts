@@ -37,10 +37,10 @@ export interface Build {
   readonly client: () => Promise<typeof client>;
 }
 
-const buildIn = (folder: string): Build => ({
-  mainFile: join(folder, 'dist/src/main.js'),
+const buildIn = (directory: string): Build => ({
+  mainFile: join(directory, 'dist/src/main.js'),
   client: async () =>
-    (await import(pathToFileURL(join(folder, 'dist/src/client/index.js')).href)) as typeof client,
+    (await import(pathToFileURL(join(directory, 'dist/src/client/index.js')).href)) as typeof client,
 });
 
 export const currentBuild = buildIn(projectRoot);
@@ -53,9 +53,9 @@ export const isInHistory = (commit: string): boolean =>
 
 /** Builds `commit` unless that was done before. */
 export async function buildOf(commit: string): Promise<Build> {
-  const folder = join(projectRoot, '.orion/released', commit);
-  if (existsSync(folder)) return buildIn(folder);
-  const unfinished = `${folder}.${process.pid}`;
+  const directory = join(projectRoot, '.orion/released', commit);
+  if (existsSync(directory)) return buildIn(directory);
+  const unfinished = `${directory}.${process.pid}`;
   mkdirSync(unfinished, { recursive: true });
   try {
     const archive = join(unfinished, 'source.tar');
@@ -71,11 +71,11 @@ export async function buildOf(commit: string): Promise<Build> {
     await run(process.execPath, [compiler, '-p', 'tsconfig.json', '--noCheck'], { cwd: unfinished });
     const stamp = join(unfinished, 'dist/src/stamp.js');
     if (existsSync(stamp)) await run(process.execPath, [stamp]);
-    if (!existsSync(folder)) renameSync(unfinished, folder); // else another process was faster
+    if (!existsSync(directory)) renameSync(unfinished, directory); // else another process was faster
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
-  return buildIn(folder);
+  return buildIn(directory);
 }
 
 interface LockFile {
@@ -83,8 +83,8 @@ interface LockFile {
 }
 
 /** Packages that the program needs to run and to be compiled, with their versions. */
-function packagesOf(folder: string): readonly string[] {
-  const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as LockFile;
+function packagesOf(directory: string): readonly string[] {
+  const { packages } = JSON.parse(readFileSync(join(directory, 'package-lock.json'), 'utf8')) as LockFile;
   const isNeeded = ([path, { dev }]: [string, { readonly dev?: boolean }]): boolean =>
     path !== '' && (dev !== true || /^node_modules\/(typescript|@types\/.*)$/.test(path));
   return Object.entries(packages)

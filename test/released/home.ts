@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { Collection, Collections } from '../../src/model/kinds.ts';
-import type { AuditAnswer } from '../../src/protocol/api/operations.ts';
+import type { AuditResponse } from '../../src/protocol/api/operations.ts';
 import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import { Program, projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
@@ -24,7 +24,7 @@ export interface Held {
   readonly objects: { readonly [C in Collection]: readonly Collections[C][] };
   /** By service. */
   readonly revisions: Readonly<Record<string, readonly object[]>>;
-  readonly operations: AuditAnswer['items'];
+  readonly operations: AuditResponse['items'];
 }
 
 /** expected.json */
@@ -51,7 +51,7 @@ const parts = [
 const ending = '.tar.br';
 
 export const home = {
-  folder,
+  directory: folder,
   address: `${host}:${ports.api}`,
   api: `http://${host}:${ports.api}`,
   peerId: 'pi-1',

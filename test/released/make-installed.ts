@@ -17,7 +17,7 @@ const [version, commit] = present(
 );
 const build = await buildOf(commit);
 const leave = await takeHome();
-const machine = new Machine({ root: home.folder, id: home.peerId, address: home.address });
+const machine = new Machine({ root: home.directory, id: home.peerId, address: home.address });
 try {
   const output = await machine.start(build, ['init']);
   writeFileSync(
@@ -27,8 +27,8 @@ try {
   await machine.stop();
   addPlugin(machine);
   await machine.start(build, ['init']);
-  const access = accessTo(home.folder, [machine]);
-  await writeSample({ build, root: home.folder, access, hasEngine: false });
+  const access = accessTo(home.directory, [machine]);
+  await writeSample({ build, root: home.directory, access, hasEngine: false });
   const client = clientFor(access);
   const contents = await contentsOf(client);
   writeFileSync(home.path('home.backup'), await buffer(client.backup()));

@@ -79,8 +79,8 @@ test('a private key is taken in every usual form', () => {
 });
 
 test('a self-signed certificate with an RSA key in PKCS#1 is taken', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-cert-'));
-  const [keyFile, chainFile] = [join(folder, 'key'), join(folder, 'chain')];
+  const directory = mkdtempSync(join(tmpdir(), 'orion-cert-'));
+  const [keyFile, chainFile] = [join(directory, 'key'), join(directory, 'chain')];
   const subject = ['-subj', '/CN=nas', '-addext', 'subjectAltName=DNS:nas'];
   execFileSync(
     'openssl',

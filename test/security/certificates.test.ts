@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { type Identity, identityOf, newDomain } from '../../src/platform/pki/identity.ts';
-import { type Authority, crossCertificate, issueLeaf, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { type Authority, crossCertificate, issueLeaf, newCa } from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { domainOf, fingerprintOf, Trust } from '../../src/platform/pki/trust.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
@@ -16,9 +16,9 @@ const pi1: Identity = { role: 'agent', name: 'pi-1' };
 
 type NamedAuthority = Authority & { readonly domain: string };
 
-const authorityOf = async (domain: string): Promise<NamedAuthority> => ({
+const caOf = async (domain: string): Promise<NamedAuthority> => ({
   domain,
-  ...(await newAuthority(domain, nowMs, issueHere)),
+  ...(await newCa(domain, nowMs, issueHere)),
 });
 
 async function leafOf(authority: NamedAuthority): Promise<X509Certificate> {
@@ -27,7 +27,7 @@ async function leafOf(authority: NamedAuthority): Promise<X509Certificate> {
 }
 
 test('the cluster knows its own certificates by their signature, and OpenSSL accepts them strictly', async () => {
-  const authority = await authorityOf(newDomain());
+  const authority = await caOf(newDomain());
   const leaf = await leafOf(authority);
   const judgement = new Trust([authority.certificate]).judge({ leaf, authorities: [] });
   expect(judgement).toMatchObject({
@@ -52,7 +52,7 @@ test('the cluster knows its own certificates by their signature, and OpenSSL acc
 
 test('an authority of the same name is foreign, and so is one that merely comes along', async () => {
   const domain = newDomain();
-  const [own, twin] = [await authorityOf(domain), await authorityOf(domain)];
+  const [own, twin] = [await caOf(domain), await caOf(domain)];
   const leaf = await leafOf(twin);
   const trust = new Trust([own.certificate]);
   const refused = { kind: 'refused', reason: expect.stringContaining('not signed by the authority') };
@@ -65,7 +65,7 @@ test('an authority of the same name is foreign, and so is one that merely comes 
 
 test('machines that trust the authority before follow to the next one', async () => {
   const domain = newDomain();
-  const [before, next] = [await authorityOf(domain), await authorityOf(domain)];
+  const [before, next] = [await caOf(domain), await caOf(domain)];
   const publicKey = new X509Certificate(next.certificate).publicKey
     .export({ type: 'spki', format: 'pem' })
     .toString();
@@ -77,7 +77,7 @@ test('machines that trust the authority before follow to the next one', async ()
 });
 
 test('an authority vouches for its own cluster alone', async () => {
-  const own = await authorityOf(newDomain());
+  const own = await caOf(newDomain());
   const other = newDomain();
   const leaf = await leafOf({ ...own, domain: other });
   expect(new Trust([own.certificate]).judge({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });

@@ -18,7 +18,7 @@ import { Trust } from '../../src/platform/pki/trust.ts';
 import { deliverer, secretDelivery } from '../../src/server/dispatcher/secrets.ts';
 import { ClusterSecurity } from '../../src/server/security/cluster-security.ts';
 import { PeerRenewal } from '../../src/server/security/peer-renewal.ts';
-import { equipRestoredPeer } from '../../src/server/security/restoring.ts';
+import { enrolRestoredPeer } from '../../src/server/security/restoring.ts';
 import { assigned, script } from '../agent/rig.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { labCluster, type LabCluster } from './lab-cluster.ts';
@@ -82,10 +82,10 @@ test('the recovery key gives a restored peer credentials, the keys of its cluste
   const cluster = present(lab.state.security.cluster, 'the cluster is protected');
   const peer = { name: 'pi-1', directory, nowMs: Date.now(), issue: issueHere };
   const foreign = newRecoveryKey().text;
-  await expect(equipRestoredPeer(cluster, { ...peer, recoveryKey: foreign })).rejects.toThrow(
+  await expect(enrolRestoredPeer(cluster, { ...peer, recoveryKey: foreign })).rejects.toThrow(
     'another cluster',
   );
-  await equipRestoredPeer(cluster, { ...peer, recoveryKey: `${recoveryKey}\n` });
+  await enrolRestoredPeer(cluster, { ...peer, recoveryKey: `${recoveryKey}\n` });
   const credentials = new CredentialFile(directory);
   const security = new ClusterSecurity({ view: lab.state, credentials, peer: 'pi-1' });
   expect(security.secrets).toEqual([]); // until the state knows its new key

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { addressOfUrl } from '../../src/lib/address.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { Origin } from '../../src/model/command.ts';
-import { unknownAuthority } from '../../src/model/security/security.ts';
+import { unknownCa } from '../../src/model/security/security.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { connectSecurely } from '../../src/platform/pki/dialling.ts';
 import { joinCluster } from '../../src/platform/pki/joining.ts';
@@ -89,6 +89,6 @@ test('a finished rotation leaves nothing for the old CA to vouch for', async () 
   const cluster = await labCluster();
   await rotate(cluster);
   const current = await rotate(cluster, true);
-  await expect(byHash(cluster, cluster.founded.authority)).rejects.toThrow(unknownAuthority);
+  await expect(byHash(cluster, cluster.founded.authority)).rejects.toThrow(unknownCa);
   expect(await byHash(cluster, current)).toBe('accepted');
 });

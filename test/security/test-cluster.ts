@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
 import { type Identity, newDomain } from '../../src/platform/pki/identity.ts';
-import { type Authority, issueLeaf, newAuthority } from '../../src/platform/pki/issuing.ts';
+import { type Authority, issueLeaf, newCa } from '../../src/platform/pki/issuing.ts';
 import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 
@@ -18,7 +18,7 @@ export interface TestCluster {
 
 /** `domain`: default a new one. */
 export async function testCluster(domain = newDomain()): Promise<TestCluster> {
-  const authority = await newAuthority(domain, Date.now(), issueHere);
+  const authority = await newCa(domain, Date.now(), issueHere);
   const credentialsOf: TestCluster['credentialsOf'] = async (identity, nowMs = Date.now()) => {
     const { publicKey, privateKey } = newKeyPair();
     const subject = { identity, publicKey, addresses: ['127.0.0.1'] };

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { Entrance } from '../../src/platform/pki/entrance.ts';
-import { judgementOf } from '../../src/platform/pki/tls.ts';
+import { verdictOf } from '../../src/platform/pki/tls.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { type TestCluster, testCluster } from './test-cluster.ts';
 
@@ -33,7 +33,7 @@ async function openPort(isLocked = true): Promise<Port> {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       const refusal = entrance.refusalOf(request.socket)?.code;
-      response.end(JSON.stringify({ refusal, judgement: judgementOf(request.socket), size: body.length }));
+      response.end(JSON.stringify({ refusal, judgement: verdictOf(request.socket), size: body.length }));
     });
   });
   const [listener] = server.listeners('connection');

@@ -10,9 +10,9 @@ import { build, type Plugin } from 'vite';
 
 /** The root of the repository, whether this file runs as it is or from dist/. */
 export const root = ((): string => {
-  let folder = import.meta.dirname;
-  while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder);
-  return folder;
+  let directory = import.meta.dirname;
+  while (!existsSync(join(directory, 'package.json'))) directory = dirname(directory);
+  return directory;
 })();
 
 /** A library that cannot be built into a module, nor is needed by what is simulated. */
@@ -40,12 +40,12 @@ export async function rebuild(entry: string, change: Change): Promise<unknown> {
   });
   if (!('output' in built)) throw new Error('one entry gives one bundle');
   const [chunk] = built.output;
-  const folder = await mkdtemp(join(tmpdir(), 'orion-rebuilt-'));
+  const directory = await mkdtemp(join(tmpdir(), 'orion-rebuilt-'));
   try {
-    const file = join(folder, 'module.mjs');
+    const file = join(directory, 'module.mjs');
     await writeFile(file, chunk.code);
     return await import(pathToFileURL(file).href);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }

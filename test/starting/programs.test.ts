@@ -51,18 +51,18 @@ test.each([
     { fields: { runtime: 'static', path: 'dist', build: 'npm install && npm run build' } },
   ],
 ])('a folder with %s', (_what, files, program) => {
-  const folder = folderWith(files, 'site');
-  expect(programAt(folder, {}, '/')).toMatchObject({
+  const directory = folderWith(files, 'site');
+  expect(programAt(directory, {}, '/')).toMatchObject({
     ...program,
-    fields: { ...program.fields, source: folder },
+    fields: { ...program.fields, source: directory },
   });
 });
 
 test('a file runs within its project', () => {
-  const folder = folderWith({ 'package.json': express, 'src/mail.js': '', 'tool.py': '' });
-  const file = programAt('src/mail.js', {}, folder);
-  expect(file).toMatchObject({ name: 'mail', fields: { source: folder, entry: 'src/mail.js' } });
-  expect(programAt('tool.py', {}, folder)?.fields['command']).toEqual(['python3', '-u', 'tool.py']);
+  const directory = folderWith({ 'package.json': express, 'src/mail.js': '', 'tool.py': '' });
+  const file = programAt('src/mail.js', {}, directory);
+  expect(file).toMatchObject({ name: 'mail', fields: { source: directory, entry: 'src/mail.js' } });
+  expect(programAt('tool.py', {}, directory)?.fields['command']).toEqual(['python3', '-u', 'tool.py']);
 });
 
 test.each([
@@ -72,9 +72,12 @@ test.each([
   [{ 'orion.yaml': '' }, 'orion apply -f '],
   [{ 'notes.txt': '' }, 'Say what to run'],
 ])('a folder with %j is refused with what to type', (files, remedy) => {
-  const folder = folderWith(files);
-  expect(() => programAt(folder, {}, '/')).toThrow(remedy);
-  expect(programAt(folder, { command: './run --fast' }, '/')?.fields['command']).toEqual(['./run', '--fast']);
+  const directory = folderWith(files);
+  expect(() => programAt(directory, {}, '/')).toThrow(remedy);
+  expect(programAt(directory, { command: './run --fast' }, '/')?.fields['command']).toEqual([
+    './run',
+    '--fast',
+  ]);
 });
 
 test('a folder that holds everything else, too, is not sent', () => {

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { EntryResult, Origin } from '../../src/model/command.ts';
 import type { OperationRow } from '../../src/model/records.ts';
-import { answerWithoutRun } from '../../src/server/state/apply/operation.ts';
+import { replyWithoutRun } from '../../src/server/state/apply/operation.ts';
 import { atOnce } from '../../src/server/state/contents.ts';
 import { operationsIn } from '../../src/server/state/operation-codec.ts';
 import { type OperationBounds, Operations } from '../../src/server/state/operations.ts';
@@ -127,11 +127,15 @@ test('operations are the same rows on a peer that loaded them on the way, in the
 
 test('operations refuse a key that may have been used before them, and no other', () => {
   const operations = operationsOf([row(5), row(7), row(9)]);
-  const answerTo = (since: number | undefined): EntryResult | undefined =>
-    answerWithoutRun(operations, { ...origin, since }, () => undefined);
-  expect(answerTo(3)).toMatchObject({ kind: 'refused', code: 'IDEMPOTENCY_EXPIRED' });
-  expect([answerTo(4), answerTo(1_000), answerTo(undefined)]).toEqual([undefined, undefined, undefined]);
-  const known = answerWithoutRun(operations, { ...origin, operation: 'id-5', since: 3 }, () => undefined);
+  const responseTo = (since: number | undefined): EntryResult | undefined =>
+    replyWithoutRun(operations, { ...origin, since }, () => undefined);
+  expect(responseTo(3)).toMatchObject({ kind: 'refused', code: 'IDEMPOTENCY_EXPIRED' });
+  expect([responseTo(4), responseTo(1_000), responseTo(undefined)]).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ]);
+  const known = replyWithoutRun(operations, { ...origin, operation: 'id-5', since: 3 }, () => undefined);
   expect(known).toMatchObject({ kind: 'repeated', index: 5 });
 });
 

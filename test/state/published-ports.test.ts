@@ -1,13 +1,15 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { Lab } from './lab.ts';
-import { answerTo, asked, service } from './written.ts';
+import { responseTo, asked, service } from './written.ts';
 
 test('a changed published port makes no revision', () => {
   const lab = new Lab();
   const publish = (ports: string): CommandBody => asked('shop', `{ services: [${service('web', ports)}] }`);
   lab.run(publish('[{ name: http }]'));
-  expect(answerTo(lab, publish('[{ name: http, publish: 3000 }]'))).toEqual([['Service', 'web', 'updated']]);
+  expect(responseTo(lab, publish('[{ name: http, publish: 3000 }]'))).toEqual([
+    ['Service', 'web', 'updated'],
+  ]);
   expect(lab.service('web')).toMatchObject({
     spec: { ports: [{ name: 'http' }], publish: { http: { port: 3000 } } },
     status: { revision: 1 },
@@ -33,7 +35,7 @@ test.each([
   const lab = new Lab();
   const others = `${service('web', '[{ name: http, publish: 3000 }]')}, ${service('db', '[{ name: sql, port: 5000 }]')}`;
   lab.run(asked('shop', `{ services: [${others}], routes: [{ service: web }] }`));
-  expect(answerTo(lab, asked('blog', `{ services: [${service('posts', ports)}] }`))).toEqual([
+  expect(responseTo(lab, asked('blog', `{ services: [${service('posts', ports)}] }`))).toEqual([
     'INVALID',
     `spec.services[0].ports[0].${message}`,
   ]);
@@ -42,10 +44,10 @@ test.each([
 test('a port is free for another protocol, and once its service is pruned', () => {
   const lab = new Lab();
   const dns = service('dns', '[{ name: tcp, publish: 53 }, { name: udp, publish: 53, protocol: udp }]');
-  expect(answerTo(lab, asked('net', `{ services: [${dns}] }`))).toEqual([['Service', 'dns', 'created']]);
+  expect(responseTo(lab, asked('net', `{ services: [${dns}] }`))).toEqual([['Service', 'dns', 'created']]);
   const next = service('names', '[{ name: udp, publish: 53, protocol: udp }]');
-  expect(answerTo(lab, asked('net', `{ services: [${next}] }`))).toMatchObject(['INVALID', {}]);
-  expect(answerTo(lab, asked('net', `{ services: [${next}] }`, true))).toEqual([
+  expect(responseTo(lab, asked('net', `{ services: [${next}] }`))).toMatchObject(['INVALID', {}]);
+  expect(responseTo(lab, asked('net', `{ services: [${next}] }`, true))).toEqual([
     ['Service', 'names', 'created'],
     ['Service', 'dns', 'deleted'],
   ]);

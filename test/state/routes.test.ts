@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
-import { answerTo, asked, service, web } from './written.ts';
+import { responseTo, asked, service, web } from './written.ts';
 
 test('a route is applied with its service, and pruned with its owner', () => {
   const lab = new Lab();
   const shop = asked('shop', `{ services: [${web}], routes: [{ host: shop.example.org, service: web }] }`);
-  expect(answerTo(lab, shop)).toEqual([
+  expect(responseTo(lab, shop)).toEqual([
     ['Service', 'web', 'created'],
     ['Route', 'shop-example-org', 'created'],
   ]);
@@ -14,12 +14,12 @@ test('a route is applied with its service, and pruned with its owner', () => {
     metadata: { owner: 'shop', generation: 1 },
     spec: { host: 'shop.example.org', path: '/', service: 'web', tls: 'off' },
   });
-  expect(answerTo(lab, shop)).toEqual([
+  expect(responseTo(lab, shop)).toEqual([
     ['Service', 'web', 'unchanged'],
     ['Route', 'shop-example-org', 'unchanged'],
   ]);
-  expect(answerTo(lab, asked('blog', '{ services: [] }', true))).toEqual([]);
-  expect(answerTo(lab, asked('shop', `{ services: [${web}] }`, true))).toEqual([
+  expect(responseTo(lab, asked('blog', '{ services: [] }', true))).toEqual([]);
+  expect(responseTo(lab, asked('shop', `{ services: [${web}] }`, true))).toEqual([
     ['Service', 'web', 'unchanged'],
     ['Route', 'shop-example-org', 'deleted'],
   ]);
@@ -29,7 +29,7 @@ test('a host and path has one route', () => {
   const lab = new Lab();
   lab.run(asked('shop', `{ services: [${web}], routes: [{ host: a.example, path: /x/, service: web }] }`));
   const blog = (route: string): unknown =>
-    answerTo(lab, asked('blog', `{ services: [], routes: [${route}] }`));
+    responseTo(lab, asked('blog', `{ services: [], routes: [${route}] }`));
   expect(blog('{ host: A.example, path: /x, service: web }')).toEqual([
     'CONFLICT',
     'spec.routes[0]: the route "a-example-x" belongs to "shop", not to "blog"',
@@ -56,7 +56,7 @@ test.each([
 ])('what the route %s lacks is told', (route, message) => {
   const lab = new Lab();
   const request = asked('shop', `{ services: [${web}, ${service('worker', '[]')}], routes: [${route}] }`);
-  expect(answerTo(lab, request)).toEqual(['INVALID', `spec.routes[0].${message}`]);
+  expect(responseTo(lab, request)).toEqual(['INVALID', `spec.routes[0].${message}`]);
 });
 
 test('a service goes although a route uses it, and a route is deleted on its own', () => {
@@ -64,7 +64,7 @@ test('a service goes although a route uses it, and a route is deleted on its own
   lab.run(asked('shop', `{ services: [${web}], routes: [{ service: web }] }`));
   expect(lab.run({ kind: 'service.delete', name: 'web' })).toEqual({ kind: 'deleted' });
   const again = (host: string): unknown =>
-    answerTo(lab, asked('shop', `{ services: [], routes: [{ name: any, ${host} service: web }] }`));
+    responseTo(lab, asked('shop', `{ services: [], routes: [{ name: any, ${host} service: web }] }`));
   expect(again('')).toEqual([['Route', 'any', 'unchanged']]);
   expect(again('host: a.example,')).toMatchObject(['INVALID', {}]);
   expect(lab.run({ kind: 'route.delete', name: 'any' })).toEqual({ kind: 'deleted' });
@@ -74,7 +74,7 @@ test('a service goes although a route uses it, and a route is deleted on its own
 test('a certificate and passwords are there, and stay while a route needs them', () => {
   const lab = lockedLab();
   const apply = (route: string): unknown =>
-    answerTo(lab, asked('shop', `{ services: [${web}], routes: [{ service: web, ${route} }] }`));
+    responseTo(lab, asked('shop', `{ services: [${web}], routes: [{ service: web, ${route} }] }`));
   expect(apply('tls: shop, auth: users')).toEqual([
     'INVALID',
     'spec.routes[0].auth: there is no secret "users": set it first, with `orion secret set users -f FILE`',

@@ -14,7 +14,7 @@ export const service = (name: string, ports: string): string =>
   `{ name: ${name}, path: /srv, runtime: node, entry: a.js, ports: ${ports} }`;
 export const web = service('web', '[{ name: http }]');
 
-export const answerTo = (lab: Lab, body: CommandBody): unknown => {
+export const responseTo = (lab: Lab, body: CommandBody): unknown => {
   const result = lab.run(body);
   if (result.kind === 'applied') return result.changes.map(({ kind, name, action }) => [kind, name, action]);
   if (result.kind !== 'refused') return result;

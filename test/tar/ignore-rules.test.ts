@@ -6,26 +6,26 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ignoreRules } from '../../src/platform/tar/ignore-rules.ts';
-import { packFolder } from '../../src/platform/tar/tar.ts';
+import { packDirectory } from '../../src/platform/tar/tar.ts';
 
 function folderOf(files: Readonly<Record<string, string>>): string {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-ignore-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-ignore-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), text);
   }
-  return folder;
+  return directory;
 }
 
 /** Paths of the files in `folder` that are packed. */
 async function packedOf(
-  folder: string,
+  directory: string,
   fileNames = ['.gitignore', '.orionignore'],
 ): Promise<readonly string[]> {
-  const select = ignoreRules(folder, { fileNames, textOf: (file) => readFileSync(file, 'utf8') });
-  const packed = await packFolder(folder, { select, entriesMax: 1_000 });
-  return [...packed.versions().keys()].map((file) => file.slice(folder.length + 1)).toSorted();
+  const select = ignoreRules(directory, { fileNames, textOf: (file) => readFileSync(file, 'utf8') });
+  const packed = await packDirectory(directory, { select, entriesMax: 1_000 });
+  return [...packed.versions().keys()].map((file) => file.slice(directory.length + 1)).toSorted();
 }
 
 const names = [
@@ -39,10 +39,10 @@ const names = [
   'Build/x',
   'we[i]rd/a.log',
 ];
-const everywhere = (folder: string) => names.map((name) => [`${folder}${name}`, ''] as const);
+const everywhere = (directory: string) => names.map((name) => [`${directory}${name}`, ''] as const);
 
 test('the same files are packed as git has in its index, with rules in several folders', async () => {
-  const folder = folderOf({
+  const directory = folderOf({
     ...Object.fromEntries(['', 'web/', 'web/deep/', 'we[i]rd/'].flatMap(everywhere)),
     '.gitignore':
       'node_modules/\r\n# comment\r\n*.log\r\n!keep.log\r\n/build\r\nweb/texts/*\r\n!web/texts/a.md\r\n\\#x\r\n',
@@ -51,23 +51,23 @@ test('the same files are packed as git has in its index, with rules in several f
     'we[i]rd/.gitignore': 'b.txt\n!a.log\n',
     '#x': '',
   });
-  execFileSync('git', ['init', '-q', folder]);
+  execFileSync('git', ['init', '-q', directory]);
   const listed = execFileSync(
     'git',
-    ['-C', folder, 'ls-files', '-co', '--exclude-per-directory=.gitignore', '-z'],
+    ['-C', directory, 'ls-files', '-co', '--exclude-per-directory=.gitignore', '-z'],
     {
       encoding: 'utf8',
     },
   );
   const expected = listed.split('\0').filter(Boolean).toSorted();
   expect(expected.length).toBeGreaterThan(20);
-  expect(await packedOf(folder)).toEqual(expected);
+  expect(await packedOf(directory)).toEqual(expected);
   const within = expected.filter((path) => path.startsWith('web/')).map((path) => path.slice('web/'.length));
-  expect(await packedOf(join(folder, 'web'))).toEqual(within);
+  expect(await packedOf(join(directory, 'web'))).toEqual(within);
 });
 
 test('.orionignore has the last word, and a folder that git ignores can be packed by its name', async () => {
-  const folder = folderOf({
+  const directory = folderOf({
     '.git/config': '',
     '.gitignore': 'dist\n*.map\n',
     '.orionignore': '!dist\ntest\n',
@@ -77,6 +77,6 @@ test('.orionignore has the last word, and a folder that git ignores can be packe
     'test/a.js': '',
     'index.js': '',
   });
-  expect(await packedOf(folder)).toEqual(['.gitignore', '.orionignore', 'dist/a.js', 'index.js']);
-  expect(await packedOf(join(folder, 'dist'), ['.gitignore'])).toEqual(['a.js', 'a.map']);
+  expect(await packedOf(directory)).toEqual(['.gitignore', '.orionignore', 'dist/a.js', 'index.js']);
+  expect(await packedOf(join(directory, 'dist'), ['.gitignore'])).toEqual(['a.js', 'a.map']);
 });

@@ -21,27 +21,27 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { decodeBlock, encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
-import { type PackedFolder, packFolder, unpackArchive } from '../../src/platform/tar/tar.ts';
+import { type PackedDirectory, packDirectory, unpackArchive } from '../../src/platform/tar/tar.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'orion-tar-'));
 afterAll(() => rmSync(top, { recursive: true, force: true }));
 
-let folders = 0;
+let directories = 0;
 const newFolder = () => {
-  const folder = join(top, `f${(folders += 1)}`);
-  mkdirSync(folder);
-  return folder;
+  const directory = join(top, `f${(directories += 1)}`);
+  mkdirSync(directory);
+  return directory;
 };
 
 /** A folder with `files`: a text, or a link where it begins with `->`. */
 function folderOf(files: Readonly<Record<string, string>>) {
-  const folder = newFolder();
+  const directory = newFolder();
   for (const [path, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    if (content.startsWith('->')) symlinkSync(content.slice(2), join(folder, path));
-    else writeFileSync(join(folder, path), content);
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    if (content.startsWith('->')) symlinkSync(content.slice(2), join(directory, path));
+    else writeFileSync(join(directory, path), content);
   }
-  return folder;
+  return directory;
 }
 
 const expectSame = (one: string, other: string) =>
@@ -49,23 +49,23 @@ const expectSame = (one: string, other: string) =>
 
 const limits = { bytesMax: 10_000_000, entriesMax: 1_000 };
 
-async function bytesOf(packed: PackedFolder, offset = 0) {
+async function bytesOf(packed: PackedDirectory, offset = 0) {
   const parts = [];
   for await (const part of packed.read(offset)) parts.push(part);
   return Buffer.concat(parts);
 }
 
-const packed = async (folder: string, options: Partial<Parameters<typeof packFolder>[1]> = {}) =>
-  bytesOf(await packFolder(folder, { entriesMax: 1_000, ...options }));
+const packed = async (directory: string, options: Partial<Parameters<typeof packDirectory>[1]> = {}) =>
+  bytesOf(await packDirectory(directory, { entriesMax: 1_000, ...options }));
 
 async function* inParts(bytes: Buffer, length = 700) {
   for (let at = 0; at < bytes.length; at += length) yield bytes.subarray(at, at + length);
 }
 
 async function unpacked(bytes: Buffer, options: Partial<Parameters<typeof unpackArchive>[2]> = {}) {
-  const folder = newFolder();
-  await unpackArchive(inParts(bytes), folder, { ...limits, ...options });
-  return folder;
+  const directory = newFolder();
+  await unpackArchive(inParts(bytes), directory, { ...limits, ...options });
+  return directory;
 }
 
 /** A tar file of `entries`, whatever they say. */
@@ -119,11 +119,11 @@ describe('packing', () => {
 
   test('tar reads it', async () => {
     const file = join(newFolder(), 'a.tar');
-    const folder = folderOf(files);
-    writeFileSync(file, await packed(folder));
+    const directory = folderOf(files);
+    writeFileSync(file, await packed(directory));
     const out = newFolder();
     execFileSync('tar', ['-xf', file, '-C', out]);
-    expectSame(folder, out);
+    expectSame(directory, out);
   });
 
   test.each([8 * 1024 ** 3 - 1, 8 * 1024 ** 3, 1024 ** 4])('a file can have %i bytes', (bytes) => {
@@ -132,37 +132,37 @@ describe('packing', () => {
   });
 
   test('it is read from any offset', async () => {
-    const folder = await packFolder(folderOf(files), { entriesMax: 100 });
-    const bytes = await bytesOf(folder);
-    expect(bytes.length).toBe(folder.bytes);
+    const directory = await packDirectory(folderOf(files), { entriesMax: 100 });
+    const bytes = await bytesOf(directory);
+    expect(bytes.length).toBe(directory.bytes);
     for (const offset of [1, 512, 5_000, 300_000, 700_000, bytes.length - 1, bytes.length]) {
-      expect((await bytesOf(folder, offset)).equals(bytes.subarray(offset))).toBe(true);
+      expect((await bytesOf(directory, offset)).equals(bytes.subarray(offset))).toBe(true);
     }
   });
 
   test('a file that changes before it is read ends the reading, and is named', async () => {
     for (const path of ['server.js', 'large']) {
-      const folder = folderOf(files);
-      const listed = await packFolder(folder, { entriesMax: 100 });
-      appendFileSync(join(folder, path), 'y');
-      await expect(bytesOf(listed)).rejects.toThrow(`${join(folder, path)} changed while it was packed`);
-      rmSync(join(folder, path));
+      const directory = folderOf(files);
+      const listed = await packDirectory(directory, { entriesMax: 100 });
+      appendFileSync(join(directory, path), 'y');
+      await expect(bytesOf(listed)).rejects.toThrow(`${join(directory, path)} changed while it was packed`);
+      rmSync(join(directory, path));
       await expect(bytesOf(listed)).rejects.toThrow('changed');
     }
   });
 
   test('all that leads out of the folder, or is no file, is refused at once with its path', async () => {
-    const folder = folderOf({
+    const directory = folderOf({
       'a/out': '->../../x',
       absolute: '->/etc/passwd',
       'a/round': '->b/../c',
       'a/fine': '->../a',
     });
-    execFileSync('mkfifo', [join(folder, 'pipe')]);
-    const error = await packed(folder, { remedy: 'Do this.' }).catch((thrown) => thrown);
+    execFileSync('mkfifo', [join(directory, 'pipe')]);
+    const error = await packed(directory, { remedy: 'Do this.' }).catch((thrown) => thrown);
     expect(
       error.message
-        .replace(folder, 'DIR')
+        .replace(directory, 'DIR')
         .split(/(?<=packed): |; |(?<=nor a link)\. /)
         .toSorted(),
     ).toEqual([
@@ -182,20 +182,20 @@ describe('packing', () => {
 
 describe('unpacking', () => {
   test('what was packed comes back, executable bits and links, too', async () => {
-    const folder = folderOf(files);
-    chmodSync(join(folder, 'bin/tool'), 0o755);
-    const out = await unpacked(await packed(folder));
-    expectSame(folder, out);
+    const directory = folderOf(files);
+    chmodSync(join(directory, 'bin/tool'), 0o755);
+    const out = await unpacked(await packed(directory));
+    expectSame(directory, out);
     expect(lstatSync(join(out, 'bin/tool')).mode & 0o111).toBe(0o111);
     expect(lstatSync(join(out, 'server.js')).mode & 0o111).toBe(0);
     expect(readlinkSync(join(out, 'bin/current'))).toBe('../server.js');
   });
 
   test('a copy keeps permissions and empty folders, and one of its names can change', async () => {
-    const folder = folderOf({ 'app/key': 'secret', other: '1' });
-    chmodSync(join(folder, 'app/key'), 0o600);
-    mkdirSync(join(folder, 'app/empty'), { mode: 0o700 });
-    const sent = await packed(folder, { isCopy: true, only: { name: 'app', as: 'sent' } });
+    const directory = folderOf({ 'app/key': 'secret', other: '1' });
+    chmodSync(join(directory, 'app/key'), 0o600);
+    mkdirSync(join(directory, 'app/empty'), { mode: 0o700 });
+    const sent = await packed(directory, { isCopy: true, only: { name: 'app', as: 'sent' } });
     const out = await unpacked(sent, { as: 'here' });
     expect(lstatSync(join(out, 'here/key')).mode & 0o777).toBe(0o600);
     expect(lstatSync(join(out, 'here/empty')).mode & 0o777).toBe(0o700);
@@ -203,16 +203,16 @@ describe('unpacking', () => {
   });
 
   test.each(['gnu', 'pax', 'ustar', 'v7'])('archives of tar in the format %s are read', async (format) => {
-    const folder = folderOf(format === 'gnu' || format === 'pax' ? files : { 'a/b': '1', c: '->a/b' });
+    const directory = folderOf(format === 'gnu' || format === 'pax' ? files : { 'a/b': '1', c: '->a/b' });
     execFileSync('ln', [
-      join(folder, format === 'gnu' || format === 'pax' ? 'large' : 'a/b'),
-      join(folder, 'twin'),
+      join(directory, format === 'gnu' || format === 'pax' ? 'large' : 'a/b'),
+      join(directory, 'twin'),
     ]);
     const file = join(newFolder(), 'a.tar');
-    execFileSync('tar', [`--format=${format}`, '-cf', file, '-C', folder, '.']);
+    execFileSync('tar', [`--format=${format}`, '-cf', file, '-C', directory, '.']);
     const out = newFolder();
     await unpackArchive(createReadStream(file), out, limits);
-    expectSame(folder, out);
+    expectSame(directory, out);
   });
 
   test.each<[string, Partial<TarEntry> & { readonly path: string }, string]>([
@@ -231,8 +231,8 @@ describe('unpacking', () => {
     ['a file through a link that was there', { path: 'link/x' }, 'something else than a folder'],
   ])('%s is refused', async (_, entry, message) => {
     const outside = newFolder();
-    const folder = folderOf({ there: '1', 'folder/x': '1', link: `->${outside}` });
-    await expect(unpackArchive(inParts(archive(entry)), folder, limits)).rejects.toThrow(message);
+    const directory = folderOf({ there: '1', 'folder/x': '1', link: `->${outside}` });
+    await expect(unpackArchive(inParts(archive(entry)), directory, limits)).rejects.toThrow(message);
     expect(existsSync(join(outside, 'x'))).toBe(false);
   });
 

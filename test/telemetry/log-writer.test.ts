@@ -54,9 +54,9 @@ test.each(['ENOSPC', 'EPIPE', 'EAGAIN', 'EIO'])(
 );
 
 test('a pipe whose reader has stopped is not waited for, and gets the rest when it reads again', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-log-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'pipe');
+  const directory = mkdtempSync(join(tmpdir(), 'orion-log-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const path = join(directory, 'pipe');
   expect(spawnSync('mkfifo', [path]).status).toBe(0);
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   const shared = openSync(path, 'w'); // as a shell gives it: a write to it waits

@@ -1,7 +1,7 @@
 // The peers of the demo's cluster, its figures, and the revisions of its service `api`.
 
 import type { NodeHistory, ServiceUsage, Usage } from '../../src/protocol/agent/usage.ts';
-import type { ClusterView, LossAnswer, PeerView, RevisionView } from '../../src/protocol/api/api.ts';
+import type { ClusterView, LossResponse, PeerView, RevisionView } from '../../src/protocol/api/api.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Stats } from '../../src/protocol/api/watch.ts';
 import { ago, demoMs, demoObjects, GiB, workload } from './demo.ts';
@@ -82,7 +82,7 @@ export const demoRevisions: readonly RevisionView[] = [
 ];
 
 /** Of every node: the leader's answer does not depend on which one a test asks about. */
-export const demoPlacement: LossAnswer['placement'] = [
+export const demoPlacement: LossResponse['placement'] = [
   { service: 'web', index: 0, node: 'pi-3' },
   { service: 'mail', index: 0, node: null, reason: '3 node(s) lack the labels; 1 node(s) are not ready' },
 ];

@@ -11,7 +11,7 @@ import { demoJobs } from './demo-jobs.ts';
 import { metadata, node } from './demo.ts';
 import { Driver } from './driver.ts';
 
-const folder = join(import.meta.dirname, 'golden');
+const directory = join(import.meta.dirname, 'golden');
 const page = join(import.meta.dirname, '../../docs/tui.md');
 const isUpdate = process.env['UPDATE_SCREENS'] !== undefined;
 const wide = { width: 180, height: 40 };
@@ -153,7 +153,7 @@ const screens: readonly Screen[] = [
   { name: 'first', keys: '', blank: true },
 ];
 
-const fileOf = (name: string): string => join(folder, `${name}.txt`);
+const fileOf = (name: string): string => join(directory, `${name}.txt`);
 
 test.each(screens)('the screen $name is as it was', ({ name, options = {}, keys, blank, after }) => {
   const driver = blank === true ? new Driver(options) : Driver.live(options);

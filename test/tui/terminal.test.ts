@@ -65,11 +65,11 @@ describe('a terminal', () => {
 });
 
 describe('the memory', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'orion-tui-'));
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(join(tmpdir(), 'orion-tui-'));
+  afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
   test('is a file for its owner alone, and comes back as it was', () => {
-    const path = memoryPath({ XDG_STATE_HOME: folder });
+    const path = memoryPath({ XDG_STATE_HOME: directory });
     expect(readMemory(path)).toEqual(emptyMemory);
     const memory = { ...emptyMemory, commands: ['nodes'], wrap: true };
     writeMemory(path, memory);

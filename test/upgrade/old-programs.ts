@@ -13,12 +13,12 @@ const commandMs = 30_000;
 export class OldPrograms {
   readonly #mainFile: string;
   readonly #peers: readonly string[];
-  readonly #folder: string;
+  readonly #directory: string;
 
   constructor(build: Build, cluster: Cluster) {
     this.#mainFile = build.mainFile;
     this.#peers = ['--peers', cluster.peerUrls().join(',')];
-    this.#folder = cluster.folder;
+    this.#directory = cluster.directory;
   }
 
   /** What `orion ARGS` prints; throws with its errors when it does not end with 0. */
@@ -41,7 +41,7 @@ export class OldPrograms {
   async screenLacks(services: readonly string[]): Promise<readonly string[] | undefined> {
     if (!canDraw) return undefined;
     const command = [process.execPath, this.#mainFile, 'tui', ...this.#peers].join(' ');
-    const pane = new Pane({ command, env: { XDG_STATE_HOME: this.#folder } });
+    const pane = new Pane({ command, env: { XDG_STATE_HOME: this.#directory } });
     try {
       await pane.shows('? help');
       pane.keys('1');

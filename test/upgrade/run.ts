@@ -123,7 +123,7 @@ class Upgrade {
 
   async #startServices(): Promise<void> {
     const cluster = this.#cluster;
-    this.#manifest = join(cluster.folder, 'orion.yaml');
+    this.#manifest = join(cluster.directory, 'orion.yaml');
     const ports = ['http'];
     const manifest = cluster.manifest('shop', [
       { name: 'web', script: talkingScript, replicas: 4, ports, env: { GREETING: '${settings.greeting}' } },

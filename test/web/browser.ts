@@ -8,7 +8,7 @@ import { present } from '../../src/lib/assert.ts';
 
 const executable = (process.env.PATH ?? '')
   .split(delimiter)
-  .map((folder) => join(folder, 'chromium'))
+  .map((directory) => join(directory, 'chromium'))
   .find((file) => existsSync(file));
 
 export const hasChromium = executable !== undefined;

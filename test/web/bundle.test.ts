@@ -9,10 +9,10 @@ test('the first view takes at most 100 KB gzipped', () => {
 });
 
 test('the code that the dashboard shares with the server uses no global of Node', () => {
-  const folder = new URL('../../dist/web/assets/', import.meta.url);
-  const uses = readdirSync(folder).flatMap(
+  const directory = new URL('../../dist/web/assets/', import.meta.url);
+  const uses = readdirSync(directory).flatMap(
     (file) =>
-      readFileSync(new URL(file, folder), 'utf8').match(/\b(Buffer\.\w+|setImmediate)\(.{0,40}/g) ?? [],
+      readFileSync(new URL(file, directory), 'utf8').match(/\b(Buffer\.\w+|setImmediate)\(.{0,40}/g) ?? [],
   );
   expect(uses).toEqual([]);
 });

@@ -232,9 +232,9 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
   });
 
   // Not a skipped test: CI counts those.
-  for (const folder of process.env.UPDATE_SCREENSHOTS === undefined ? [] : ['docs/images']) {
+  for (const directory of process.env.UPDATE_SCREENSHOTS === undefined ? [] : ['docs/images']) {
     test('the screenshots are written', async () => {
-      expect(await takeScreenshots(shop, browser, folder)).toEqual([]);
+      expect(await takeScreenshots(shop, browser, directory)).toEqual([]);
     });
   }
 

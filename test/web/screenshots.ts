@@ -16,7 +16,7 @@ const pictures = [
 export async function takeScreenshots(
   shop: Shop,
   browser: Browser,
-  folder: string,
+  directory: string,
 ): Promise<readonly string[]> {
   const { cluster, client, token } = shop;
   const untilMeasured = (values: number): Promise<boolean> =>
@@ -36,7 +36,7 @@ export async function takeScreenshots(
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 800 });
     await visit(page, path);
-    await page.screenshot({ path: join(folder, `dashboard-${name}.png`) });
+    await page.screenshot({ path: join(directory, `dashboard-${name}.png`) });
   }
   await page.close();
   return errors;

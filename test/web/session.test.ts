@@ -37,7 +37,7 @@ let credentials: { readonly ca: string; readonly token: string };
 let home: string;
 const tabs: Tab[] = [];
 
-const say = (text: string): void => writeFileSync(join(cluster.folder, 'services/talk/say'), text);
+const say = (text: string): void => writeFileSync(join(cluster.directory, 'services/talk/say'), text);
 const statusOf = (page: Page, path: string, method = 'GET'): Promise<number> =>
   page.evaluate(`fetch('${path}', { method: '${method}' }).then(({ status }) => status)`);
 
@@ -86,7 +86,7 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     credentials = { ca: started.signer.certificate, token: await tokenFor(cluster, 'ann') };
     client = new OrionClient({ peers: cluster.peerUrls(), ...credentials, deadlineMs: 60_000 });
     home = cluster.peer('peer-1').api.replace('http:', 'https:');
-    const env = { HOME: cluster.folder }; // The shell of the terminal leaves the developer's start-up files and history alone.
+    const env = { HOME: cluster.directory }; // The shell of the terminal leaves the developer's start-up files and history alone.
     const manifest = cluster.manifest('talk', [{ name: 'talk', script: talker, replicas, env }]);
     await client.apply(JSON.stringify(manifest), { format: 'json' });
     browser = await launchBrowser();

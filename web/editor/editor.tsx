@@ -3,7 +3,7 @@
 import './editor.css';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
+import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
 import { printable } from '../../src/views/text.ts';
 import { read } from '../session/session.ts';
@@ -121,8 +121,8 @@ function ApplyButton({
   answer,
   onApply,
 }: {
-  readonly answer: ApplyAnswer;
-  readonly onApply: (answer: ApplyAnswer) => void;
+  readonly answer: ApplyResponse;
+  readonly onApply: (answer: ApplyResponse) => void;
 }): VNode {
   if (answer.changes.every(({ action }) => action === 'unchanged'))
     return <p class="dim">The cluster already matches this manifest.</p>;

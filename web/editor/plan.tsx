@@ -2,13 +2,13 @@
 
 import type { VNode } from 'preact';
 import { collectionOf } from '../../src/model/kinds.ts';
-import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
+import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../src/protocol/api/dry-run.ts';
 import { printable } from '../../src/views/text.ts';
 
 const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
 
-export function Plan({ answer }: { readonly answer: ApplyAnswer }): VNode {
+export function Plan({ answer }: { readonly answer: ApplyResponse }): VNode {
   const { status, changes, diff = [], placement = [], warnings = [] } = answer;
   return (
     <>

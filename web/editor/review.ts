@@ -4,7 +4,7 @@
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isOrionError, type Issue, messageOf } from '../../src/lib/errors.ts';
-import type { ApplyAnswer } from '../../src/protocol/api/api.ts';
+import type { ApplyResponse } from '../../src/protocol/api/api.ts';
 import { client } from '../session/session.ts';
 
 const typingPauseMs = 500;
@@ -13,19 +13,19 @@ export type Step =
   | { readonly kind: 'edited' | 'valid' | 'planning' | 'applying' }
   | { readonly kind: 'failed'; readonly message: string; readonly issues: readonly Issue[] }
   /** Replanned: the cluster changed after the plan that the user saw. */
-  | { readonly kind: 'planned' | 'replanned' | 'applied'; readonly answer: ApplyAnswer };
+  | { readonly kind: 'planned' | 'replanned' | 'applied'; readonly answer: ApplyResponse };
 
 interface Review {
   readonly step: Step;
   readonly plan: () => void;
-  readonly apply: (planned: ApplyAnswer) => void;
+  readonly apply: (planned: ApplyResponse) => void;
 }
 
 export function useReview(text: string, prune: boolean): Review {
   const [step, setStep] = useState<Step>({ kind: 'edited' });
   /** Only the latest request may show its result. */
   const latest = useRef<Promise<Step> | undefined>(undefined);
-  const send = (dryRun: boolean): Promise<ApplyAnswer> =>
+  const send = (dryRun: boolean): Promise<ApplyResponse> =>
     client.apply(text, { format: 'yaml', dryRun, prune });
   const run = (kind: 'edited' | 'planning' | 'applying', result: Promise<Step>): void => {
     latest.current = result;
@@ -46,7 +46,7 @@ export function useReview(text: string, prune: boolean): Review {
     return () => clearTimeout(timer);
   }, [text, prune]);
 
-  const applyIfCurrent = async (planned: ApplyAnswer): Promise<Step> => {
+  const applyIfCurrent = async (planned: ApplyResponse): Promise<Step> => {
     const answer = await send(true);
     if (effectOf(answer) !== effectOf(planned)) return { kind: 'replanned', answer };
     return { kind: 'applied', answer: await send(false) };
@@ -62,7 +62,7 @@ export function useReview(text: string, prune: boolean): Review {
   };
 }
 
-const effectOf = ({ changes, diff }: ApplyAnswer): string => JSON.stringify([changes, diff]);
+const effectOf = ({ changes, diff }: ApplyResponse): string => JSON.stringify([changes, diff]);
 
 const failed = (error: unknown): Step => ({
   kind: 'failed',

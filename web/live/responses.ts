@@ -9,17 +9,17 @@ import { store } from './store.ts';
 const refreshMs = 10_000;
 
 /** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives, and during an outage. */
-export function useAnswer<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
-  const [answer, setAnswer] = useState<Answer<T>>(undefined);
+export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
+  const [answer, setResponse] = useState<Answer<T>>(undefined);
   const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second
   useEffect(() => {
     let isWanted = true;
     ask().then(
-      (value) => isWanted && setAnswer({ value }),
+      (value) => isWanted && setResponse({ value }),
       (error: unknown) => {
         if (!isWanted) return;
         const isOutage = isOrionError(error, 'UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
-        setAnswer((last) =>
+        setResponse((last) =>
           isOutage && valueOf(last) !== undefined ? last : { error: failureText(error, 'page') },
         );
       },

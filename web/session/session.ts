@@ -10,14 +10,14 @@ import { limits } from '../../src/lib/limits.ts';
 import { includes, type Role } from '../../src/model/security/roles.ts';
 import { ticketProtocol } from '../../src/model/security/sessions.ts';
 import { problemError } from '../../src/protocol/api/problem.ts';
-import type { SessionAnswer } from '../../src/protocol/api/tokens.ts';
+import type { SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { Signal, useSignal } from '../signal.ts';
 import { originOf, Transport } from './transport.ts';
 
 type SessionState =
   | { readonly kind: 'starting'; readonly problem?: string }
   | { readonly kind: 'out'; readonly problem: string | undefined }
-  | ({ readonly kind: 'in' } & SessionAnswer)
+  | ({ readonly kind: 'in' } & SessionResponse)
   | { readonly kind: 'leaving'; readonly ticket: string | undefined };
 
 const path = '/api/session';
@@ -126,7 +126,7 @@ async function renew(): Promise<void> {
 }
 
 function enter(answer: string): void {
-  state.set({ kind: 'in', ...(JSON.parse(answer) as SessionAnswer) });
+  state.set({ kind: 'in', ...(JSON.parse(answer) as SessionResponse) });
   if (ticket() !== undefined) schedule(renew, renewEveryMs);
 }
 

@@ -4,7 +4,7 @@
 // and the library would wait for seconds. So the page pings the peers of its open streams, and leaves a peer when another one answers first.
 
 import { pause } from '../../src/client/pause.ts';
-import { firstAnswer } from '../../src/client/race.ts';
+import { firstResponse } from '../../src/client/race.ts';
 import { withinMs } from '../../src/client/time-limit.ts';
 import { fetchHttp, type Http, type HttpRequest } from '../../src/lib/http.ts';
 
@@ -99,7 +99,7 @@ export class Transport implements Http {
   async #leaveIfSilent(peer: string): Promise<void> {
     const others = this.#options.peers().filter((other) => originOf(other) !== originOf(peer));
     if (others.length === 0) return;
-    const first = await firstAnswer([peer, ...others], ping, () => {});
+    const first = await firstResponse([peer, ...others], ping, () => {});
     if (first === undefined || first.peer === peer) return;
     const reads = this.#reads.get(peer);
     reads?.abort(new DOMException(`${peer} does not answer`, 'TimeoutError'));

@@ -5,7 +5,7 @@ import type { OperationView } from '../../src/protocol/api/operations.ts';
 import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { type Column, rowsOf } from '../../src/views/model/table.ts';
-import { useAnswer } from '../live/responses.ts';
+import { useResponse } from '../live/responses.ts';
 import { useParam } from '../router.ts';
 import { client } from '../session/session.ts';
 import { Table } from '../ui/table.tsx';
@@ -28,7 +28,7 @@ const columns: readonly Column<OperationView>[] = [
 
 export function Audit(): VNode {
   const [from] = useParam('from');
-  const answer = useAnswer(() => client.audit({ limit: 500, continue: from || undefined }), from);
+  const answer = useResponse(() => client.audit({ limit: 500, continue: from || undefined }), from);
   const { items = [], continue: older, remaining } = valueOf(answer) ?? {};
   const rows = rowsOf(columns, items, ({ index }) => ({ key: String(index) }));
   return (

@@ -6,7 +6,7 @@ import { type Ref, serviceOf } from '../../src/views/model/refs.ts';
 import { duration } from '../../src/views/model/wording.ts';
 import { latestFirst } from '../../src/views/pages/events.ts';
 import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
-import { useAnswer } from '../live/responses.ts';
+import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client } from '../session/session.ts';
 import type { Graph, Mark } from '../ui/chart.tsx';
@@ -74,7 +74,7 @@ async function ofReplicas(subject: Ref): Promise<Usage> {
 }
 
 export function Graphs({ subject }: About): VNode {
-  const answer = useAnswer(() => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)));
+  const answer = useResponse(() => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)));
   if (answer === undefined) return <div class="card chart" aria-busy="true" />;
   if ('error' in answer) return <p class="notice dim">No graphs: {printable(answer.error)}</p>;
   const { graphs, stepSeconds, ...shared } = answer.value;

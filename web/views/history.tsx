@@ -8,7 +8,7 @@ import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';
 import { printable } from '../../src/views/text.ts';
 import { settle } from '../actions/settle.tsx';
-import { useAnswer } from '../live/responses.ts';
+import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client, may } from '../session/session.ts';
 import { Empty } from '../ui/parts.tsx';
@@ -18,7 +18,7 @@ import { specDiff } from './spec-diff.ts';
 
 export function History({ subject: { name } }: About): VNode {
   const service = store.world.services.get(name);
-  const answer = useAnswer(() => client.revisions(name), service?.metadata.resourceVersion);
+  const answer = useResponse(() => client.revisions(name), service?.metadata.resourceVersion);
   const items = valueOf(answer)?.items ?? [];
   if (items.length === 0) return <Empty text={emptyText(answer, 'No revision is kept.')} />;
   return (

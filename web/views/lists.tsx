@@ -16,7 +16,7 @@ import { servicesView } from '../../src/views/pages/services.ts';
 import { settingsView } from '../../src/views/pages/settings.ts';
 import { topView } from '../../src/views/pages/top.ts';
 import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
-import { useAnswer, useCurrentUsage } from '../live/responses.ts';
+import { useResponse, useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client, may } from '../session/session.ts';
 import { Meter } from '../ui/parts.tsx';
@@ -68,7 +68,7 @@ export function Top(about: Partial<About>): VNode {
 }
 
 export function Plan({ subject }: About): VNode {
-  const answer = useAnswer(async () => (await client.planLoss(subject.name)).placement);
+  const answer = useResponse(async () => (await client.planLoss(subject.name)).placement);
   store.world.plans.losses.set(subject.name, answer);
   return <List view={planView} label={`Placement without ${subject.name}`} subject={subject} />;
 }

@@ -60,7 +60,7 @@ export function Overview(): VNode {
           {nodes.length === 0 && <Empty text="No nodes yet: orion agent start" />}
           <ul class="list">
             {nodes.slice(0, boxesMax).map((node) => (
-              <Box key={node.metadata.name} node={node} />
+              <InstalledMachine key={node.metadata.name} node={node} />
             ))}
           </ul>
         </Panel>
@@ -108,7 +108,7 @@ const Total = ({
   </Tile>
 );
 
-function Box({ node }: { readonly node: Node }): VNode {
+function InstalledMachine({ node }: { readonly node: Node }): VNode {
   const { world } = store;
   const { name } = node.metadata;
   const { capacity } = node.status;

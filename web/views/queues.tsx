@@ -6,7 +6,7 @@ import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { type Column, rowsOf } from '../../src/views/model/table.ts';
 import { grouped } from '../../src/views/model/wording.ts';
-import { useAnswer } from '../live/responses.ts';
+import { useResponse } from '../live/responses.ts';
 import { client } from '../session/session.ts';
 import { Table } from '../ui/table.tsx';
 
@@ -21,7 +21,7 @@ const columns: readonly Column<Queue>[] = [
 ];
 
 export function Queues(): VNode {
-  const answer = useAnswer(() => client.queues());
+  const answer = useResponse(() => client.queues());
   const rows = rowsOf(columns, valueOf(answer) ?? [], ({ name }) => ({ key: name }));
   return (
     <Table

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { bindingLines } from '../../src/model/services/binding.ts';
 import { whyJob } from '../../src/views/explain/why-job.ts';
-import { judgePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
+import { validatePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
 import { jobOf, serviceOf } from '../../src/views/model/refs.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { printable } from '../../src/views/text.ts';
@@ -47,7 +47,7 @@ function Explanation({ subject }: About): VNode {
   const service = world.services.get(serviceOf(world, subject) ?? '');
   if (service === undefined) return <Empty text="The service is gone." />;
   const replica = subject.kind === 'Assignment' ? world.assignments.get(subject.name) : undefined;
-  const verdicts = judgePlaces(service, facts, replica);
+  const verdicts = validatePlaces(service, facts, replica);
   return (
     <>
       <Rollout name={service.metadata.name} />

@@ -188,4 +188,5 @@ function gpusOf({ gpus = [] }: Assigned): object {
 }
 
 /** Where a file of a service stands in its container. `folder`: in which the program starts. */
-export const placeInContainer = (folder: string, file: string): string => posix.resolve('/', folder, file);
+export const placeInContainer = (directory: string, file: string): string =>
+  posix.resolve('/', directory, file);

@@ -15,20 +15,20 @@ export interface ContainerFiles {
 }
 
 /**
- * Writes the settings. `folder`: of the agent, for this replica alone; `secretFolder`: the same in memory; `workingFolder`: in which
+ * Writes the settings. `folder`: of the agent, for this replica alone; `secretDirectory`: the same in memory; `workingDirectory`: in which
  * the program starts.
  */
 export function writeContainerFiles(
   { workload }: Assigned,
-  places: { readonly folder: string; readonly secretFolder: string; readonly workingFolder: string },
+  places: { readonly directory: string; readonly secretDirectory: string; readonly workingDirectory: string },
 ): ContainerFiles {
-  const { folder, secretFolder, workingFolder } = places;
+  const { directory: folder, secretDirectory, workingDirectory } = places;
   const { files = [], usedSecrets } = workload;
   fs.rmSync(folder, { recursive: true, force: true });
   if (files.length > 0) fs.mkdirSync(folder, { mode: 0o700 });
   const mounted: Mounted[] = [];
   const mount = (from: string, path: string): string => {
-    const target = placeInContainer(workingFolder, path);
+    const target = placeInContainer(workingDirectory, path);
     const source = join(from, hash128(target));
     mounted.push({ source, target, readOnly: true });
     return source;
@@ -39,7 +39,7 @@ export function writeContainerFiles(
     fs.chmodSync(file, 0o444); // The program may run as any user; on the node, the folder keeps others out.
   }
   const secretFiles = usedSecrets?.files ?? [];
-  const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretFolder, path) }));
+  const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretDirectory, path) }));
   return { mounted, secrets };
 }
 

@@ -300,9 +300,9 @@ export class Containers {
     const { agentId, secrets } = this.#options;
     const { workload } = assigned;
     const files = writeContainerFiles(assigned, {
-      folder: this.#folderOf(place),
-      secretFolder: secrets.filesOf(place),
-      workingFolder: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
+      directory: this.#folderOf(place),
+      secretDirectory: secrets.filesOf(place),
+      workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
     const ulimits = await this.#ulimitsOf(place);
     // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.

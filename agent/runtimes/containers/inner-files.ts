@@ -7,7 +7,7 @@ import { placeInContainer } from './container-body.ts';
 import { type Engine, isStatus } from './engine.ts';
 
 /** Go's mark of a folder among the bits of a mode. */
-const folderBit = 2 ** 31;
+const directoryBit = 2 ** 31;
 
 export class InnerFiles {
   readonly #engine: Engine;
@@ -24,7 +24,7 @@ export class InnerFiles {
       answer.resume();
       const facts = Buffer.from(String(answer.headers['x-docker-container-path-stat']), 'base64').toString();
       const { mode } = JSON.parse(facts) as { readonly mode: number };
-      return Math.floor(mode / folderBit) % 2 === 1;
+      return Math.floor(mode / directoryBit) % 2 === 1;
     } catch (error) {
       if (isStatus(error, 404)) return false;
       throw error;

@@ -39,7 +39,7 @@ interface Hierarchy {
 }
 
 /** A group of one start. */
-export interface ControlGroup {
+export interface Cgroup {
   readonly path: string;
   /** What it limits. */
   readonly limited: readonly Controller[];
@@ -53,12 +53,12 @@ export interface MemoryKills {
 /** Of the folder of an agent. Units of systemd have groups whose names begin with `orion-`, too. */
 const prefix = 'orion-replicas-';
 
-export class ControlGroups {
+export class Cgroups {
   readonly #hierarchies: readonly Hierarchy[];
-  readonly #folder: string;
+  readonly #directory: string;
 
   constructor(agentId: string, view: KernelView = kernelView()) {
-    this.#folder = `${prefix}${agentId}`;
+    this.#directory = `${prefix}${agentId}`;
     this.#hierarchies = hierarchiesOf(view);
   }
 
@@ -72,7 +72,7 @@ export class ControlGroups {
     return this.#hierarchies
       .flatMap(({ base, mountPoint }) => [
         ...(resolve(recorded).startsWith(`${mountPoint}/`) ? [resolve(recorded)] : []),
-        join(base, this.#folder, basename(recorded)),
+        join(base, this.#directory, basename(recorded)),
       ])
       .find((path) =>
         ['memory.max', 'memory.limit_in_bytes'].some((file) => fs.existsSync(join(path, file))),
@@ -80,18 +80,18 @@ export class ControlGroups {
   }
 
   /** C1. Never throws: what cannot be limited is missing in the answer (C3). */
-  make(assignmentId: string, most: ResourceLimits): readonly ControlGroup[] {
+  make(assignmentId: string, most: ResourceLimits): readonly Cgroup[] {
     this.remove(assignmentId);
     const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
     return this.#hierarchies.flatMap((hierarchy) => {
       const wanted = hierarchy.controllers.filter((controller) => most[controller] !== undefined);
       if (wanted.length === 0 || !fs.existsSync(hierarchy.base)) return [];
-      const folder = join(hierarchy.base, this.#folder);
-      const path = join(folder, name);
+      const directory = join(hierarchy.base, this.#directory);
+      const path = join(directory, name);
       try {
         if (hierarchy.version === 2) enableBelow(hierarchy.root, hierarchy.base, wanted);
-        makeDirectories(folder);
-        if (hierarchy.version === 2) enable(folder, wanted);
+        makeDirectories(directory);
+        if (hierarchy.version === 2) enable(directory, wanted);
         fs.mkdirSync(path);
       } catch {
         return [];
@@ -108,24 +108,24 @@ export class ControlGroups {
   /** C4: as far as its processes have gone. */
   remove(assignmentId: string): void {
     for (const { base } of this.#hierarchies) {
-      const folder = join(base, this.#folder);
-      for (const name of namesIn(folder)) {
-        if (name.startsWith(`${nameOf(assignmentId)}.`)) removeGroup(join(folder, name));
+      const directory = join(base, this.#directory);
+      for (const name of namesIn(directory)) {
+        if (name.startsWith(`${nameOf(assignmentId)}.`)) removeGroup(join(directory, name));
       }
-      removeGroup(folder);
+      removeGroup(directory);
     }
   }
 
   /** C4. Called before anything is started. Another agent that lives may be about to use a group that is new. */
   prune(nowMs = Date.now()): void {
     for (const { base } of this.#hierarchies) {
-      for (const folder of namesIn(base).filter((name) => name.startsWith(prefix))) {
-        const isOwn = folder === this.#folder;
-        for (const name of namesIn(join(base, folder))) {
+      for (const directory of namesIn(base).filter((name) => name.startsWith(prefix))) {
+        const isOwn = directory === this.#directory;
+        for (const name of namesIn(join(base, directory))) {
           const madeMs = Number.parseInt(name.slice(name.lastIndexOf('.') + 1), 36);
-          if (isOwn || nowMs - madeMs > limits.abandonedGroupMs) removeGroup(join(base, folder, name));
+          if (isOwn || nowMs - madeMs > limits.abandonedGroupMs) removeGroup(join(base, directory, name));
         }
-        removeGroup(join(base, folder));
+        removeGroup(join(base, directory));
       }
     }
   }
@@ -145,8 +145,8 @@ export function moveReplicaGroups(
     .find(({ type }) => type === 'cgroup2');
   if (mount === undefined) return;
   const [from, to] = [pathIn(mount, paths.from), pathIn(mount, paths.to)];
-  for (const folder of namesIn(from).filter((name) => name.startsWith(prefix))) {
-    const [source, target] = [join(from, folder), join(to, folder)];
+  for (const directory of namesIn(from).filter((name) => name.startsWith(prefix))) {
+    const [source, target] = [join(from, directory), join(to, directory)];
     makeDirectories(target);
     for (const path of [to, target]) enable(path, enabledIn(source));
     for (const name of namesIn(source)) moveGroup(join(source, name), join(target, name));
@@ -226,17 +226,18 @@ function set(path: string, settings: readonly Setting[]): boolean {
 }
 
 /** Lets groups below `folder` have limits (version 2). */
-function enable(folder: string, wanted: readonly string[]): void {
-  const enabled = enabledIn(folder);
+function enable(directory: string, wanted: readonly string[]): void {
+  const enabled = enabledIn(directory);
   for (const one of wanted)
-    if (!enabled.includes(one)) write(join(folder, 'cgroup.subtree_control'), `+${one}`);
+    if (!enabled.includes(one)) write(join(directory, 'cgroup.subtree_control'), `+${one}`);
 }
 
-function disableAll(folder: string): void {
-  for (const one of enabledIn(folder)) write(join(folder, 'cgroup.subtree_control'), `-${one}`);
+function disableAll(directory: string): void {
+  for (const one of enabledIn(directory)) write(join(directory, 'cgroup.subtree_control'), `-${one}`);
 }
 
-const enabledIn = (folder: string): readonly string[] => wordsIn(join(folder, 'cgroup.subtree_control'));
+const enabledIn = (directory: string): readonly string[] =>
+  wordsIn(join(directory, 'cgroup.subtree_control'));
 
 function enableBelow(root: string, base: string, wanted: readonly Controller[]): void {
   if (base !== root) enableBelow(root, dirname(base), wanted);
@@ -305,9 +306,9 @@ const kernelView = (): KernelView => ({
   delegated: process.env['ORION_CGROUP'] || undefined,
 });
 
-function namesIn(folder: string): readonly string[] {
+function namesIn(directory: string): readonly string[] {
   try {
-    const entries = fs.readdirSync(folder, { withFileTypes: true });
+    const entries = fs.readdirSync(directory, { withFileTypes: true });
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   } catch {
     return [];

@@ -169,7 +169,7 @@ export class ProcessRuntime implements Runtime {
 
   isGone({ assignmentId }: Assigned, handle: Handle): boolean {
     const family = this.#familyOf(assignmentId, handle);
-    return !isFamilyAlive(family) && (family.keeper === undefined || !isAlive(family.keeper));
+    return !isFamilyAlive(family) && (family.shim === undefined || !isAlive(family.shim));
   }
 
   endOf({ assignmentId, workload }: Assigned): RunEnd | undefined {
@@ -200,15 +200,15 @@ export class ProcessRuntime implements Runtime {
   }
 
   async isFolder({ workload }: Assigned, path: string): Promise<boolean> {
-    return (await resultAs(this.#user, { kind: 'isFolder', folder: workload.path, path })) === 'true';
+    return (await resultAs(this.#user, { kind: 'isFolder', directory: workload.path, path })) === 'true';
   }
 
   readPath({ workload }: Assigned, path: string): Promise<Readable> {
-    return performAs(this.#user, { kind: 'copyOut', folder: workload.path, path });
+    return performAs(this.#user, { kind: 'copyOut', directory: workload.path, path });
   }
 
   async writePath({ workload }: Assigned, path: string, tar: Readable): Promise<void> {
-    await resultAs(this.#user, { kind: 'copyIn', folder: workload.path, path }, tar);
+    await resultAs(this.#user, { kind: 'copyIn', directory: workload.path, path }, tar);
   }
 
   #besideOf(options: BesideOptions): RepeatedProgramOptions {
@@ -277,8 +277,8 @@ export class ProcessRuntime implements Runtime {
       agentId: this.#options.agentId,
       assignmentId,
       leader,
-      session: isMarked || !this.#seen.has(assignmentId) ? undefined : (run?.keeper?.pid ?? leader.pid),
-      keeper: run?.keeper,
+      session: isMarked || !this.#seen.has(assignmentId) ? undefined : (run?.shim?.pid ?? leader.pid),
+      shim: run?.shim,
       relay: run?.relay,
       pipe: pipePathOf(this.#options.logFileOf(assignmentId)),
     };

@@ -40,7 +40,7 @@ export interface Family {
   /** T4: its session; undefined if its processes have marks, or if this agent never saw the leader alive. */
   readonly session: number | undefined;
   /** The agent's own processes that serve the replica (keeper.ts). */
-  readonly keeper: ProcessIdentity | undefined;
+  readonly shim: ProcessIdentity | undefined;
   readonly relay: ProcessIdentity | undefined;
   /** Path of the pipe that takes its output. */
   readonly pipe: string;
@@ -139,11 +139,11 @@ const isOlder = (a: Listed, b: Listed): boolean =>
   Number(a.startTime) - Number(b.startTime) < 0 || (a.startTime === b.startTime && a.pid < b.pid);
 
 function membersOf(family: Family, all: readonly Listed[]): Listed[] {
-  const { leader, session, keeper, relay } = family;
+  const { leader, session, shim, relay } = family;
   if (leader.bootId !== bootId) return [];
   const mark = String(markOf(family.agentId, family.assignmentId));
   const isOurs = ({ pid, startTime }: Listed): boolean =>
-    [keeper, relay].some((one) => one?.pid === pid && one.startTime === startTime);
+    [shim, relay].some((one) => one?.pid === pid && one.startTime === startTime);
   // Nobody starts a process before itself.
   const later = all.filter((one) => !(Number(one.startTime) < Number(leader.startTime)));
   const candidates = later.filter((one) => !one.isZombie && !isOurs(one) && one.parent !== relay?.pid);

@@ -19,9 +19,9 @@ import { inputOf } from '../../replicas/attempt.ts';
 import { createFileFor } from '../../users/ownership.ts';
 import { invocationAs, noDirectoryStatus } from '../../users/unprivileged.ts';
 import type { RunEnd, Started, StartOptions } from '../runtime.ts';
-import type { ControlGroup } from './cgroups.ts';
+import type { Cgroup } from './cgroups.ts';
 import { agentVariable, assignmentVariable, markOf } from './process-table.ts';
-import { keeperReadyDescriptor, keeperScript, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
+import { shimReadyDescriptor, shimScript, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
 const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'TMPDIR'];
 
@@ -36,8 +36,8 @@ export interface LaunchOptions extends StartOptions {
   readonly logFile: string;
   /** Where the keeper records what becomes of the process; `beginRun` made it. */
   readonly runFile: string;
-  readonly groups: readonly ControlGroup[];
-  /** See `KeeperOptions`. */
+  readonly groups: readonly Cgroup[];
+  /** See `ArchiveControllerOptions`. */
   readonly opening: readonly string[];
 }
 
@@ -55,7 +55,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       message: 'an argument or a variable holds a NUL, which ends a text for the kernel',
     };
   }
-  let keeper: ChildProcess;
+  let shim: ChildProcess;
   try {
     fs.rmSync(pipePathOf(logFile), { force: true });
     fs.closeSync(fs.openSync(logFile, 'a', 0o600));
@@ -67,7 +67,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       secretNames: secretNamesOf(workload),
       reportFile: userFileOf(runFile),
     });
-    const script = keeperScript({
+    const script = shimScript({
       argv: [...prefix, ...argv],
       environment,
       runFile,
@@ -77,17 +77,17 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       groups: options.groups,
       opening: options.opening,
     });
-    keeper = spawnKeeper(script, `${runFile}.sh`, cwd);
+    shim = spawnShim(script, `${runFile}.sh`, cwd);
   } catch (error) {
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
-  const exited = new Promise<void>((settle) => keeper.once('exit', () => settle()));
-  if (keeper.pid === undefined) {
-    const error = await new Promise<unknown>((settle) => keeper.once('error', settle));
+  const exited = new Promise<void>((settle) => shim.once('exit', () => settle()));
+  if (shim.pid === undefined) {
+    const error = await new Promise<unknown>((settle) => shim.once('error', settle));
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
-  keeper.unref();
-  await isReady(keeper);
+  shim.unref();
+  await isReady(shim);
   fs.rmSync(pipePathOf(logFile), { force: true });
   const { process } = readRun(runFile) ?? {};
   if (process === undefined) {
@@ -112,7 +112,7 @@ function missingScript({ path, entry, command = [] }: Workload): string | undefi
 }
 
 /** The script is a file without a name: it holds the environment, and a shell shows its arguments to everyone. */
-function spawnKeeper(script: string, path: string, cwd: string): ChildProcess {
+function spawnShim(script: string, path: string, cwd: string): ChildProcess {
   fs.writeFileSync(path, script, { mode: 0o600 });
   const input = fs.openSync(path, 'r');
   fs.unlinkSync(path);
@@ -129,8 +129,8 @@ function spawnKeeper(script: string, path: string, cwd: string): ChildProcess {
 }
 
 /** Resolves when the process is in the run file, or when the keeper ended without it. */
-async function isReady(keeper: ChildProcess): Promise<void> {
-  const pipe = keeper.stdio[keeperReadyDescriptor] as Readable;
+async function isReady(shim: ChildProcess): Promise<void> {
+  const pipe = shim.stdio[shimReadyDescriptor] as Readable;
   await new Promise<void>((settle) => {
     pipe.once('data', () => settle());
     pipe.once('close', () => settle());

@@ -25,10 +25,10 @@ import type { ProcessIdentity } from '../../../src/protocol/agent/agent-director
 import { readBeginning } from '../../files.ts';
 import { unopenedWord } from '../../secrets/opening.ts';
 import { quote, shellVariablesOf } from '../../users/unprivileged.ts';
-import type { ControlGroup } from './cgroups.ts';
+import type { Cgroup } from './cgroups.ts';
 import { bootId, identityOf } from './process-table.ts';
 
-export interface KeeperOptions {
+export interface ArchiveControllerOptions {
   /** Program and arguments. */
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -38,7 +38,7 @@ export interface KeeperOptions {
   readonly inputFile?: string | undefined;
   /** See `markOf`. */
   readonly mark: number;
-  readonly groups: readonly ControlGroup[];
+  readonly groups: readonly Cgroup[];
   /** Prints what sets further variables (secrets/opening.ts); empty: none. */
   readonly opening: readonly string[];
 }
@@ -47,7 +47,7 @@ export interface KeeperOptions {
 export interface Run {
   /** Of the kernel that ran it. */
   readonly boot: string;
-  readonly keeper: ProcessIdentity | undefined;
+  readonly shim: ProcessIdentity | undefined;
   readonly relay: ProcessIdentity | undefined;
   readonly process: ProcessIdentity | undefined;
   /** K5: whether the shell could set the mark. */
@@ -61,7 +61,7 @@ export interface Run {
 }
 
 /** The descriptor on which the keeper writes a line when the process is in the run file. */
-export const keeperReadyDescriptor = 3;
+export const shimReadyDescriptor = 3;
 
 /** Where the pipe of the output stands until the keeper has opened it. */
 export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
@@ -69,7 +69,7 @@ export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
 export const userFileOf = (runFile: string): string => `${runFile}.user`;
 
 /** The script of one start. The whole of it is one compound command: a shell that reads only a part runs nothing. */
-export function keeperScript({
+export function shimScript({
   argv,
   environment,
   runFile,
@@ -78,7 +78,7 @@ export function keeperScript({
   mark,
   groups,
   opening,
-}: KeeperOptions): string {
+}: ArchiveControllerOptions): string {
   const exported = Object.entries(environment).filter(([name]) => !shellNames.test(name));
   const program = [...shellVariablesOf(environment), ...argv];
   const pipe = quote(pipePathOf(logFile));
@@ -108,9 +108,9 @@ fi
   if ulimit -S -w ${mark} || ulimit -S -x ${mark}; then echo marked >> "$__run"; fi
   __note process
   trap '' PIPE
-  echo ready >&${keeperReadyDescriptor}
+  echo ready >&${shimReadyDescriptor}
   trap - PIPE
-  exec ${keeperReadyDescriptor}>&-
+  exec ${shimReadyDescriptor}>&-
 ${opening.length === 0 ? '' : openingScript(opening)}\
 ${groups.map(joining).join('')}\
   trap 'echo "notExecuted $?" >> "$__run"' EXIT
@@ -135,7 +135,7 @@ const openingScript = (opening: readonly string[]): string => `\
 `;
 
 /** A process that writes 0 joins a group by itself. */
-function joining({ path, limited }: ControlGroup): string {
+function joining({ path, limited }: Cgroup): string {
   const note = limited.includes('memory') ? `echo ${quote(`memoryGroup ${path}`)} >> "$__run"` : ':';
   return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; fi\n`;
 }
@@ -167,7 +167,7 @@ export function readRun(runFile: string): Run | undefined {
     rest('notExecuted') ?? (exited === undefined ? undefined : reportedFailure(runFile, exited));
   return {
     boot,
-    keeper: identity('keeper'),
+    shim: identity('keeper'),
     relay: identity('relay'),
     process: identity('process'),
     isMarked: lines.includes('marked'),

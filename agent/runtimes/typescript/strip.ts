@@ -31,15 +31,15 @@ export function formatOf(file: string, code: string): 'module' | 'commonjs' {
   return packageType(dirname(file)) ?? (hasModuleSyntax(code) ? 'module' : 'commonjs');
 }
 
-function packageType(folder: string): 'module' | 'commonjs' | undefined {
+function packageType(directory: string): 'module' | 'commonjs' | undefined {
   try {
-    const { type } = JSON.parse(fs.readFileSync(join(folder, 'package.json'), 'utf8')) as {
+    const { type } = JSON.parse(fs.readFileSync(join(directory, 'package.json'), 'utf8')) as {
       readonly type?: unknown;
     };
     return type === 'module' || type === 'commonjs' ? type : undefined;
   } catch {
-    const parent = dirname(folder);
-    return parent === folder ? undefined : packageType(parent);
+    const parent = dirname(directory);
+    return parent === directory ? undefined : packageType(parent);
   }
 }
 

@@ -12,9 +12,9 @@ const rightsOf = (...bits: readonly number[]): bigint =>
   bits.reduce((all, bit) => all | (1n << BigInt(bit)), 0n);
 
 /** By their numbers in WASI preview 1: to open, list, and read links and facts. */
-const folderRights = rightsOf(13, 14, 15, 18, 21);
+const directoryRights = rightsOf(13, 14, 15, 18, 21);
 /** Also to read, seek, tell, advise and wait. */
-const readingRights = folderRights | rightsOf(1, 2, 3, 5, 7, 27);
+const readingRights = directoryRights | rightsOf(1, 2, 3, 5, 7, 27);
 
 /** As much of it as is used here: the types of Node have none. */
 interface Engine {
@@ -53,10 +53,10 @@ const limited = {
   path_open: (
     ...values: [number, number, number, number, number, bigint, bigint, number, number]
   ): number => {
-    const [folder, lookup, path, length, flags, rights, inherited, mode, opened] = values;
-    if (!readOnly.has(folder)) return open(...values);
+    const [directory, lookup, path, length, flags, rights, inherited, mode, opened] = values;
+    if (!readOnly.has(directory)) return open(...values);
     const [base, below] = [rights & readingRights, inherited & readingRights]; // W2
-    const error = open(folder, lookup, path, length, flags, base, below, mode, opened);
+    const error = open(directory, lookup, path, length, flags, base, below, mode, opened);
     if (error === 0) readOnly.add(new DataView(memory.buffer).getUint32(opened, true));
     return error;
   },
@@ -71,7 +71,7 @@ const { instance } = await WebAssembly.instantiate(await readFile(file), { wasi_
 const { memory, _start: start } = instance.exports;
 if (start === undefined) throw new Error(`${file} is a library: a program exports _start`);
 wasi.initialize({ exports: { memory } });
-for (const descriptor of readOnly) limit(descriptor, folderRights, readingRights);
+for (const descriptor of readOnly) limit(descriptor, directoryRights, readingRights);
 start();
 
 function missing(): never {

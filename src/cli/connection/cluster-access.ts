@@ -5,7 +5,7 @@
 
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
-import { unknownAuthority } from '../../model/security/security.ts';
+import { unknownCa } from '../../model/security/security.ts';
 import { readContexts, writeContexts } from './context-file.ts';
 import { claimIn, replaceToken } from './credentials.ts';
 import { findPeers, type Found, type Wanted } from './find-peers.ts';
@@ -46,12 +46,12 @@ export class ClusterAccess {
 
   /** What to do if no peer of a context, or of an `orion dev`, answers. */
   advise(error: unknown): string | undefined {
-    const { context, devFolder } = this.#found;
+    const { context, devDirectory } = this.#found;
     if (!isOrionError(error, 'UNREACHABLE')) return undefined;
-    if (messageOf(error).includes(unknownAuthority))
+    if (messageOf(error).includes(unknownCa))
       return 'The token is for another cluster, or `orion cert rotate --finish` has ended it: log in with a new one (orion login URL)';
-    if (devFolder !== undefined)
-      return `This is the cluster of orion dev in ${devFolder}: start it again, or name another one with --context`;
+    if (devDirectory !== undefined)
+      return `This is the cluster of orion dev in ${devDirectory}: start it again, or name another one with --context`;
     if (context === undefined) return undefined;
     return `If all peers have new addresses, name one of them: orion context add ${context} http://ADDRESS:6060 --replace`;
   }

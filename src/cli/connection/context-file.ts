@@ -16,8 +16,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** By the XDG Base Directory Specification. */
 export function contextFileOf(env: Environment): string {
   const given = env['XDG_CONFIG_HOME'] ?? '';
-  const folder = given === '' ? join(env['HOME'] ?? homedir(), '.config') : given;
-  return join(folder, 'orion', 'config.toml');
+  const directory = given === '' ? join(env['HOME'] ?? homedir(), '.config') : given;
+  return join(directory, 'orion', 'config.toml');
 }
 
 /** None when there is no such file. Throws CONFIG_INVALID. */

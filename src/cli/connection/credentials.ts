@@ -22,7 +22,7 @@ type ByContext = Readonly<Record<string, UserCredentials>>;
 export function credentialsFor(context: string | undefined, env: Environment): UserCredentials {
   const kept = context === undefined ? undefined : readAll(env)[context];
   const token = env['ORION_TOKEN'] || kept?.token; // set to nothing is not set
-  const ca = caOf(env['ORION_CA'] ?? '') ?? kept?.ca ?? authorityIn(token);
+  const ca = caOf(env['ORION_CA'] ?? '') ?? kept?.ca ?? caIn(token);
   return { ...(token !== undefined && { token }), ...(ca !== undefined && { ca }) };
 }
 
@@ -59,7 +59,7 @@ export function replaceToken(
 }
 
 /** SHA-256 of the authority that `token` names. */
-export const authorityIn = (token: string | undefined): string | undefined => claimIn(token, 'ca');
+export const caIn = (token: string | undefined): string | undefined => claimIn(token, 'ca');
 
 /** Reads a claim without verifying the token. */
 export function claimIn(token: string | undefined, claim: 'ca' | 'sub'): string | undefined {

@@ -12,7 +12,7 @@ import { readContexts } from './context-file.ts';
 import { credentialsFor, type UserCredentials } from './credentials.ts';
 
 /** Where `orion dev` keeps its cluster, relative to the working directory. */
-export const defaultDevFolder = '.orion/dev';
+export const defaultDevDirectory = '.orion/dev';
 
 /** The API of a peer started by hand with the ports of the example. */
 const defaultPeer = 'http://127.0.0.1:6060';
@@ -23,8 +23,8 @@ export interface Wanted {
   /** `--context` */
   readonly context: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Default {@link defaultDevFolder}. */
-  readonly devFolder?: string;
+  /** Default {@link defaultDevDirectory}. */
+  readonly devDirectory?: string;
 }
 
 export interface Found {
@@ -32,7 +32,7 @@ export interface Found {
   /** The context that names them. */
   readonly context?: string;
   /** The folder of the `orion dev` that they belong to. */
-  readonly devFolder?: string;
+  readonly devDirectory?: string;
   readonly credentials: UserCredentials;
 }
 
@@ -42,15 +42,20 @@ export function findPeers(wanted: Wanted): Found {
   return { ...found, credentials: credentialsFor(found.context, wanted.env) };
 }
 
-function placesOf({ peers, context, env, devFolder = defaultDevFolder }: Wanted): Omit<Found, 'credentials'> {
+function placesOf({
+  peers,
+  context,
+  env,
+  devDirectory = defaultDevDirectory,
+}: Wanted): Omit<Found, 'credentials'> {
   if (peers !== undefined && context !== undefined) {
     throw new OrionError('USAGE', 'give --peers or --context, not both');
   }
   if (context !== undefined) return inContext(context, env);
   const given = peers ?? (env['ORION_PEERS'] || undefined); // set to nothing is not set
   if (given !== undefined) return { peers: parseUrls(given, '--peers (or ORION_PEERS)') };
-  const dev = readDevState(devFolder);
-  if (dev !== undefined) return { peers: dev.peers.map((peer) => peer.api), devFolder };
+  const dev = readDevState(devDirectory);
+  if (dev !== undefined) return { peers: dev.peers.map((peer) => peer.api), devDirectory };
   const { current } = readContexts(env);
   return current === undefined ? { peers: [defaultPeer] } : inContext(current, env);
 }

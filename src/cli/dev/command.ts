@@ -7,13 +7,13 @@ import { OrionError } from '../../lib/errors.ts';
 import { parseCount } from '../arguments.ts';
 import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { lookAtRollouts } from '../commands/services/rollout-follow.ts';
-import { defaultDevFolder } from '../connection/find-peers.ts';
+import { defaultDevDirectory } from '../connection/find-peers.ts';
 import { OrionCommand } from '../orion-command.ts';
 import { describeError } from '../output/report.ts';
 import { ManifestFiles } from '../project/manifest-file.ts';
 import type { Child } from './child.ts';
 import { DevCluster } from './dev-cluster.ts';
-import { openDevFolder } from './directory.ts';
+import { openDevDirectory } from './directory.ts';
 import { redeploy, type Versions } from './redeploying.ts';
 import { renderSummary } from './summary.ts';
 
@@ -45,7 +45,9 @@ export class DevCommand extends OrionCommand {
 
   peerCount = Option.String('--peer-count', { description: 'Peers: 1, 3 or 5 (default: 3)' });
   agentCount = Option.String('--agent-count', '1', { description: 'Agents, each one node' });
-  folder = Option.String('--dir', defaultDevFolder, { description: 'Where the cluster keeps its data' });
+  directory = Option.String('--dir', defaultDevDirectory, {
+    description: 'Where the cluster keeps its data',
+  });
   applyPath = Option.String('--apply', { description: 'A manifest to apply once the cluster is ready' });
 
   watch = Option.Boolean('--watch', false, {
@@ -63,14 +65,14 @@ export class DevCommand extends OrionCommand {
     const files = path === undefined ? undefined : await ManifestFiles.read([path], this.context);
     files?.release(); // It is read again once the cluster runs; errors come before.
     const cluster = new DevCluster({
-      folder: await openDevFolder(this.folder, peerCount),
+      directory: await openDevDirectory(this.directory, peerCount),
       agentCount,
       mainFile: this.context.programs.mainFile,
       onLost: (child, how) => this.#tellLost(child, how),
     });
     const interrupted = this.#interrupted(cluster);
     try {
-      this.say(`starting in ${this.folder}: peers: ${cluster.peers.length}, agents: ${agentCount}`);
+      this.say(`starting in ${this.directory}: peers: ${cluster.peers.length}, agents: ${agentCount}`);
       cluster.start();
       await Promise.race([interrupted, this.#bringUp(cluster, files, interrupted)]);
       await interrupted;
@@ -78,7 +80,7 @@ export class DevCommand extends OrionCommand {
     } finally {
       await cluster.stop();
     }
-    this.say(`stopped; the data stays in ${this.folder}`);
+    this.say(`stopped; the data stays in ${this.directory}`);
   }
 
   async #bringUp(

@@ -11,7 +11,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { openClient } from '../connection/open-client.ts';
 import { Child } from './child.ts';
 import { writeDevState, type DevProcess } from './dev-state.ts';
-import { type DevFolder, makeFolder } from './directory.ts';
+import { type DevDirectory, makeDirectory } from './directory.ts';
 import { ownIdentity } from './process-identity.ts';
 
 /** How long a start may take on a slow disk before it counts as failed, in milliseconds. */
@@ -21,7 +21,7 @@ const peerStopMs = 10_000;
 const pollMs = 100;
 
 export interface DevClusterOptions {
-  readonly folder: DevFolder;
+  readonly directory: DevDirectory;
   readonly agentCount: number;
   readonly mainFile: string;
   /** A child ended before it was asked to. */
@@ -36,7 +36,7 @@ export class DevCluster {
   #stopping = false;
 
   constructor(options: DevClusterOptions) {
-    const { path, configFile, config } = options.folder;
+    const { path, configFile, config } = options.directory;
     const urls = config.peers.map((peer) => peer.api);
     this.#options = options;
     this.client = openClient(urls);
@@ -51,13 +51,13 @@ export class DevCluster {
   }
 
   #child(id: string, args: readonly string[]): Child {
-    const { folder, mainFile, onLost } = this.#options;
+    const { directory, mainFile, onLost } = this.#options;
     const child: Child = new Child({
       id,
       mainFile,
       args,
-      dataDir: join(folder.path, id),
-      logFile: join(folder.path, 'logs', `${id}.log`),
+      dataDir: join(directory.path, id),
+      logFile: join(directory.path, 'logs', `${id}.log`),
       onExit: (how) => {
         this.#writeState();
         if (!this.#stopping) onLost(child, how);
@@ -67,14 +67,14 @@ export class DevCluster {
   }
 
   start(): void {
-    makeFolder(join(this.#options.folder.path, 'logs'));
+    makeDirectory(join(this.#options.directory.path, 'logs'));
     for (const child of [...this.peers, ...this.agents]) child.start();
     this.#writeState();
   }
 
   /** Resolves once every peer serves and every agent's node is ready. Throws when a child ends, or after a minute. */
   async untilReady(): Promise<void> {
-    for (const { api, id } of this.#options.folder.config.peers) {
+    for (const { api, id } of this.#options.directory.config.peers) {
       await this.#until(`${id} is ready`, () => isReady(api));
     }
     for (const agent of this.agents) {
@@ -127,7 +127,7 @@ export class DevCluster {
   }
 
   #writeState(): void {
-    const { path, configFile, config } = this.#options.folder;
+    const { path, configFile, config } = this.#options.directory;
     writeDevState(path, {
       dev: ownIdentity(),
       config: configFile,

@@ -31,13 +31,13 @@ export interface DevState {
   readonly agents: readonly DevProcess[];
 }
 
-const fileOf = (folder: string): string => join(folder, 'dev.json');
+const fileOf = (directory: string): string => join(directory, 'dev.json');
 
 /** What stands in `folder`, undefined when nothing does. Throws `CONFIG_INVALID` for a file that dev did not write. */
-export function readDevState(folder: string): DevState | undefined {
+export function readDevState(directory: string): DevState | undefined {
   let text: string;
   try {
-    text = readFileSync(fileOf(folder), 'utf8');
+    text = readFileSync(fileOf(directory), 'utf8');
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
     throw error;
@@ -46,7 +46,7 @@ export function readDevState(folder: string): DevState | undefined {
   if (state !== undefined) return state;
   throw new OrionError(
     'CONFIG_INVALID',
-    `${fileOf(folder)} is damaged: remove it, or name the peers with --peers`,
+    `${fileOf(directory)} is damaged: remove it, or name the peers with --peers`,
   );
 }
 
@@ -65,8 +65,8 @@ function parse(text: string): DevState | undefined {
   }
 }
 
-export function writeDevState(folder: string, state: DevState): void {
-  const file = fileOf(folder);
+export function writeDevState(directory: string, state: DevState): void {
+  const file = fileOf(directory);
   writeFileSync(`${file}.new`, `${JSON.stringify(state, undefined, 2)}\n`);
   renameSync(`${file}.new`, file);
 }

@@ -18,7 +18,7 @@ const defaultPeerCount = 3;
 /** As cluster.toml has it. */
 const peerCounts: readonly number[] = [1, 3, 5];
 
-export interface DevFolder {
+export interface DevDirectory {
   /** Absolute. */
   readonly path: string;
   readonly configFile: string;
@@ -29,47 +29,47 @@ export interface DevFolder {
  * Opens `path`, or makes it with `peerCount` peers on free ports. Throws `CONFLICT` when a dev runs there, when it was
  * made with another number of peers, or when another program holds one of its ports; `USAGE` when it cannot be made.
  */
-export async function openDevFolder(path: string, peerCount: number | undefined): Promise<DevFolder> {
+export async function openDevDirectory(path: string, peerCount: number | undefined): Promise<DevDirectory> {
   if (peerCount !== undefined && !peerCounts.includes(peerCount)) {
     throw new OrionError('USAGE', `--peer-count is one of ${peerCounts.join(', ')}, not ${peerCount}`);
   }
-  const folder = resolve(path);
-  const running = readDevState(folder);
+  const directory = resolve(path);
+  const running = readDevState(directory);
   if (running !== undefined && isAlive(running.dev)) {
     throw new OrionError(
       'CONFLICT',
       `orion dev runs in ${path} already (pid ${running.dev.pid}): end it first, or give this one a folder with --dir`,
     );
   }
-  const configFile = join(folder, 'cluster.toml');
+  const configFile = join(directory, 'cluster.toml');
   if (existsSync(configFile)) {
-    keepFromGit(folder);
+    keepFromGit(directory);
     const config = loadCluster(configFile);
     await assertFits(path, config, peerCount);
-    return { path: folder, configFile, config };
+    return { path: directory, configFile, config };
   }
   const text = await newConfig(peerCount ?? defaultPeerCount);
-  makeFolder(folder);
+  makeDirectory(directory);
   try {
     writeFileSync(configFile, text);
-    keepFromGit(folder);
+    keepFromGit(directory);
   } catch (error) {
     throw unusable(path, error);
   }
-  return { path: folder, configFile, config: loadCluster(configFile) };
+  return { path: directory, configFile, config: loadCluster(configFile) };
 }
 
 /** What the folder of a dev holds. */
 const ownNames = /^(?:cluster\.toml|dev\.json|logs|(?:peer|node)-\d+)$/;
 
 /** The data of a cluster is no part of the program beside it: neither for git, nor for a service with `source: .`. */
-function keepFromGit(folder: string): void {
-  if (readdirSync(folder).every((name) => ownNames.test(name)))
-    writeFileSync(join(folder, '.gitignore'), '*\n');
+function keepFromGit(directory: string): void {
+  if (readdirSync(directory).every((name) => ownNames.test(name)))
+    writeFileSync(join(directory, '.gitignore'), '*\n');
 }
 
 /** With its missing parents; one that exists is fine. Throws `USAGE`. */
-export function makeFolder(path: string): void {
+export function makeDirectory(path: string): void {
   try {
     makeDirectories(path);
   } catch (error) {

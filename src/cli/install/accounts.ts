@@ -12,7 +12,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { agentFolder, clusterFile, homeFolder, peerFolder } from './machine.ts';
+import { agentDirectory, clusterFile, homeDirectory, peerDirectory } from './machine.ts';
 import type { System } from './system.ts';
 
 /** Runs services, builds, hooks, checks and `orion exec`. */
@@ -56,11 +56,13 @@ export function canAccess(user: string, check: '-r' | '-w' | '-x', path: string,
 }
 
 /** Gives the service user a home in `folder`, which only root can write. Keeps a writable home that an administrator chose. */
-export function ensureHome(folder: string, account: Account, system: System): void {
-  const home = homeFolder(folder);
-  const isOurs = [folder, home, agentFolder(folder), peerFolder(folder)].includes(account.home);
+export function ensureHome(directory: string, account: Account, system: System): void {
+  const home = homeDirectory(directory);
+  const isOurs = [directory, home, agentDirectory(directory), peerDirectory(directory)].includes(
+    account.home,
+  );
   if (!isOurs && canAccess(serviceUser, '-w', account.home, system)) return;
-  if (!existsSync(home)) createHome(folder, account);
+  if (!existsSync(home)) createHome(directory, account);
   chownSync(`${home}/`, account.uid, account.gid); // The slash rejects a hard link to a file.
   chmodSync(home, 0o700);
   // usermod refuses to change the home of a user with running processes, except below a prefix.
@@ -68,21 +70,25 @@ export function ensureHome(folder: string, account: Account, system: System): vo
 }
 
 /** `folder` was the home before. What the user kept there, such as a rootless engine's storage, stays at its path and is linked. */
-function createHome(folder: string, { uid }: Account): void {
-  const staged = `${homeFolder(folder)}.new`;
+function createHome(directory: string, { uid }: Account): void {
+  const staged = `${homeDirectory(directory)}.new`;
   rmSync(staged, { recursive: true, force: true });
   mkdirSync(staged, { mode: 0o700 });
-  const ours = new Set([peerFolder(folder), agentFolder(folder), clusterFile(folder)]);
-  for (const name of readdirSync(folder)) {
-    const path = join(folder, name);
+  const ours = new Set([peerDirectory(directory), agentDirectory(directory), clusterFile(directory)]);
+  for (const name of readdirSync(directory)) {
+    const path = join(directory, name);
     if (!ours.has(path) && lstatSync(path).uid === uid) symlinkSync(join('..', name), join(staged, name));
   }
-  renameSync(staged, homeFolder(folder));
+  renameSync(staged, homeDirectory(directory));
 }
 
 /** Removes the users that orion created for `folder`. Throws INTERNAL while one of them has processes. */
-export function removeAccounts(folder: string, system: System): void {
-  const homes = { [peerUser]: [noHome], [proxyUser]: [noHome], [serviceUser]: [folder, homeFolder(folder)] };
+export function removeAccounts(directory: string, system: System): void {
+  const homes = {
+    [peerUser]: [noHome],
+    [proxyUser]: [noHome],
+    [serviceUser]: [directory, homeDirectory(directory)],
+  };
   for (const [user, ours] of Object.entries(homes)) {
     if (ours.includes(accountOf(user, system)?.home ?? '')) system.run('userdel', user);
   }

@@ -11,9 +11,9 @@ import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { type Check, type Examined, type Finding, good, runChecks } from './finding.ts';
-import { agentFolder, peerFolder } from './machine.ts';
+import { agentDirectory, peerDirectory } from './machine.ts';
 import { ownPlace } from './own-name.ts';
-import { folderOfServices } from './services.ts';
+import { directoryOfServices } from './services.ts';
 import { daemonsOf, startedUnits } from './units.ts';
 
 /** A write to a log takes as long as its disk takes to be sure of it, in milliseconds. */
@@ -26,13 +26,13 @@ const dayMs = 86_400_000;
 
 const versions: Check<Examined> = () => good(`orion ${buildOf(version)}, node ${process.versions.node}`);
 
-const services: Check<Examined> = ({ box, folder, system }) => {
+const services: Check<Examined> = ({ box, directory, system }) => {
   if (box === undefined)
     return good('nothing is set up here yet: `orion cluster init` or `orion cluster join`');
-  if (folderOfServices(system) !== folder) {
+  if (directoryOfServices(system) !== directory) {
     return good(`${box.name} in cluster ${box.cluster} runs in a terminal, and not as a service`);
   }
-  const units = startedUnits(daemonsOf(box, folder));
+  const units = startedUnits(daemonsOf(box, directory));
   const ended = units.filter((unit) => {
     try {
       system.run('systemctl', 'is-active', unit);
@@ -73,8 +73,8 @@ const clock: Check<Examined> = ({ neighbours }) => {
   return { state: 'warning', found, remedy: '`timedatectl set-ntp true`, here or there' };
 };
 
-const disk: Check<Examined> = ({ folder }) => {
-  const place = existing(folder);
+const disk: Check<Examined> = ({ directory }) => {
+  const place = existing(directory);
   const { bavail, bsize } = fs.statfsSync(place);
   const free = `${((bavail * bsize) / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
   const ms = syncedWriteMs(place);
@@ -87,8 +87,8 @@ const disk: Check<Examined> = ({ folder }) => {
 };
 
 /** Median of a few. */
-function syncedWriteMs(folder: string): number {
-  const path = join(folder, `.orion-doctor-${process.pid}`);
+function syncedWriteMs(directory: string): number {
+  const path = join(directory, `.orion-doctor-${process.pid}`);
   const file = fs.openSync(path, 'wx', 0o600);
   try {
     const times = Array.from({ length: 15 }, () => {
@@ -106,10 +106,13 @@ function syncedWriteMs(folder: string): number {
 
 const existing = (path: string): string => (fs.existsSync(path) ? path : existing(dirname(path)));
 
-const permissions: Check<Examined> = ({ box, folder }) => {
+const permissions: Check<Examined> = ({ box, directory }) => {
   if (box === undefined) return good('no keys and no data yet');
-  const folders = box.role === 'agent' ? [agentFolder(folder)] : [peerFolder(folder), agentFolder(folder)];
-  for (const own of folders) {
+  const directories =
+    box.role === 'agent'
+      ? [agentDirectory(directory)]
+      : [peerDirectory(directory), agentDirectory(directory)];
+  for (const own of directories) {
     const { uid } = fs.statSync(own);
     const keys = fs.statSync(join(own, 'credentials.json'));
     if ((keys.mode & 0o077) !== 0) {
@@ -129,9 +132,9 @@ const permissions: Check<Examined> = ({ box, folder }) => {
   return good('only their owners can read the keys');
 };
 
-const certificates: Check<Examined> = ({ box, folder }) => {
+const certificates: Check<Examined> = ({ box, directory }) => {
   if (box === undefined) return good('none yet');
-  const { certificates: [own = ''] = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
+  const { certificates: [own = ''] = [] } = new CredentialFile(agentDirectory(directory)).current ?? {};
   const endMs = Date.parse(new X509Certificate(own).validTo);
   const found = `that of this machine ends on ${new Date(endMs).toISOString().slice(0, 10)}`;
   if (endMs - Date.now() > 30 * dayMs) return good(found);
@@ -167,4 +170,4 @@ const checks: Readonly<Record<string, Check<Examined>>> = {
 };
 
 export const examine = (examined: Examined): Promise<readonly Finding[]> =>
-  runChecks(checks, examined, `make sure that this user can read and write ${examined.folder}`);
+  runChecks(checks, examined, `make sure that this user can read and write ${examined.directory}`);

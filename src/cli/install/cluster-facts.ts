@@ -7,7 +7,7 @@ import type { Http, HttpRequest } from '../../lib/http.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
-import { type Box, peerFolder } from './machine.ts';
+import { type InstalledMachine, peerDirectory } from './machine.ts';
 
 export interface ClusterFacts {
   /** Of this machine's peer, agent and proxy, as far as they run. Null: a release that does not report its build. */
@@ -18,10 +18,13 @@ export interface ClusterFacts {
 }
 
 /** Undefined on a machine without a peer, or if the cluster does not respond, which other checks report. */
-export async function askCluster(box: Box, folder: string): Promise<ClusterFacts | undefined> {
+export async function askCluster(
+  box: InstalledMachine,
+  directory: string,
+): Promise<ClusterFacts | undefined> {
   if (box.role === 'agent') return undefined;
   try {
-    const client = clientOfPeer(box, folder);
+    const client = clientOfPeer(box, directory);
     const [stats, { status }, services, jobs, settings] = await Promise.all([
       client.stats(),
       client.get('nodes', box.name),
@@ -47,8 +50,8 @@ export async function askCluster(box: Box, folder: string): Promise<ClusterFacts
 }
 
 /** A peer may name the caller on whose behalf it sends a request. */
-function clientOfPeer({ peers }: Box, folder: string): OrionClient {
-  const { current: security } = new CredentialFile(peerFolder(folder));
+function clientOfPeer({ peers }: InstalledMachine, directory: string): OrionClient {
+  const { current: security } = new CredentialFile(peerDirectory(directory));
   const asDoctor = ({ target }: ApiEndpoint, request: HttpRequest): [ApiEndpoint, HttpRequest] => [
     { target, security },
     { ...request, headers: { ...request.headers, 'orion-caller': 'admin doctor' } },

@@ -9,10 +9,10 @@ import { askCluster } from './cluster-facts.ts';
 import { type Finding, wrong } from './finding.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
-import { type Box, isSetUpByHand, readBox } from './machine.ts';
+import { type InstalledMachine, isSetUpByHand, readMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
-import { folderOfServices } from './services.ts';
+import { directoryOfServices } from './services.ts';
 import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
 
 const columns: readonly Column<Finding>[] = [
@@ -39,26 +39,25 @@ export class DoctorCommand extends MachineCommand {
   protected override async run(): Promise<void> {
     const format = parseOutputFormat(this.output);
     if (this.hasRunAsRoot()) return;
-    const { folder } = this;
-    const isByHand = isSetUpByHand(folder) && folderOfServices(this.system) === folder;
-    const box = isByHand ? undefined : readBox(folder);
-    const neighbours = box === undefined ? [] : await askNeighbours(box, folder);
+    const { directory } = this;
+    const isByHand = isSetUpByHand(directory) && directoryOfServices(this.system) === directory;
+    const box = isByHand ? undefined : readMachine(directory);
+    const neighbours = box === undefined ? [] : await askNeighbours(box, directory);
     const findings = [
-      ...(isByHand ? [] : await examine({ box, folder, neighbours, system: this.system })),
+      ...(isByHand ? [] : await examine({ box, directory, neighbours, system: this.system })),
       ...(await this.#examineUnits(box)),
     ];
     const views = {
-      table: (all: readonly Finding[], style: TableStyle) =>
-        renderTable(columns, all, style) + remediesIn(all),
+      table: (all: readonly Finding[], style: TableStyle) => renderTable(columns, all, style) + hintsIn(all),
       names: (all: readonly Finding[]) => all.map(({ check }) => check),
     };
     this.print(await rendered(format, findings, views, this.tableStyle(format)));
     if (findings.some(({ state }) => state === 'wrong')) this.exitCode = exitFailed;
   }
 
-  async #examineUnits(box: Box | undefined): Promise<readonly Finding[]> {
-    const { folder, system } = this;
-    if (!system.isRoot || folderOfServices(system) !== folder) return [];
+  async #examineUnits(box: InstalledMachine | undefined): Promise<readonly Finding[]> {
+    const { directory, system } = this;
+    if (!system.isRoot || directoryOfServices(system) !== directory) return [];
     const daemons = installedDaemons(system);
     const program = programOfUnit(agentUnit, system);
     const agent = daemons.agent && agentProcess(daemons.agent.dataDir);
@@ -70,12 +69,12 @@ export class DoctorCommand extends MachineCommand {
         },
       ];
     }
-    const cluster = box && (await askCluster(box, folder));
+    const cluster = box && (await askCluster(box, directory));
     return examineInstallation({ system, daemons, program, agent, proxies: findProxies(), cluster });
   }
 }
 
-function remediesIn(findings: readonly Finding[]): string {
+function hintsIn(findings: readonly Finding[]): string {
   const lines = findings.flatMap(({ check, remedy }) =>
     remedy === undefined ? [] : [`${check}: ${remedy}\n`],
   );

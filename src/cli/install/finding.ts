@@ -1,7 +1,7 @@
 // What a check of `orion doctor` gets, and what it reports.
 
 import { messageOf } from '../../lib/errors.ts';
-import type { Box } from './machine.ts';
+import type { InstalledMachine } from './machine.ts';
 import type { Neighbour } from './neighbours.ts';
 import type { System } from './system.ts';
 
@@ -19,8 +19,8 @@ export interface Finding extends Result {
 
 export interface Examined {
   /** Undefined: nothing is set up here yet. */
-  readonly box: Box | undefined;
-  readonly folder: string;
+  readonly box: InstalledMachine | undefined;
+  readonly directory: string;
   readonly neighbours: readonly Neighbour[];
   readonly system: System;
 }

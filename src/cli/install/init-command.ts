@@ -3,12 +3,12 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
-import { BoxCommand } from './installed-command.ts';
-import { finishBox, readBox } from './machine.ts';
+import { InstalledCommand } from './installed-command.ts';
+import { finishMachine, readMachine } from './machine.ts';
 import { ownName, ownPlace } from './own-name.ts';
-import { discard, foundBox, removeUnfinished } from './set-up.ts';
+import { discard, bootstrapMachine, removeUnfinished } from './set-up.ts';
 
-export class ClusterInitCommand extends BoxCommand {
+export class ClusterInitCommand extends InstalledCommand {
   static override paths = [['cluster', 'init']];
   static override usage = {
     category: 'Cluster',
@@ -27,15 +27,15 @@ export class ClusterInitCommand extends BoxCommand {
     const { name: cluster = 'home' } = this;
     if (!namePattern.test(cluster)) throw new OrionError('USAGE', `--name ${cluster}: ${nameRule}`);
     if (this.hasRunAsRoot()) return;
-    const { folder } = this;
-    const existing = readBox(folder);
-    if (existing !== undefined) return this.continueBox(existing, folder, this.name);
+    const { directory } = this;
+    const existing = readMachine(directory);
+    if (existing !== undefined) return this.continueMachine(existing, directory, this.name);
     const name = ownName(this.id);
-    const site = { folder, runner: this.runner(folder) };
+    const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
     const place = await ownPlace(this.address);
     this.say(`starting cluster ${cluster} on this machine, ${name} (${place.api.host})`);
-    const { box, recoveryKey, invitation } = await foundBox(site, { cluster, name, place });
+    const { box, recoveryKey, invitation } = await bootstrapMachine(site, { cluster, name, place });
     try {
       await this.openAccess(site, box);
     } catch (error) {
@@ -51,7 +51,7 @@ export class ClusterInitCommand extends BoxCommand {
         '',
       ].join('\n\n'),
     );
-    finishBox(folder);
+    finishMachine(directory);
     await this.stay();
   }
 }

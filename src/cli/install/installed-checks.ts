@@ -83,7 +83,8 @@ const npm: Check<Installation> = (machine) => {
   const own = isAdded ? [dirname(fs.realpathSync(program.node))] : [];
   const path = [...own, ...(agent.environment['PATH']?.split(':') ?? [])];
   const missing = ['node', 'npm'].filter(
-    (name) => !path.some((folder) => canAccess(workloadUser(machine), '-x', join(folder, name), system)),
+    (name) =>
+      !path.some((directory) => canAccess(workloadUser(machine), '-x', join(directory, name), system)),
   );
   if (missing.length === 0) return good('node and npm are on the PATH of replicas');
   return wrong(
@@ -96,9 +97,9 @@ const engine: Check<Installation> = async (machine) => {
   const { agent, system } = machine;
   const sockets = engineSockets(agent.environment).map((path) => system.root + path);
   const present = sockets.filter((path) => fs.existsSync(path));
-  const folders = agent.environment['PATH']?.split(':') ?? [];
+  const directories = agent.environment['PATH']?.split(':') ?? [];
   const isInstalled = (name: string): boolean =>
-    folders.some((folder) => fs.existsSync(join(system.root, folder, name)));
+    directories.some((directory) => fs.existsSync(join(system.root, directory, name)));
   if (present.length === 0 && !['dockerd', 'podman'].some(isInstalled))
     return good('neither Docker nor Podman is installed');
   const open = [

@@ -3,15 +3,15 @@
 import { Option } from 'clipanion';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { MachineCommand } from './machine-command.ts';
-import type { Box } from './machine.ts';
+import type { InstalledMachine } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import type { Runner } from './runner.ts';
 import { assertUsable, Services } from './services.ts';
-import { authoritiesOf, firstToken, isAccepted, type Site, untilReady } from './set-up.ts';
+import { casOf, firstToken, isAccepted, type Site, untilReady } from './set-up.ts';
 import { Terminal } from './terminal.ts';
 import { addContext, callerOf, tokensOf } from './user.ts';
 
-export abstract class BoxCommand extends MachineCommand {
+export abstract class InstalledCommand extends MachineCommand {
   address = Option.String('--address', {
     description:
       'IP address or name of this machine, as others reach it; also HOST:PORT (default port: 6060)',
@@ -32,32 +32,36 @@ export abstract class BoxCommand extends MachineCommand {
     return !this.foreground && this.system.hasSystemd;
   }
 
-  protected runner(folder: string): Runner {
+  protected runner(directory: string): Runner {
     const { mainFile } = this.context.programs;
     if (this.isAboutServices) {
-      assertUsable(folder);
-      return new Services({ folder, mainFile, system: this.system });
+      assertUsable(directory);
+      return new Services({ directory, mainFile, system: this.system });
     }
-    this.#terminal = new Terminal({ folder, mainFile, say: (text) => this.say(text) });
+    this.#terminal = new Terminal({ directory, mainFile, say: (text) => this.say(text) });
     return this.#terminal;
   }
 
   /** For a command that means another cluster than that of `box`. */
-  protected belongsTo({ cluster }: Box): OrionError {
+  protected belongsTo({ cluster }: InstalledMachine): OrionError {
     const remedy = '`orion uninstall --data` removes it from there';
     return new OrionError('CONFLICT', `this machine belongs to cluster ${cluster} already: ${remedy}`);
   }
 
   /** For a command that is repeated. Throws CONFLICT if it means another cluster than that of `box`. */
-  protected async continueBox(box: Box, folder: string, cluster = box.cluster): Promise<void> {
+  protected async continueMachine(
+    box: InstalledMachine,
+    directory: string,
+    cluster = box.cluster,
+  ): Promise<void> {
     if (cluster !== box.cluster) throw this.belongsTo(box);
-    if (!this.isAboutServices && (await isPeerHere(box, folder))) {
+    if (!this.isAboutServices && (await isPeerHere(box, directory))) {
       throw new OrionError(
         'CONFLICT',
         `${box.name} in cluster ${box.cluster} runs already: \`orion doctor\` looks at it`,
       );
     }
-    const site = { folder, runner: this.runner(folder) };
+    const site = { directory, runner: this.runner(directory) };
     this.say(`this machine belongs to cluster ${box.cluster} already, as ${box.name}: starting what it runs`);
     await site.runner.start(box);
     if (box.role !== 'agent') {
@@ -68,9 +72,9 @@ export abstract class BoxCommand extends MachineCommand {
   }
 
   /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */
-  protected async openAccess(site: Site, box: Box): Promise<void> {
+  protected async openAccess(site: Site, box: InstalledMachine): Promise<void> {
     const caller = callerOf(this.context.env, this.system);
-    for (const known of tokensOf(caller, authoritiesOf(site.folder))) {
+    for (const known of tokensOf(caller, casOf(site.directory))) {
       if (await isAccepted(site, box, known)) return;
     }
     const token = await firstToken(site, box, caller.name);

@@ -3,12 +3,12 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';
 import { parseInvitation } from '../../platform/pki/invitation.ts';
-import { BoxCommand } from './installed-command.ts';
-import { readBox } from './machine.ts';
+import { InstalledCommand } from './installed-command.ts';
+import { readMachine } from './machine.ts';
 import { ownName, ownPlace } from './own-name.ts';
-import { authoritiesOf, joinBox, removeUnfinished } from './set-up.ts';
+import { casOf, joinMachine, removeUnfinished } from './set-up.ts';
 
-export class ClusterJoinCommand extends BoxCommand {
+export class ClusterJoinCommand extends InstalledCommand {
   static override paths = [['cluster', 'join']];
   static override usage = {
     category: 'Cluster',
@@ -26,10 +26,10 @@ export class ClusterJoinCommand extends BoxCommand {
   protected override async run(): Promise<void> {
     const { role, authority } = parseInvitation(this.token);
     if (this.hasRunAsRoot()) return;
-    const { folder } = this;
-    const existing = readBox(folder);
+    const { directory } = this;
+    const existing = readMachine(directory);
     if (existing !== undefined) {
-      if (authoritiesOf(folder).includes(authority)) return this.continueBox(existing, folder);
+      if (casOf(directory).includes(authority)) return this.continueMachine(existing, directory);
       throw this.belongsTo(existing);
     }
     const name = ownName(this.id);
@@ -39,10 +39,10 @@ export class ClusterJoinCommand extends BoxCommand {
         'this token is for a machine that only runs services: leave --address out',
       );
     }
-    const site = { folder, runner: this.runner(folder) };
+    const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
     const place = role === 'agent' ? undefined : await ownPlace(this.address);
-    const { box, invitation } = await joinBox(site, { token: this.token, name, place });
+    const { box, invitation } = await joinMachine(site, { token: this.token, name, place });
     this.say(`this machine joined cluster ${box.cluster} as ${name}`);
     if (place !== undefined) await this.openAccess(site, box);
     if (invitation !== undefined) {

@@ -4,34 +4,34 @@ import { Option } from 'clipanion';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { OrionCommand } from '../orion-command.ts';
-import { folderLeftBehind, folderOfServices } from './services.ts';
+import { directoryLeftBehind, directoryOfServices } from './services.ts';
 import { type System, thisSystem } from './system.ts';
-import { defaultFolder } from './units.ts';
+import { defaultDirectory } from './units.ts';
 
 export abstract class MachineCommand extends OrionCommand {
   dataDir = Option.String('--data-dir', {
-    description: `Where this machine keeps its data (default: ${defaultFolder}, or in your home without root)`,
+    description: `Where this machine keeps its data (default: ${defaultDirectory}, or in your home without root)`,
   });
 
   protected readonly system: System = thisSystem;
 
   /** Of the box that is here, or would be made. */
-  protected get folder(): string {
+  protected get directory(): string {
     const services = this.isAboutServices
-      ? (folderOfServices(this.system) ?? folderLeftBehind(this.system))
+      ? (directoryOfServices(this.system) ?? directoryLeftBehind(this.system))
       : undefined;
-    return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultFolder : this.userFolder));
+    return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultDirectory : this.userDirectory));
   }
 
   /** Where a user who is not root runs a box in a terminal. */
-  protected get userFolder(): string {
+  protected get userDirectory(): string {
     const { env } = this.context;
     return join(env['XDG_DATA_HOME'] || join(env['HOME'] ?? homedir(), '.local', 'share'), 'orion');
   }
 
   /** Whether this is about the services of the machine, if it has some, and not about what runs in a terminal of this user. */
   protected get isAboutServices(): boolean {
-    return this.dataDir === undefined && folderOfServices(this.system) !== undefined;
+    return this.dataDir === undefined && directoryOfServices(this.system) !== undefined;
   }
 
   /** Services need root: runs the same command again as that. False if it goes on here. */

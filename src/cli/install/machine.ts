@@ -18,7 +18,7 @@ import { makeDirectories } from '../../platform/fs/directories.ts';
 /** `founder`: it made the cluster. `member`: its peer joined. `agent`: it has no peer. */
 const roles = ['founder', 'member', 'agent'] as const;
 
-export interface Box {
+export interface InstalledMachine {
   readonly role: (typeof roles)[number];
   /** Of its peer and its node. */
   readonly name: string;
@@ -35,31 +35,31 @@ export interface Place {
 
 export const urlOf = (api: Address): string => `https://${formatAddress(api)}`;
 
-export const clusterFile = (folder: string): string => join(folder, 'cluster.toml');
-export const variablesFile = (folder: string): string => join(folder, 'orion.env');
-export const peerFolder = (folder: string): string => join(folder, 'peer');
-export const agentFolder = (folder: string): string => join(folder, 'agent');
-/** Not `home`: a data directory such as /mnt/ssd may have one already, and `clearBox` removes this one. */
-export const homeFolder = (folder: string): string => join(folder, 'service-home');
-export const logFolder = (folder: string): string => join(folder, 'logs');
-const beginningFile = (folder: string): string => join(folder, 'unfinished');
+export const clusterFile = (directory: string): string => join(directory, 'cluster.toml');
+export const variablesFile = (directory: string): string => join(directory, 'orion.env');
+export const peerDirectory = (directory: string): string => join(directory, 'peer');
+export const agentDirectory = (directory: string): string => join(directory, 'agent');
+/** Not `home`: a data directory such as /mnt/ssd may have one already, and `clearMachine` removes this one. */
+export const homeDirectory = (directory: string): string => join(directory, 'service-home');
+export const logDirectory = (directory: string): string => join(directory, 'logs');
+const beginningFile = (directory: string): string => join(directory, 'unfinished');
 
 /** Arguments of `orion` for its peer, as the unit has them. */
-export function peerArguments({ role, name, peers }: Box, folder: string): readonly string[] {
+export function peerArguments({ role, name, peers }: InstalledMachine, directory: string): readonly string[] {
   const joining = role === 'member' ? ['--join', peers.join(',')] : [];
-  const own = ['--config', clusterFile(folder), '--id', name, '--data-dir', peerFolder(folder)];
+  const own = ['--config', clusterFile(directory), '--id', name, '--data-dir', peerDirectory(directory)];
   return ['peer', 'start', ...joining, ...own];
 }
 
-export function agentArguments({ name, peers }: Box, folder: string): readonly string[] {
-  const own = ['--node-id', name, '--data-dir', agentFolder(folder)];
+export function agentArguments({ name, peers }: InstalledMachine, directory: string): readonly string[] {
+  const own = ['--node-id', name, '--data-dir', agentDirectory(directory)];
   return ['agent', 'start', '--peers', peers.join(','), ...own];
 }
 
 /** The box that was made with these folders; undefined if there is none. Throws CONFIG_INVALID. */
-export function readBox(folder: string): Box | undefined {
-  const file = variablesFile(folder);
-  if (!existsSync(file) || isUnfinished(folder)) return undefined;
+export function readMachine(directory: string): InstalledMachine | undefined {
+  const file = variablesFile(directory);
+  if (!existsSync(file) || isUnfinished(directory)) return undefined;
   const values = new Map(
     readText(file)
       .split('\n')
@@ -79,8 +79,8 @@ export function readBox(folder: string): Box | undefined {
   throw new OrionError('CONFIG_INVALID', message);
 }
 
-export const isSetUpByHand = (folder: string): boolean =>
-  existsSync(variablesFile(folder)) && !/^ORION_ROLE=/m.test(readText(variablesFile(folder)));
+export const isSetUpByHand = (directory: string): boolean =>
+  existsSync(variablesFile(directory)) && !/^ORION_ROLE=/m.test(readText(variablesFile(directory)));
 
 function readText(file: string): string {
   try {
@@ -91,28 +91,28 @@ function readText(file: string): string {
 }
 
 /** B1 */
-export const isUnfinished = (folder: string): boolean => existsSync(beginningFile(folder));
+export const isUnfinished = (directory: string): boolean => existsSync(beginningFile(directory));
 
 /** Throws CONFLICT where another peer or agent has its data, USAGE for a folder that cannot be used. */
-export function beginBox(folder: string): void {
-  for (const used of [peerFolder(folder), agentFolder(folder)]) {
+export function beginMachine(directory: string): void {
+  for (const used of [peerDirectory(directory), agentDirectory(directory)]) {
     if (!existsSync(used) || readdirSync(used).length === 0) continue;
     const message = `${used} has the data of a peer or agent already: give another folder with --data-dir, or empty this one`;
     throw new OrionError('CONFLICT', message);
   }
   try {
     process.umask(0o022); // The peer's user reads the files that describe the box.
-    makeDirectories(folder);
-    writeFileSync(beginningFile(folder), 'a command that sets this box up runs, or was killed\n');
-    for (const own of [peerFolder(folder), agentFolder(folder)]) makeDirectories(own, 0o700);
+    makeDirectories(directory);
+    writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
+    for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
   } catch (error) {
-    const message = `${folder} cannot be used: ${messageOf(error)}; name another folder with --data-dir`;
+    const message = `${directory} cannot be used: ${messageOf(error)}; name another folder with --data-dir`;
     throw new OrionError('USAGE', message, { cause: error });
   }
 }
 
 /** `place`: of its peer. */
-export function writeBox(box: Box, place: Place | undefined, folder: string): void {
+export function writeMachine(box: InstalledMachine, place: Place | undefined, directory: string): void {
   const { role, name, cluster, peers } = box;
   const variables = {
     ORION_ID: name,
@@ -122,22 +122,22 @@ export function writeBox(box: Box, place: Place | undefined, folder: string): vo
   };
   const lines = Object.entries(variables).map(([key, value]) => `${key}=${value}\n`);
   writeFileSync(
-    variablesFile(folder),
+    variablesFile(directory),
     `# Who this box is: written by orion, read by its units.\n${lines.join('')}`,
   );
   if (place === undefined) return;
   const peer = [`id = "${name}"`, `api = "${urlOf(place.api)}"`, `raft = "${formatAddress(place.raft)}"`];
   const text = `# The peer of this box.\n[cluster]\nname = "${cluster}"\n\n[[peer]]\n${peer.join('\n')}\n`;
-  writeFileSync(clusterFile(folder), text);
+  writeFileSync(clusterFile(directory), text);
 }
 
-export const finishBox = (folder: string): void => rmSync(beginningFile(folder), { force: true });
+export const finishMachine = (directory: string): void => rmSync(beginningFile(directory), { force: true });
 
 /** Removes the files that describe the box, and its data. */
-export function clearBox(folder: string): void {
-  const own = [clusterFile, variablesFile, peerFolder, agentFolder, homeFolder, logFolder];
+export function clearMachine(directory: string): void {
+  const own = [clusterFile, variablesFile, peerDirectory, agentDirectory, homeDirectory, logDirectory];
   // A process that was just killed may have made one more file.
   const patience = { maxRetries: 10, retryDelay: 100 };
-  for (const pathIn of own) rmSync(pathIn(folder), { recursive: true, force: true, ...patience });
-  finishBox(folder);
+  for (const pathIn of own) rmSync(pathIn(directory), { recursive: true, force: true, ...patience });
+  finishMachine(directory);
 }

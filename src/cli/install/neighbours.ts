@@ -7,7 +7,7 @@ import { textOf } from '../../lib/http.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
-import { agentFolder, type Box } from './machine.ts';
+import { agentDirectory, type InstalledMachine } from './machine.ts';
 
 /** For the answer of one peer, in milliseconds. */
 const answerMs = 3_000;
@@ -20,34 +20,37 @@ export interface Neighbour {
   readonly problem: string;
 }
 
-export const askNeighbours = (box: Box, folder: string): Promise<readonly Neighbour[]> =>
-  Promise.all(peersKnownTo(box, folder).map((url) => ask(url, folder)));
+export const askNeighbours = (box: InstalledMachine, directory: string): Promise<readonly Neighbour[]> =>
+  Promise.all(peersKnownTo(box, directory).map((url) => ask(url, directory)));
 
 /** Whether the peer of this box runs. */
-export async function isPeerHere({ role, peers: [own = ''] }: Box, folder: string): Promise<boolean> {
-  return role !== 'agent' && (await ask(own, folder)).aheadMs !== undefined;
+export async function isPeerHere(
+  { role, peers: [own = ''] }: InstalledMachine,
+  directory: string,
+): Promise<boolean> {
+  return role !== 'agent' && (await ask(own, directory)).aheadMs !== undefined;
 }
 
 /** Throws NO_LEADER with its reasons while the peer of this box cannot serve, or what the connection says. */
-export async function assertReady({ peers: [own = ''] }: Box, folder: string): Promise<void> {
-  const { status, text } = await get(own, '/readyz', folder);
+export async function assertReady({ peers: [own = ''] }: InstalledMachine, directory: string): Promise<void> {
+  const { status, text } = await get(own, '/readyz', directory);
   if (status !== 200) throw new OrionError('NO_LEADER', text);
 }
 
 async function get(
   target: string,
   path: string,
-  folder: string,
+  directory: string,
 ): Promise<{ readonly status: number; readonly date: string; readonly text: string }> {
-  const { current: security } = new CredentialFile(agentFolder(folder));
+  const { current: security } = new CredentialFile(agentDirectory(directory));
   const request = { path, signal: AbortSignal.timeout(answerMs) };
   const { status, headers, body } = await nodeHttp.stream({ target, security }, request);
   return { status, date: String(headers['date']), text: await textOf(body) };
 }
 
-async function ask(url: string, folder: string): Promise<Neighbour> {
+async function ask(url: string, directory: string): Promise<Neighbour> {
   try {
-    const { date } = await get(url, '/livez', folder);
+    const { date } = await get(url, '/livez', directory);
     // The header has whole seconds, cut off.
     const aheadMs = Date.parse(date) + 500 - Date.now();
     return { url, aheadMs: Number.isNaN(aheadMs) ? undefined : aheadMs, problem: 'it does not say the time' };
@@ -57,9 +60,9 @@ async function ask(url: string, folder: string): Promise<Neighbour> {
 }
 
 /** URLs: where its agent found peers last, else those from when the box was set up. */
-function peersKnownTo({ peers }: Box, folder: string): readonly string[] {
+function peersKnownTo({ peers }: InstalledMachine, directory: string): readonly string[] {
   try {
-    const text = readFileSync(join(agentFolder(folder), 'peers.json'), 'utf8');
+    const text = readFileSync(join(agentDirectory(directory), 'peers.json'), 'utf8');
     const known = rememberedPeersSchema.parse(JSON.parse(text)).peers;
     return known.length > 0 ? known : peers;
   } catch {

@@ -14,12 +14,12 @@ export interface Program {
 }
 
 /** The second is for machines whose /opt/orion is a clone of another user. */
-export const copyFolders = ({ root }: System): readonly string[] => [
+export const copyDirectories = ({ root }: System): readonly string[] => [
   `${root}/opt/orion`,
   `${root}/usr/local/lib/orion`,
 ];
 /** Says that this program made the copy, and may remove it. */
-const markOf = (folder: string): string => join(folder, 'copied-by-orion');
+const markOf = (directory: string): string => join(directory, 'copied-by-orion');
 
 /** What the program needs of its folder: the rest is for those who work on it. */
 const parts = [
@@ -34,13 +34,13 @@ const parts = [
 ];
 
 /** The folder of package.json. */
-export const packageFolder = (mainFile: string): string => join(mainFile, '../../..');
+export const packageDirectory = (mainFile: string): string => join(mainFile, '../../..');
 
 /** `program` itself if root can trust it, or else a copy of it. Throws CONFLICT if there is no place for the copy. */
 export function forServices(program: Program, system: System): Program {
   const unsafe = firstUnsafeIn(program);
   if (unsafe === undefined) return program;
-  const targets = copyFolders(system);
+  const targets = copyDirectories(system);
   const target = targets.find(isCopy) ?? targets.find((one) => !fs.existsSync(one));
   if (target === undefined) {
     const hint = `install Node and orion as root for all users, or remove ${targets.join(' or ')}`;
@@ -49,15 +49,15 @@ export function forServices(program: Program, system: System): Program {
       `services cannot use ${unsafe}, and there is no place for a copy: ${hint}`,
     );
   }
-  const source = packageFolder(program.mainFile);
+  const source = packageDirectory(program.mainFile);
   const [staged, previous] = [`${target}.new`, `${target}.old`];
   for (const leftOver of [staged, previous]) fs.rmSync(leftOver, { recursive: true, force: true });
   makeDirectories(staged, 0o755);
   for (const part of parts) copyTree(join(source, part), join(staged, part));
-  for (const folder of packagesOf(source)) {
-    const place = relative(source, folder);
+  for (const directory of packagesOf(source)) {
+    const place = relative(source, directory);
     copyTree(
-      folder,
+      directory,
       join(staged, place.startsWith('..') ? place.slice(place.indexOf('node_modules')) : place),
     );
   }
@@ -71,7 +71,7 @@ export function forServices(program: Program, system: System): Program {
   return { node: join(target, 'node'), mainFile: join(target, relative(source, program.mainFile)) };
 }
 
-export const isCopy = (folder: string): boolean => fs.existsSync(markOf(folder));
+export const isCopy = (directory: string): boolean => fs.existsSync(markOf(directory));
 
 /** Puts `node`, `npm` and `npx` into `target`, which is on the PATH of replicas. */
 function copyNode(node: string, target: string): void {
@@ -99,7 +99,7 @@ function copyTree(from: string, to: string): void {
 
 /** A path of `program` that another user than root can change, or that services cannot read. */
 export function firstUnsafeIn({ node, mainFile }: Program): string | undefined {
-  const source = packageFolder(fs.realpathSync(mainFile));
+  const source = packageDirectory(fs.realpathSync(mainFile));
   const paths = [node, mainFile, ...parts.map((part) => join(source, part)), ...packagesOf(source)];
   return firstOf(paths, firstUnsafe);
 }
@@ -139,14 +139,14 @@ function firstOf(items: readonly string[], look: (item: string) => string | unde
 /** The packages that the one in `root` needs to run. */
 function packagesOf(root: string): readonly string[] {
   const found = new Set<string>();
-  const visit = (folder: string): void => {
-    const manifest = JSON.parse(fs.readFileSync(join(folder, 'package.json'), 'utf8')) as Record<
+  const visit = (directory: string): void => {
+    const manifest = JSON.parse(fs.readFileSync(join(directory, 'package.json'), 'utf8')) as Record<
       string,
       object
     >;
     const { dependencies = {}, optionalDependencies = {}, peerDependencies = {} } = manifest;
     for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })) {
-      const needed = findPackage(name, folder);
+      const needed = findPackage(name, directory);
       if (needed === undefined || found.has(needed)) continue; // optional ones may be absent
       found.add(needed);
       visit(needed);
@@ -158,8 +158,8 @@ function packagesOf(root: string): readonly string[] {
 }
 
 /** As node finds it from `folder`. */
-function findPackage(name: string, folder: string): string | undefined {
-  for (let at = folder; ; at = dirname(at)) {
+function findPackage(name: string, directory: string): string | undefined {
+  for (let at = directory; ; at = dirname(at)) {
     const candidate = join(at, 'node_modules', name);
     if (fs.existsSync(join(candidate, 'package.json'))) return candidate;
     if (at === dirname(at)) return undefined;

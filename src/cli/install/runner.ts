@@ -1,10 +1,10 @@
 // A runner starts and ends the peer and the agent of a box: as services of systemd (services.ts), or in this terminal (terminal.ts).
 
-import type { Box } from './machine.ts';
+import type { InstalledMachine } from './machine.ts';
 
 export interface Runner {
   /** Starts both, again if they run. */
-  start(box: Box): Promise<void>;
+  start(box: InstalledMachine): Promise<void>;
   /** Why there is no use in waiting for them, if that is known. */
   failure(): string | undefined;
   /** Where their logs are, in a sentence. */

@@ -19,7 +19,13 @@ import {
   serviceUser,
 } from './accounts.ts';
 import { revokeEngineAccess, rootlessManager } from './engine-access.ts';
-import { type Box, homeFolder, isSetUpByHand, readBox, variablesFile } from './machine.ts';
+import {
+  type InstalledMachine,
+  homeDirectory,
+  isSetUpByHand,
+  readMachine,
+  variablesFile,
+} from './machine.ts';
 import {
   assertOutOfReach,
   handOver,
@@ -27,7 +33,7 @@ import {
   reclaimDirectory,
   reclaimVariables,
 } from './ownership.ts';
-import { copyFolders, forServices, isCopy } from './program.ts';
+import { copyDirectories, forServices, isCopy } from './program.ts';
 import type { Runner } from './runner.ts';
 import type { System } from './system.ts';
 import { filesOfUnit, flagIn, unitPath, valuesOf } from './unit-files.ts';
@@ -48,36 +54,38 @@ import {
 
 export interface ServicesOptions {
   /** Of the box. */
-  readonly folder: string;
+  readonly directory: string;
   /** The file that node runs as `orion`. */
   readonly mainFile: string;
   readonly system: System;
 }
 
 /** Of the box that runs as services here; undefined if there is none. */
-export function folderOfServices(system: System): string | undefined {
+export function directoryOfServices(system: System): string | undefined {
   const [file] = valuesOf(filesOfUnit(agentUnit, system).slice(0, 1), 'EnvironmentFile');
   return file !== undefined && basename(file) === 'orion.env' ? dirname(file) : undefined;
 }
 
 /** Undefined if there are no units, or an administrator wrote them. */
-export function installedBox(system: System): { readonly box: Box; readonly folder: string } | undefined {
-  const folder = folderOfServices(system);
-  if (folder === undefined || isSetUpByHand(folder)) return undefined;
-  const box = readBox(folder);
-  return box && { box, folder };
+export function installedMachine(
+  system: System,
+): { readonly box: InstalledMachine; readonly directory: string } | undefined {
+  const directory = directoryOfServices(system);
+  if (directory === undefined || isSetUpByHand(directory)) return undefined;
+  const box = readMachine(directory);
+  return box && { box, directory };
 }
 
 /** The data that `orion uninstall` left. The home of the service user still leads to it. */
-export function folderLeftBehind(system: System): string | undefined {
+export function directoryLeftBehind(system: System): string | undefined {
   const home = accountOf(serviceUser, system)?.home;
-  return home && [home, dirname(home)].find((folder) => existsSync(variablesFile(folder)));
+  return home && [home, dirname(home)].find((directory) => existsSync(variablesFile(directory)));
 }
 
 /** Throws USAGE for a folder that services cannot use. */
-export function assertUsable(folder: string): void {
-  if (/^[\w./@+-]+$/.test(folder) && !/^\/(home|root|tmp|run)\//.test(`${folder}/`)) return;
-  const message = `services cannot keep data in ${folder}: choose a folder outside of homes, without spaces, with --data-dir`;
+export function assertUsable(directory: string): void {
+  if (/^[\w./@+-]+$/.test(directory) && !/^\/(home|root|tmp|run)\//.test(`${directory}/`)) return;
+  const message = `services cannot keep data in ${directory}: choose a folder outside of homes, without spaces, with --data-dir`;
   throw new OrionError('USAGE', message);
 }
 
@@ -90,11 +98,11 @@ export class Services implements Runner {
     this.#options = options;
   }
 
-  async start(box: Box): Promise<void> {
-    const { folder, system } = this.#options;
-    const own = daemonsOf(box, folder);
+  async start(box: InstalledMachine): Promise<void> {
+    const { directory, system } = this.#options;
+    const own = daemonsOf(box, directory);
     // Installed units may have more arguments, such as labels.
-    const { peer, agent } = folderOfServices(system) === folder ? installedDaemons(system) : own;
+    const { peer, agent } = directoryOfServices(system) === directory ? installedDaemons(system) : own;
     this.install({ peer: peer ?? own.peer, agent });
   }
 
@@ -102,15 +110,15 @@ export class Services implements Runner {
   install(daemons: Daemons): void {
     process.once('SIGINT', () => (this.#failure = 'interrupted'));
     process.umask(0o022); // Every user reads the program and the units.
-    const { folder, mainFile, system } = this.#options;
+    const { directory, mainFile, system } = this.#options;
     const { peer, agent } = daemons;
     assertConvertible(agentUnit, system);
-    const user = ensureAccount(serviceUser, system, homeFolder(folder));
+    const user = ensureAccount(serviceUser, system, homeDirectory(directory));
     this.#reclaim(daemons, user);
     const program = forServices({ node: process.execPath, mainFile }, system);
     if (agent !== undefined) {
       ensureAccount(proxyUser, system);
-      ensureHome(folder, user, system);
+      ensureHome(directory, user, system);
       revokeEngineAccess(user, system);
     }
     for (const [name, text] of unitsOf(daemons, program, rootlessManager(system)))
@@ -134,15 +142,15 @@ export class Services implements Runner {
 
   /** Puts everything that decides what root runs out of the reach of services. The agent converts its own directory. */
   #reclaim({ peer, agent }: Daemons, user: Account): void {
-    const { folder, system } = this.#options;
-    makeDirectories(folder);
-    reclaimDirectory(folder, user);
-    assertOutOfReach(homeFolder(folder), user);
+    const { directory, system } = this.#options;
+    makeDirectories(directory);
+    reclaimDirectory(directory, user);
+    assertOutOfReach(homeDirectory(directory), user);
     for (const daemon of [peer, agent]) if (daemon !== undefined) assertOutOfReach(daemon.dataDir, user);
     const installed = [peerUnit, agentUnit].flatMap((unit) =>
       valuesOf(filesOfUnit(unit, system), 'EnvironmentFile'),
     );
-    for (const file of new Set([variablesFile(folder), ...installed]))
+    for (const file of new Set([variablesFile(directory), ...installed]))
       reclaimVariables(file.replace(/^-/, ''), user);
   }
 
@@ -168,7 +176,7 @@ export class Services implements Runner {
     const { system } = this.#options;
     const units = [peerUnit, agentUnit, shutdownUnit, replicasUnit, podmanDropIn];
     const paths = units.map((name) => unitPath(name, system)).filter((path) => existsSync(path));
-    return [...paths, ...copyFolders(system).filter(isCopy)];
+    return [...paths, ...copyDirectories(system).filter(isCopy)];
   }
 
   async remove(): Promise<void> {

@@ -1,7 +1,7 @@
 // Makes a box of this machine: the first one of a new cluster, or a further one of a cluster that runs.
 //
 // S1. What fails before the cluster knows the box leaves nothing behind. Afterwards the box stays as it is, and the same command goes on.
-// S2. The box of a new cluster counts only once its recovery key is told (`finishBox`).
+// S2. The box of a new cluster counts only once its recovery key is told (`finishMachine`).
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,23 +13,23 @@ import { foundCluster } from '../../platform/pki/bootstrap.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { joinCluster, type JoiningMachine } from '../../platform/pki/joining.ts';
-import { tokenOfBox } from '../../platform/pki/machine-token.ts';
+import { tokenOfMachine } from '../../platform/pki/machine-token.ts';
 import { ownAddresses } from '../../platform/pki/own-addresses.ts';
 import { newRecoveryKey } from '../../platform/pki/recovery-key.ts';
 import { fingerprintOf } from '../../platform/pki/trust.ts';
-import { authorityIn } from '../connection/credentials.ts';
+import { caIn } from '../connection/credentials.ts';
 import { openClient } from '../connection/open-client.ts';
 import {
-  agentFolder,
-  beginBox,
-  type Box,
-  clearBox,
-  finishBox,
+  agentDirectory,
+  beginMachine,
+  type InstalledMachine,
+  clearMachine,
+  finishMachine,
   isUnfinished,
-  peerFolder,
+  peerDirectory,
   type Place,
   urlOf,
-  writeBox,
+  writeMachine,
 } from './machine.ts';
 import { assertReady } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
@@ -44,18 +44,18 @@ const earliest = '2025-01-01';
 
 export interface Site {
   /** Of the box. */
-  readonly folder: string;
+  readonly directory: string;
   readonly runner: Runner;
 }
 
-export interface FoundedBox {
-  readonly box: Box;
+export interface BootstrappedMachine {
+  readonly box: InstalledMachine;
   readonly recoveryKey: string;
   /** For the next box. */
   readonly invitation: string;
 }
 
-export async function foundBox(
+export async function bootstrapMachine(
   site: Site,
   options: {
     readonly cluster: string;
@@ -64,16 +64,16 @@ export async function foundBox(
     /** Default: in a process of its own. */
     readonly issue?: Issue;
   },
-): Promise<FoundedBox> {
-  const { folder, runner } = site;
+): Promise<BootstrappedMachine> {
+  const { directory, runner } = site;
   const { cluster, name, place, issue } = options;
-  const box: Box = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
+  const box: InstalledMachine = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
   const recovery = newRecoveryKey();
   await begin(site);
   try {
     const { token } = await foundCluster({
-      peer: { name, directory: peerFolder(folder) },
-      agent: { name, directory: agentFolder(folder) },
+      peer: { name, directory: peerDirectory(directory) },
+      agent: { name, directory: agentDirectory(directory) },
       addresses: ownAddresses(),
       api: formatAddress(place.api),
       recoveryKey: recovery.publicKey,
@@ -81,7 +81,7 @@ export async function foundBox(
       inviteSeconds: limits.inviteSeconds,
       ...(issue !== undefined && { issue }),
     });
-    writeBox(box, place, folder);
+    writeMachine(box, place, directory);
     await runner.start(box);
     return { box, recoveryKey: recovery.text, invitation: token };
   } catch (error) {
@@ -90,10 +90,10 @@ export async function foundBox(
   }
 }
 
-/** Ends a box that is not {@link finishBox finished}, and removes it. */
-export async function discard({ folder, runner }: Site): Promise<void> {
+/** Ends a box that is not {@link finishMachine finished}, and removes it. */
+export async function discard({ directory, runner }: Site): Promise<void> {
   await runner.remove();
-  clearBox(folder);
+  clearMachine(directory);
 }
 
 async function begin(site: Site): Promise<void> {
@@ -103,54 +103,54 @@ async function begin(site: Site): Promise<void> {
     throw new OrionError('CONFIG_INVALID', `the clock of this machine says ${day}: ${remedy}`);
   }
   await removeUnfinished(site);
-  beginBox(site.folder);
+  beginMachine(site.directory);
 }
 
 /** What a command left behind that was killed: it may hold the ports of this machine. */
 export async function removeUnfinished(site: Site): Promise<void> {
-  if (isUnfinished(site.folder)) await discard(site);
+  if (isUnfinished(site.directory)) await discard(site);
 }
 
-export interface JoinedBox {
-  readonly box: Box;
+export interface JoinedMachine {
+  readonly box: InstalledMachine;
   /** For the next box; undefined after an agent has joined. */
   readonly invitation: string | undefined;
 }
 
 /** `place`: of its peer; absent for an agent alone. */
-export async function joinBox(
+export async function joinMachine(
   site: Site,
   {
     token,
     name,
     place,
   }: { readonly token: string; readonly name: string; readonly place: Place | undefined },
-): Promise<JoinedBox> {
-  const { folder, runner } = site;
-  const agent: JoiningMachine = { role: 'agent', name, directory: agentFolder(folder), addresses: [] };
+): Promise<JoinedMachine> {
+  const { directory, runner } = site;
+  const agent: JoiningMachine = { role: 'agent', name, directory: agentDirectory(directory), addresses: [] };
   const peer: JoiningMachine | undefined = place && {
     role: 'peer',
     name,
-    directory: peerFolder(folder),
+    directory: peerDirectory(directory),
     addresses: [...ownAddresses()],
     joins: { api: urlOf(place.api), raft: formatAddress(place.raft) },
   };
   await begin(site);
-  let joined: JoinedBox;
+  let joined: JoinedMachine;
   try {
     const { cluster, peers, next } = await joinCluster(token, peer === undefined ? [agent] : [peer, agent]);
     const urls = peers.filter(({ id }) => id !== name).map(({ api }) => api);
-    const box: Box = {
+    const box: InstalledMachine = {
       role: place === undefined ? 'agent' : 'member',
       name,
       cluster,
       peers: place === undefined ? urls : [urlOf(place.api), ...urls],
     };
-    writeBox(box, place, folder);
-    finishBox(folder); // S1
+    writeMachine(box, place, directory);
+    finishMachine(directory); // S1
     joined = { box, invitation: next };
   } catch (error) {
-    clearBox(folder);
+    clearMachine(directory);
     throw error;
   }
   await runner.start(joined.box);
@@ -158,15 +158,15 @@ export async function joinBox(
 }
 
 /** SHA-256 of the certificates by which tokens and invitations may name the cluster of the machine in `folder`. */
-export function authoritiesOf(folder: string): readonly string[] {
-  const { authorities = [], certificates = [] } = new CredentialFile(agentFolder(folder)).current ?? {};
+export function casOf(directory: string): readonly string[] {
+  const { authorities = [], certificates = [] } = new CredentialFile(agentDirectory(directory)).current ?? {};
   return [...authorities, ...certificates.slice(1)].map((one) => fingerprintOf(new X509Certificate(one)));
 }
 
 /** Whether the peer of this machine accepts `token`. Throws what {@link untilTakesPart} throws. */
-export async function isAccepted(site: Site, box: Box, token: string): Promise<boolean> {
+export async function isAccepted(site: Site, box: InstalledMachine, token: string): Promise<boolean> {
   await untilReady(site, box);
-  return openClient(box.peers.slice(0, 1), { token, ca: authorityIn(token) })
+  return openClient(box.peers.slice(0, 1), { token, ca: caIn(token) })
     .whoami()
     .then(
       () => true,
@@ -175,12 +175,16 @@ export async function isAccepted(site: Site, box: Box, token: string): Promise<b
 }
 
 /** An access token for `user` from the peer of this box. Throws what {@link untilTakesPart} throws. */
-export function firstToken(site: Site, box: Box, user: string): Promise<string> {
+export function firstToken(site: Site, box: InstalledMachine, user: string): Promise<string> {
   const full = `${user}-${box.name}`.slice(0, 58);
   let name = full.replace(/-$/, '');
   return untilTakesPart(site, async () => {
     try {
-      return await tokenOfBox({ directory: peerFolder(site.folder), api: box.peers[0] ?? '', name });
+      return await tokenOfMachine({
+        directory: peerDirectory(site.directory),
+        api: box.peers[0] ?? '',
+        name,
+      });
     } catch (error) {
       // Of an earlier box with this name, or an answer was lost.
       if (isOrionError(error, 'CONFLICT')) name = `${full}-${randomHex(2)}`;
@@ -190,8 +194,8 @@ export function firstToken(site: Site, box: Box, user: string): Promise<string> 
 }
 
 /** Resolves once the peer of a box that was there before is ready. Throws what {@link untilTakesPart} throws. */
-export const untilReady = (site: Site, box: Box): Promise<void> =>
-  untilTakesPart(site, () => assertReady(box, site.folder));
+export const untilReady = (site: Site, box: InstalledMachine): Promise<void> =>
+  untilTakesPart(site, () => assertReady(box, site.directory));
 
 /** Resolves once a restarted agent holds its directory. Throws what {@link untilTakesPart} throws. */
 export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =>

@@ -8,7 +8,7 @@ import { limits } from '../../lib/limits.ts';
 import { boundLog } from '../../platform/fs/bound-log.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { Child } from '../dev/child.ts';
-import { agentArguments, type Box, logFolder, peerArguments } from './machine.ts';
+import { agentArguments, type InstalledMachine, logDirectory, peerArguments } from './machine.ts';
 import type { Runner } from './runner.ts';
 
 const restartMs = 2_000;
@@ -18,7 +18,7 @@ const logLookMs = 10_000;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export interface TerminalOptions {
-  readonly folder: string;
+  readonly directory: string;
   /** The file that node runs as `orion`. */
   readonly mainFile: string;
   readonly say: (text: string) => void;
@@ -45,15 +45,15 @@ export class Terminal implements Runner {
   }
 
   get logs(): string {
-    return `its logs are in ${logFolder(this.#options.folder)}`;
+    return `its logs are in ${logDirectory(this.#options.directory)}`;
   }
 
-  async start(box: Box): Promise<void> {
-    const { folder } = this.#options;
-    makeDirectories(logFolder(folder), 0o700);
+  async start(box: InstalledMachine): Promise<void> {
+    const { directory } = this.#options;
+    makeDirectories(logDirectory(directory), 0o700);
     this.#children = [
-      ...(box.role === 'agent' ? [] : [this.#child('peer', peerArguments(box, folder))]),
-      this.#child('agent', agentArguments(box, folder)),
+      ...(box.role === 'agent' ? [] : [this.#child('peer', peerArguments(box, directory))]),
+      this.#child('agent', agentArguments(box, directory)),
     ];
     for (const child of this.#children) child.start();
   }
@@ -86,13 +86,13 @@ export class Terminal implements Runner {
   }
 
   #child(id: 'peer' | 'agent', args: readonly string[]): Child {
-    const { folder, mainFile } = this.#options;
-    const logFile = join(logFolder(folder), `${id}.log`);
+    const { directory, mainFile } = this.#options;
+    const logFile = join(logDirectory(directory), `${id}.log`);
     const child: Child = new Child({
       id,
       mainFile,
       args,
-      dataDir: join(folder, id),
+      dataDir: join(directory, id),
       logFile,
       onExit: (how) => this.#onExit(child, how),
     });

@@ -6,9 +6,16 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { confirm } from '../confirm.ts';
 import { removeAccounts } from './accounts.ts';
 import { MachineCommand } from './machine-command.ts';
-import { agentFolder, clearBox, homeFolder, isUnfinished, readBox, variablesFile } from './machine.ts';
+import {
+  agentDirectory,
+  clearMachine,
+  homeDirectory,
+  isUnfinished,
+  readMachine,
+  variablesFile,
+} from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
-import { folderLeftBehind, Services } from './services.ts';
+import { directoryLeftBehind, Services } from './services.ts';
 
 export class UninstallCommand extends MachineCommand {
   static override paths = [['uninstall']];
@@ -28,38 +35,38 @@ export class UninstallCommand extends MachineCommand {
   /** Also after the units are gone, unless this user has data of their own. */
   protected override get isAboutServices(): boolean {
     if (super.isAboutServices) return true;
-    if (this.dataDir !== undefined || existsSync(variablesFile(this.userFolder))) return false;
-    return folderLeftBehind(this.system) !== undefined;
+    if (this.dataDir !== undefined || existsSync(variablesFile(this.userDirectory))) return false;
+    return directoryLeftBehind(this.system) !== undefined;
   }
 
   protected override async run(): Promise<void> {
     if (this.hasRunAsRoot()) return;
-    const { folder } = this;
+    const { directory } = this;
     const { programs } = this.context;
-    const box = readBox(folder);
-    const hasData = this.data && (box !== undefined || isUnfinished(folder));
-    const services = new Services({ folder, mainFile: programs.mainFile, system: this.system });
+    const box = readMachine(directory);
+    const hasData = this.data && (box !== undefined || isUnfinished(directory));
+    const services = new Services({ directory, mainFile: programs.mainFile, system: this.system });
     const installed = this.isAboutServices ? services.installed() : [];
-    const found = [...installed, ...(hasData ? [`the data in ${folder}`] : [])];
+    const found = [...installed, ...(hasData ? [`the data in ${directory}`] : [])];
     if (found.length === 0) {
-      const remedy = box === undefined ? '' : `; --data removes ${folder}`;
+      const remedy = box === undefined ? '' : `; --data removes ${directory}`;
       throw new OrionError('USAGE', `no services of orion are installed here${remedy}`);
     }
-    if (installed.length === 0 && box !== undefined && (await isPeerHere(box, folder))) {
+    if (installed.length === 0 && box !== undefined && (await isPeerHere(box, directory))) {
       throw new OrionError('CONFLICT', `${box.name} runs in a terminal: end it there with Ctrl-C first`);
     }
     const consequence = `this stops the services on this machine, and removes ${found.join(', ')}`;
     if (!this.yes) await confirm(this.context, consequence);
     else this.say(consequence);
-    await programs.stopAgent(agentFolder(folder), { services: true });
+    await programs.stopAgent(agentDirectory(directory), { services: true });
     if (installed.length > 0) await services.remove();
     if (!hasData) return;
     // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
-    this.system.run('rm', '-rf', '--', homeFolder(folder), agentFolder(folder));
-    clearBox(folder);
-    if (readdirSync(folder).length === 0) rmdirSync(folder);
+    this.system.run('rm', '-rf', '--', homeDirectory(directory), agentDirectory(directory));
+    clearMachine(directory);
+    if (readdirSync(directory).length === 0) rmdirSync(directory);
     try {
-      if (this.system.isRoot) removeAccounts(folder, this.system);
+      if (this.system.isRoot) removeAccounts(directory, this.system);
     } catch (error) {
       this.say(`warning: ${messageOf(error)}`);
     }

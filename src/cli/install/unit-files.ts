@@ -26,9 +26,9 @@ export function filesOfUnit(name: string, system: System): readonly UnitFile[] {
 
 /** They outlast `orion uninstall`. */
 export function dropInsOf(name: string, system: System): readonly UnitFile[] {
-  const folder = unitPath(`${name}.d`, system);
-  const names = existsSync(folder) ? readdirSync(folder).toSorted() : [];
-  return names.filter((one) => one.endsWith('.conf')).map((one) => read(join(folder, one)));
+  const directory = unitPath(`${name}.d`, system);
+  const names = existsSync(directory) ? readdirSync(directory).toSorted() : [];
+  return names.filter((one) => one.endsWith('.conf')).map((one) => read(join(directory, one)));
 }
 
 const read = (path: string): UnitFile => ({

@@ -6,13 +6,13 @@ import { OrionError } from '../../lib/errors.ts';
 import { proxyUser, serviceUser } from './accounts.ts';
 import {
   agentArguments,
-  agentFolder,
-  type Box,
+  agentDirectory,
+  type InstalledMachine,
   peerArguments,
-  peerFolder,
+  peerDirectory,
   variablesFile,
 } from './machine.ts';
-import { packageFolder, type Program } from './program.ts';
+import { packageDirectory, type Program } from './program.ts';
 import type { System } from './system.ts';
 import { filesOfUnit, flagIn, valuesOf } from './unit-files.ts';
 
@@ -23,7 +23,7 @@ export const replicasUnit = 'orion-replicas.service';
 /** Applies to every scope whose name begins with `libpod-`. */
 export const podmanDropIn = 'libpod-.scope.d/orion.conf';
 
-export const defaultFolder = '/var/lib/orion';
+export const defaultDirectory = '/var/lib/orion';
 
 export const unitHeader =
   '# Written by orion. `orion upgrade` replaces this file: make your changes with `systemctl edit`.\n';
@@ -47,16 +47,19 @@ export const startedUnits = ({ peer, agent }: Daemons): readonly string[] => [
   ...(agent === undefined ? [] : [agentUnit]),
 ];
 
-export function daemonsOf(box: Box, folder: string): Daemons {
+export function daemonsOf(box: InstalledMachine, directory: string): Daemons {
   const variables = { ...box, name: '${ORION_ID}', peers: ['${ORION_PEERS}'] };
   const daemon = (args: readonly string[], dataDir: string): Daemon => ({
     args: args.join(' '),
     dataDir,
-    environmentFile: variablesFile(folder),
+    environmentFile: variablesFile(directory),
   });
   return {
-    peer: box.role === 'agent' ? undefined : daemon(peerArguments(variables, folder), peerFolder(folder)),
-    agent: daemon(agentArguments(variables, folder), agentFolder(folder)),
+    peer:
+      box.role === 'agent'
+        ? undefined
+        : daemon(peerArguments(variables, directory), peerDirectory(directory)),
+    agent: daemon(agentArguments(variables, directory), agentDirectory(directory)),
   };
 }
 
@@ -101,7 +104,7 @@ export function unitsOf(
   });
   if (peer !== undefined) {
     // systemd creates a StateDirectory only below /var/lib.
-    const isElsewhere = peer.dataDir !== peerFolder(defaultFolder);
+    const isElsewhere = peer.dataDir !== peerDirectory(defaultDirectory);
     add(peerUnit, {
       ...start(peer),
       ...(isElsewhere && { StateDirectory: `ReadWritePaths=${peer.dataDir}` }),
@@ -123,7 +126,7 @@ export function unitsOf(
 type Changes = Readonly<Record<string, string | undefined>>;
 
 function render(name: string, changes: Changes, { mainFile }: Program): string {
-  const example = readFileSync(join(packageFolder(mainFile), 'examples', 'systemd', name), 'utf8');
+  const example = readFileSync(join(packageDirectory(mainFile), 'examples', 'systemd', name), 'utf8');
   const lines = example.split('\n').flatMap((line) => {
     if (line.startsWith('#')) return [];
     const [key = ''] = line.split('=');

@@ -5,9 +5,9 @@ import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { accountOf, peerUser } from './accounts.ts';
 import { MachineCommand } from './machine-command.ts';
-import { installedBox, Services } from './services.ts';
+import { installedMachine, Services } from './services.ts';
 import { untilAgentRuns, untilReady } from './set-up.ts';
-import { defaultFolder, installedDaemons, startedUnits } from './units.ts';
+import { defaultDirectory, installedDaemons, startedUnits } from './units.ts';
 
 export class UpgradeCommand extends MachineCommand {
   static override paths = [['upgrade']];
@@ -32,16 +32,19 @@ export class UpgradeCommand extends MachineCommand {
       throw new OrionError('USAGE', `orion has no systemd units on this machine: ${hint}`);
     }
     if (this.hasRunAsRoot()) return;
-    const { box, folder = defaultFolder } = installedBox(system) ?? {};
-    if (this.dataDir !== undefined && this.folder !== folder) {
-      throw new OrionError('USAGE', `the units of this machine do not use ${this.folder}: omit --data-dir`);
+    const { box, directory = defaultDirectory } = installedMachine(system) ?? {};
+    if (this.dataDir !== undefined && this.directory !== directory) {
+      throw new OrionError(
+        'USAGE',
+        `the units of this machine do not use ${this.directory}: omit --data-dir`,
+      );
     }
     const wereKeysShared = daemons.peer !== undefined && accountOf(peerUser, system) === undefined;
-    const runner = new Services({ folder, mainFile: this.context.programs.mainFile, system });
+    const runner = new Services({ directory, mainFile: this.context.programs.mainFile, system });
     this.say(`switching ${units.join(' and ')} to orion ${buildOf(version)}`);
     runner.install(daemons);
     if (daemons.agent !== undefined) await untilAgentRuns(runner, daemons.agent.dataDir);
-    if (box !== undefined && box.role !== 'agent') await untilReady({ folder, runner }, box);
+    if (box !== undefined && box.role !== 'agent') await untilReady({ directory, runner }, box);
     this.say('this machine is upgraded; `orion doctor` checks it');
     if (box === undefined && daemons.peer !== undefined) {
       this.say('Before the next machine, wait until `orion cluster status` shows this peer as connected.');

@@ -2,7 +2,7 @@
 
 import { userInfo } from 'node:os';
 import { type Environment, readContexts } from '../connection/context-file.ts';
-import { authorityIn, credentialsFor } from '../connection/credentials.ts';
+import { caIn, credentialsFor } from '../connection/credentials.ts';
 import { keepAccess } from '../connection/keep-access.ts';
 import type { System } from './system.ts';
 
@@ -54,7 +54,7 @@ export function tokensOf({ env }: Caller, authorities: readonly string[]): reado
   const { HOME, XDG_CONFIG_HOME } = env; // without tokens for scripts
   return [...readContexts(env).peers.keys()]
     .flatMap((name) => credentialsFor(name, { HOME, XDG_CONFIG_HOME }).token ?? [])
-    .filter((token) => authorities.includes(authorityIn(token) ?? ''));
+    .filter((token) => authorities.includes(caIn(token) ?? ''));
 }
 
 /** Commands of the caller use the cluster from now on, as after `orion login`. Answers the name of the new context. */

@@ -1,6 +1,6 @@
 // What a dry run answers, for people: what would change, field by field, where new replicas would go, and what is odd.
 
-import type { ApplyAnswer } from '../../protocol/api/api.ts';
+import type { ApplyResponse } from '../../protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../protocol/api/dry-run.ts';
 import { printable } from '../../views/text.ts';
 import { objectName } from '../kinds.ts';
@@ -11,7 +11,7 @@ import type { TableStyle } from './table.ts';
 const valueCharsMax = 100;
 
 /** `service/web updated`, and below it `  ~ spec.replicas: 2 -> 3`; empty when nothing differs. */
-export function renderDiff({ changes, diff = [] }: ApplyAnswer, { paint }: TableStyle): string {
+export function renderDiff({ changes, diff = [] }: ApplyResponse, { paint }: TableStyle): string {
   return changes
     .filter(({ action }) => action !== 'unchanged')
     .map((change) => blockOf(change, diff, { note: '', paint }))
@@ -20,7 +20,7 @@ export function renderDiff({ changes, diff = [] }: ApplyAnswer, { paint }: Table
 
 /** What is deleted is named, and not told field by field. */
 function blockOf(
-  { kind, name, action }: ApplyAnswer['changes'][number],
+  { kind, name, action }: ApplyResponse['changes'][number],
   diff: readonly ObjectDiff[],
   { note, paint }: { readonly note: string; readonly paint: Paint },
 ): string {
@@ -51,7 +51,7 @@ export function placeText({ service, index, node, reason }: PlannedReplica): str
 
 /** Every service with what would change of it, then placements and warnings. */
 export function renderDryRun(
-  { changes, diff = [], placement = [], warnings = [] }: ApplyAnswer,
+  { changes, diff = [], placement = [], warnings = [] }: ApplyResponse,
   { paint }: TableStyle,
 ): string {
   const note = ' (dry run)';

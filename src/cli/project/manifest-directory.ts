@@ -17,7 +17,7 @@ const leftover = /^(?:\._|\.#|#.*#$|~\$|\.~)|(?:~|\.(?:sw[a-p]|bak|old|orig|rej|
 /** Read of a file with another name, to see whether it was meant as a manifest. */
 const glanceBytes = 4_096;
 
-export interface FolderFiles {
+export interface DirectoryFiles {
   /** By name. */
   readonly manifests: readonly string[];
   /** What was passed over although somebody may miss it (F1), in sentences. */
@@ -25,11 +25,11 @@ export interface FolderFiles {
 }
 
 /** Throws `USAGE` for a folder without manifests: it would ask for nothing, or with `--prune` for worse. */
-export function manifestsIn(folder: string): FolderFiles {
+export function manifestsIn(directory: string): DirectoryFiles {
   const manifests: string[] = [];
   const notes: string[] = [];
-  for (const name of readdirSync(folder).toSorted()) {
-    const file = join(folder, name);
+  for (const name of readdirSync(directory).toSorted()) {
+    const file = join(directory, name);
     if (leftover.test(name) || !isFile(file)) continue;
     if (!manifestFile.test(name)) {
       if (beginsAsManifest(file)) {
@@ -42,7 +42,7 @@ export function manifestsIn(folder: string): FolderFiles {
     else if (other !== '') notes.push(`${file} is passed over: it is ${other}`);
   }
   if (manifests.length > 0) return { manifests, notes };
-  const message = `${folder} holds no *.yaml or *.yml, and no *.json with an apiVersion`;
+  const message = `${directory} holds no *.yaml or *.yml, and no *.json with an apiVersion`;
   throw new OrionError('USAGE', [message, ...notes].join('\n'));
 }
 

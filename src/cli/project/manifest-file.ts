@@ -70,21 +70,21 @@ export class ManifestFiles {
     for (const path of files) {
       const isInput = path === standardInput;
       const { text } = isInput ? await textOfInput(stdin) : textOfFile(path);
-      const folder = isInput ? '.' : dirname(path);
+      const directory = isInput ? '.' : dirname(path);
       const file = isInput ? 'standard input' : path;
       if (isInput) input = text;
       else archives.addManifest(path);
       const resolvePath = (given = '.'): string =>
-        given.startsWith('/') ? resolve(given) : absolutePath(join(folder, given), env);
+        given.startsWith('/') ? resolve(given) : absolutePath(join(directory, given), env);
       try {
-        const readPage = (page: string): string => archives.textOf(resolve(folder, page));
+        const readPage = (page: string): string => archives.textOf(resolve(directory, page));
         const read = manifestsOf(text, {
           isJson: jsonFile.test(file),
           resolvePath,
           readPage,
-          readSource: (source) => archives.stand(source, folder),
+          readSource: (source) => archives.stand(source, directory),
           readEnvFile: (name) =>
-            parseEnvFile(archives.variablesOf(resolve(folder, name)), join(folder, name)),
+            parseEnvFile(archives.variablesOf(resolve(directory, name)), join(directory, name)),
         });
         sources.push(...read.map(({ manifest, document }) => ({ manifest, document, file })));
       } catch (error) {

@@ -23,17 +23,17 @@ export const entriesWith = (extensions: readonly string[]): readonly string[] =>
 
 const entries = entriesWith(['js', 'mjs', 'cjs']);
 
-export function projectIn(folder: string): Project {
-  const { name, main, scripts } = packageIn(folder);
+export function projectIn(directory: string): Project {
+  const { name, main, scripts } = packageIn(directory);
   const start = isMap(scripts) ? scripts['start'] : undefined;
-  const title = typeof name === 'string' ? name.replace(/^@[^/]*\//, '') : basename(folder);
-  return { name: nameFrom(title), program: programOf(folder, start, main) };
+  const title = typeof name === 'string' ? name.replace(/^@[^/]*\//, '') : basename(directory);
+  return { name: nameFrom(title), program: programOf(directory, start, main) };
 }
 
-function programOf(folder: string, start: unknown, main: unknown): Program | undefined {
+function programOf(directory: string, start: unknown, main: unknown): Program | undefined {
   const [, started] = typeof start === 'string' ? (/^node\s+(\S+)$/.exec(start.trim()) ?? []) : [];
   const isThere = (file: unknown): file is string =>
-    typeof file === 'string' && /\.[cm]?js$/.test(file) && existsSync(join(folder, file));
+    typeof file === 'string' && /\.[cm]?js$/.test(file) && existsSync(join(directory, file));
   if (typeof start === 'string' && start.trim() !== '' && !isThere(started)) {
     return { run: { command: 'npm start' }, port: undefined };
   }
@@ -41,7 +41,7 @@ function programOf(folder: string, start: unknown, main: unknown): Program | und
   if (entry === undefined) return undefined;
   return {
     run: { runtime: 'node', entry: entry.replace(/^\.\//, '') },
-    port: portIn(textOf(join(folder, entry))),
+    port: portIn(textOf(join(directory, entry))),
   };
 }
 
@@ -56,9 +56,9 @@ export function portIn(program: string): number | undefined {
 }
 
 /** What cannot be read as JSON says nothing. */
-export function packageIn(folder: string): Readonly<Record<string, unknown>> {
+export function packageIn(directory: string): Readonly<Record<string, unknown>> {
   try {
-    const value: unknown = JSON.parse(textOf(join(folder, 'package.json')));
+    const value: unknown = JSON.parse(textOf(join(directory, 'package.json')));
     return isMap(value) ? value : {};
   } catch {
     return {};

@@ -24,10 +24,10 @@ import { LiveLines } from '../output/live-lines.ts';
 import { textOfFile } from './input-text.ts';
 import { isMap, packageIn } from './project.ts';
 
-type Place = { readonly folder: string } | { readonly git: GitPlace; readonly written: string };
+type Place = { readonly directory: string } | { readonly git: GitPlace; readonly written: string };
 
 /** Of rules about what is packed, the strongest last. Files in a repository are there on purpose, so its .gitignore says nothing. */
-const ignoreFiles = { folder: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
+const ignoreFiles = { directory: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
 
 export class SourceFiles {
   /** By what the user wrote, as seen from its manifest; with what stands for it (P1). */
@@ -70,7 +70,7 @@ export class SourceFiles {
   /** What stands for `written` until it is packed. `base`: the folder of its manifest. */
   stand(written: string, base: string): Source {
     const git = gitPlaceOf(written, base);
-    const place: Place = git === undefined ? { folder: resolve(base, written) } : { git, written };
+    const place: Place = git === undefined ? { directory: resolve(base, written) } : { git, written };
     const key = JSON.stringify(git ?? place);
     const known = this.#places.get(key);
     if (known !== undefined) return known.stand;
@@ -137,12 +137,12 @@ export class SourceFiles {
       if (stats !== undefined) versions.set(file, versionOf(stats));
     }
     for (const { place } of this.#places.values()) {
-      if (!('folder' in place)) continue;
+      if (!('directory' in place)) continue;
       try {
-        const listed = await listSource(place.folder, this.#options('folder'));
+        const listed = await listSource(place.directory, this.#options('directory'));
         for (const [file, version] of listed.versions()) versions.set(file, version);
       } catch (error) {
-        versions.set(place.folder, messageOf(error)); // It changes when this does.
+        versions.set(place.directory, messageOf(error)); // It changes when this does.
       }
     }
     return versions;
@@ -162,16 +162,16 @@ export class SourceFiles {
   }
 
   async #pack(place: Place): Promise<PackedSource> {
-    if ('folder' in place) {
-      const packed = await packSource(place.folder, this.#options('folder'));
-      const { dependencies } = packageIn(place.folder);
+    if ('directory' in place) {
+      const packed = await packSource(place.directory, this.#options('directory'));
+      const { dependencies } = packageIn(place.directory);
       const needsPackages = isMap(dependencies) && Object.keys(dependencies).length > 0;
       if (needsPackages && !packed.hasPackages) this.#bare.add(packed.source.digest);
       return packed;
     }
-    const { folder, commit, remove } = await checkOut(place.git);
+    const { directory, commit, remove } = await checkOut(place.git);
     this.#ends.push(remove);
-    const { source, ...packed } = await packSource(folder, this.#options('git'));
+    const { source, ...packed } = await packSource(directory, this.#options('git'));
     const url = withoutPassword(place.written.replace(/#.*$/s, ''));
     return { source: { ...source, git: { url, commit } }, ...packed };
   }

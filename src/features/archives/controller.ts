@@ -14,7 +14,7 @@ import { RateLimiter } from '../../server/peer/rate-limiter.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import type { PeerArchives } from './archives.ts';
 
-export interface KeeperOptions {
+export interface ArchiveControllerOptions {
   readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt'>;
   readonly controlPlane: Pick<ControlPlane, 'cluster' | 'controlTerm' | 'onChanges' | 'onReset'>;
   readonly clock: Clock;
@@ -25,8 +25,8 @@ export interface KeeperOptions {
   readonly report: Log;
 }
 
-export class ArchiveKeeper {
-  readonly #options: KeeperOptions;
+export class ArchiveController {
+  readonly #options: ArchiveControllerOptions;
   readonly #verifyRate: RateLimiter;
   /** When each file was read last. */
   readonly #verified = new Map<string, number>();
@@ -42,7 +42,7 @@ export class ArchiveKeeper {
   #cancel: (() => void) | undefined;
   #unsubscribe: readonly (() => void)[] = [];
 
-  constructor(options: KeeperOptions) {
+  constructor(options: ArchiveControllerOptions) {
     this.#options = options;
     this.#verifyRate = new RateLimiter({
       clock: options.clock,
@@ -53,12 +53,12 @@ export class ArchiveKeeper {
   /** To be called before the peer takes part in anything (K2). */
   start(): void {
     const { controlPlane } = this.#options;
-    this.#beginAnew();
+    this.#beginAgain();
     this.#unsubscribe = [
       controlPlane.onChanges((_index, changes) => {
-        if (changes.some(namesOthers)) this.#beginAnew();
+        if (changes.some(namesOthers)) this.#beginAgain();
       }),
-      controlPlane.onReset(() => this.#beginAnew()),
+      controlPlane.onReset(() => this.#beginAgain()),
     ];
     this.#tick();
   }
@@ -111,7 +111,7 @@ export class ArchiveKeeper {
     return why === undefined ? `${what}.` : `${what}: ${why}`;
   }
 
-  #beginAnew(): void {
+  #beginAgain(): void {
     this.#edition += 1;
     this.#confirm(this.#options.archives.names.all().size === 0 ? undefined : []);
   }

@@ -1,7 +1,7 @@
 // Archives with the files of services: how they come to this peer, and from it to others (src/protocol/api/archives.ts).
 //
 // A1. The peer keeps the bytes that came, however a request ends: the next one goes on there.
-// A2. A download has no time limit, but ends when its reader takes nothing for `answerStallMs`.
+// A2. A download has no time limit, but ends when its reader takes nothing for `responseStallMs`.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';

@@ -3,14 +3,14 @@
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Gateway } from '../../server/dispatcher/dispatcher.ts';
+import type { Dispatcher } from '../../server/dispatcher/dispatcher.ts';
 import type { Peer } from '../../server/peer/peer.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { Sleeper } from './scale-to-zero.ts';
 
 export function createScalers(
   peer: Peer,
-  { usage, traffic, demand }: Gateway,
+  { usage, traffic, demand }: Dispatcher,
   log: Log,
 ): readonly [Autoscaler, Sleeper] {
   const common = {

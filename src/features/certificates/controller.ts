@@ -24,7 +24,7 @@ import { Signer, type SignerOptions } from './signer.ts';
 type Status = Omit<Certificate['status'], 'conditions'>;
 type ToldCondition = Omit<Condition, 'lastTransitionTime'>;
 
-export interface CertificateKeeperOptions extends SignerOptions {
+export interface CertificateControllerOptions extends SignerOptions {
   readonly view: Pick<View, 'settings' | 'table'>;
   readonly texts: Pick<KeptTexts, 'isReady' | 'open' | 'seal'>;
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
@@ -49,12 +49,12 @@ const lookEveryMs = 5_000;
 const proposeAgainMs = 1_000;
 const refusedWaitMs = 60_000;
 
-export class CertificateKeeper {
-  readonly #options: CertificateKeeperOptions;
+export class CertificateController {
+  readonly #options: CertificateControllerOptions;
   #run: Run | undefined;
   readonly #signer: Signer;
 
-  constructor(options: CertificateKeeperOptions) {
+  constructor(options: CertificateControllerOptions) {
     this.#options = options;
     this.#signer = new Signer(options);
   }

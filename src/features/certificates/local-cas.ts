@@ -6,10 +6,10 @@
 //     these hosts, and authorities that it trusts already stay good.
 
 import { isIP, isIPv6 } from 'node:net';
-import { localAuthoritiesSecret } from '../../model/security/own-secrets.ts';
+import { localCasSecret } from '../../model/security/own-secrets.ts';
 import {
   type Authority,
-  authorityMs,
+  caMs,
   type Issue,
   issueElsewhere,
   leafMs,
@@ -20,7 +20,7 @@ import { newKeyPair } from '../../platform/pki/key-pairs.ts';
 import { permits } from '../../platform/pki/name-constraints.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 
-export interface LocalAuthority extends Authority {
+export interface LocalCa extends Authority {
   readonly permitted: Permitted;
 }
 
@@ -43,22 +43,20 @@ export const isLocalHost = (host: string): boolean =>
   isIP(host) !== 0 || !host.includes('.') || permits({ names: localNames, addresses: [] }, host);
 
 /** Those that the cluster has, the oldest first. */
-export function readLocalAuthorities(texts: Pick<KeptTexts, 'open'>): readonly LocalAuthority[] {
-  const text = texts.open(localAuthoritiesSecret);
-  return text === undefined ? [] : (JSON.parse(text) as readonly LocalAuthority[]);
+export function readLocalCas(texts: Pick<KeptTexts, 'open'>): readonly LocalCa[] {
+  const text = texts.open(localCasSecret);
+  return text === undefined ? [] : (JSON.parse(text) as readonly LocalCa[]);
 }
 
 /** The one of `authorities` that may sign for `host`. */
-export const authorityFor = (
-  authorities: readonly LocalAuthority[],
-  host: string,
-): LocalAuthority | undefined => authorities.find(({ permitted }) => permits(permitted, withoutStar(host)));
+export const caFor = (authorities: readonly LocalCa[], host: string): LocalCa | undefined =>
+  authorities.find(({ permitted }) => permits(permitted, withoutStar(host)));
 
 /** Another one, for `host` and others like it (L1). `cluster`: its name. */
-export async function newLocalAuthority(
+export async function newLocalCa(
   host: string,
   { cluster, nowMs, issue = issueElsewhere }: IssuingFor,
-): Promise<LocalAuthority> {
+): Promise<LocalCa> {
   const name = withoutStar(host);
   const common = { names: localNames, addresses: localAddresses };
   const own =
@@ -70,7 +68,7 @@ export async function newLocalAuthority(
     kind: 'authority',
     commonName: plain(isCommon ? `orion ${cluster}` : `orion ${cluster} ${name}`),
     permitted,
-    ...validity(nowMs, authorityMs),
+    ...validity(nowMs, caMs),
     publicKey,
     signingKey: privateKey,
   });
@@ -79,7 +77,7 @@ export async function newLocalAuthority(
 
 /** A certificate for `host`, with a new key. */
 export async function issueLocal(
-  authority: LocalAuthority,
+  authority: LocalCa,
   host: string,
   { nowMs, issue = issueElsewhere }: Omit<IssuingFor, 'cluster'>,
 ): Promise<{ readonly chain: string; readonly privateKey: string }> {

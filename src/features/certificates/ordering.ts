@@ -31,7 +31,7 @@ export const orderHere: PlaceOrder = async (order, { serve, signal }) => {
         });
       }
       const text = await client.getChallengeKeyAuthorization(challenge);
-      await serve(await answerTo(order, authorization, { token: challenge.token, text }));
+      await serve(await responseTo(order, authorization, { token: challenge.token, text }));
       signal.throwIfAborted();
       await client.completeChallenge(challenge);
       await client.waitForValidStatus(challenge);
@@ -43,7 +43,7 @@ export const orderHere: PlaceOrder = async (order, { serve, signal }) => {
   }
 };
 
-async function answerTo(
+async function responseTo(
   { challenge }: AcmeOrder,
   authorization: Authorization,
   { token, text }: { readonly token: string; readonly text: string },

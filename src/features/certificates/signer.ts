@@ -7,19 +7,13 @@ import type { Log } from '../../lib/log.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
 import type { Certificate } from '../../model/objects.ts';
-import { accountSecret, localAuthoritiesSecret } from '../../model/security/own-secrets.ts';
+import { accountSecret, localCasSecret } from '../../model/security/own-secrets.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { newKeyPair } from '../../platform/pki/key-pairs.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { View } from '../../server/state/view.ts';
 import type { ChallengeRecords } from '../dns-records/challenge-records.ts';
-import {
-  authorityFor,
-  issueLocal,
-  type LocalAuthority,
-  newLocalAuthority,
-  readLocalAuthorities,
-} from './local-cas.ts';
+import { caFor, issueLocal, type LocalCa, newLocalCa, readLocalCas } from './local-cas.ts';
 import { type Answer, type ChallengeType, OrderError, type PlaceOrder } from './order.ts';
 
 export interface SignerOptions {
@@ -72,7 +66,7 @@ export class Signer {
     const { view, placeOrder, recordsFor, wait } = this.#options;
     const { term, signal } = order;
     const text = view.settings.get(acmeSetting)?.spec.data;
-    if (text === undefined) throw new OrderError({ message: noAuthority });
+    if (text === undefined) throw new OrderError({ message: noCa });
     const { dnsSeconds, ...options } = parseAcmeOptions(text);
     let record = status.record;
     const removeRecord = async (): Promise<void> => {
@@ -108,17 +102,17 @@ export class Signer {
 
   async #signLocally(host: string, order: Order): Promise<Signed> {
     const { issue, wallMs } = this.#options;
-    const authority = await this.#inTurn(() => this.#localAuthority(host, order));
+    const authority = await this.#inTurn(() => this.#localCa(host, order));
     return issueLocal(authority, host, { nowMs: wallMs(), issue });
   }
 
-  async #localAuthority(host: string, order: Order): Promise<LocalAuthority> {
+  async #localCa(host: string, order: Order): Promise<LocalCa> {
     const { texts, name, issue, wallMs } = this.#options;
-    const authorities = readLocalAuthorities(texts);
-    const known = authorityFor(authorities, host);
+    const authorities = readLocalCas(texts);
+    const known = caFor(authorities, host);
     if (known !== undefined) return known;
-    const authority = await newLocalAuthority(host, { cluster: name, nowMs: wallMs(), issue });
-    await this.#keep(order, localAuthoritiesSecret, JSON.stringify([...authorities, authority]));
+    const authority = await newLocalCa(host, { cluster: name, nowMs: wallMs(), issue });
+    await this.#keep(order, localCasSecret, JSON.stringify([...authorities, authority]));
     return authority;
   }
 
@@ -142,7 +136,7 @@ export class Signer {
   }
 }
 
-const noAuthority =
+const noCa =
   'no public authority is chosen: `orion setting set orion-acme "email: me@example.org"` chooses Let\'s Encrypt and accepts its terms';
 
 /** Names with `*` need a DNS record. Without a choice, each failure leads to the other way. */

@@ -8,19 +8,19 @@ import type { Peer } from '../../server/peer/peer.ts';
 import type { ClusterSecurity } from '../../server/security/cluster-security.ts';
 import { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { DnsZones } from '../dns-records/zones.ts';
-import { CertificateKeeper } from './controller.ts';
+import { CertificateController } from './controller.ts';
 import { orderElsewhere } from './order.ts';
 
-export function createCertificateKeeper(options: {
+export function createCertificateController(options: {
   readonly peer: Peer;
   /** Of the cluster. */
   readonly name: string;
   readonly security: ClusterSecurity;
   readonly dnsZones: DnsZones;
   readonly log: Log;
-}): CertificateKeeper {
+}): CertificateController {
   const { peer, name, security, dnsZones, log } = options;
-  return new CertificateKeeper({
+  return new CertificateController({
     view: peer.view,
     texts: new KeptTexts({ view: peer.view, security }),
     name,

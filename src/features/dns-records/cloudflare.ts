@@ -15,7 +15,7 @@ export const cloudflareUrl = 'https://api.cloudflare.com/client/v4';
 
 const pageSize = 100;
 
-const answerSchema = z.object({
+const responseSchema = z.object({
   success: z.boolean(),
   errors: z.array(z.object({ code: z.number(), message: z.string() })).nullish(),
   result: z.unknown(),
@@ -32,7 +32,7 @@ const recordsSchema = z.array(
   }),
 );
 
-type Answer = z.infer<typeof answerSchema>;
+type Answer = z.infer<typeof responseSchema>;
 
 /** Codes of requests whose token is not in the right form. */
 const tokenCodes = new Set([6003, 6111, 9106, 9109, 10000]);
@@ -97,7 +97,7 @@ export class Cloudflare extends RowProvider {
 
   async #ask(request: LinkRequest): Promise<Answer> {
     const answer = await this.link.ask({ ...request, headers: this.headers });
-    const parsed = answerSchema.safeParse(jsonOf(answer.text));
+    const parsed = responseSchema.safeParse(jsonOf(answer.text));
     if (answer.status === 200 && parsed.data?.success === true) return parsed.data;
     const errors = parsed.data?.errors ?? [];
     const words = errors.map(({ code, message }) => `${message} (${code})`).join(', ');

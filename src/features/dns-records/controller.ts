@@ -22,7 +22,7 @@ import type { DnsZones, Leading } from './zones.ts';
 
 type EventSpec = Event['spec'];
 
-export interface RecordKeeperOptions {
+export interface DnsRecordControllerOptions {
   readonly view: Pick<View, 'clusterId' | 'nodes' | 'settings' | 'table'>;
   readonly zones: Pick<DnsZones, 'all' | 'open'>;
   /** Whether this peer may decide for the cluster in `term`, right now. */
@@ -60,11 +60,11 @@ interface Run {
 
 const kindsThatMatter: ReadonlySet<string> = new Set(['Route', 'Node', 'Setting', 'Secret']);
 
-export class RecordKeeper {
-  readonly #options: RecordKeeperOptions;
+export class DnsRecordController {
+  readonly #options: DnsRecordControllerOptions;
   #run: Run | undefined;
 
-  constructor(options: RecordKeeperOptions) {
+  constructor(options: DnsRecordControllerOptions) {
     this.#options = options;
   }
 

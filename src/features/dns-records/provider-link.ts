@@ -33,7 +33,7 @@ export interface LinkRequest {
   readonly isRead?: boolean;
 }
 
-export interface LinkAnswer {
+export interface LinkResponse {
   readonly status: number;
   readonly text: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -49,7 +49,7 @@ export class ProviderLink {
   }
 
   /** The answer, whatever its status. Throws UNREACHABLE. */
-  async ask({ method = 'GET', isRead = method === 'GET', ...request }: LinkRequest): Promise<LinkAnswer> {
+  async ask({ method = 'GET', isRead = method === 'GET', ...request }: LinkRequest): Promise<LinkResponse> {
     const { provider, url, mayWrite, signal } = this.#options;
     await this.#waitForTurn();
     if (!isRead) mayWrite(); // L3
@@ -67,7 +67,7 @@ export class ProviderLink {
   }
 
   /** What an answer means that is no success. `words`: what the provider says itself; `code`: where that says more than the status. */
-  failure(answer: LinkAnswer, words: string, code: ErrorCode = codeOf(answer.status)): ProviderError {
+  failure(answer: LinkResponse, words: string, code: ErrorCode = codeOf(answer.status)): ProviderError {
     const { status } = answer;
     const { provider } = this.#options;
     const said = words === '' ? `status ${status}` : `${status}, ${words.slice(0, wordsMax)}`;
@@ -110,8 +110,8 @@ export class ProviderLink {
     let bytes = 0;
     for await (const chunk of body) {
       bytes += chunk.length;
-      if (bytes > limits.dnsAnswerBytesMax) {
-        const message = `${this.#options.provider} answers with more than ${limits.dnsAnswerBytesMax} bytes`;
+      if (bytes > limits.dnsResponseBytesMax) {
+        const message = `${this.#options.provider} answers with more than ${limits.dnsResponseBytesMax} bytes`;
         throw new ProviderError('TOO_LARGE', message);
       }
       chunks.push(chunk);
@@ -141,7 +141,7 @@ const meanings: Readonly<Partial<Record<ErrorCode, string>>> = {
  * From `Retry-After`, in seconds or as a date, or from `RateLimit-Reset`, in seconds since 1970 or from now. DigitalOcean sends the latter
  * with every answer: it counts only after too many requests.
  */
-function retryAfter({ status, headers }: LinkAnswer, nowMs: number): number | undefined {
+function retryAfter({ status, headers }: LinkResponse, nowMs: number): number | undefined {
   const after = String(headers['retry-after'] ?? '');
   if (/^\d+$/.test(after)) return Number(after) * 1_000;
   const date = Date.parse(after);

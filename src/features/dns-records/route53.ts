@@ -5,7 +5,7 @@
 
 import { limits } from '../../lib/limits.ts';
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
-import { type LinkAnswer, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import { type LinkResponse, type LinkRequest, type ProviderLink } from './provider-link.ts';
 import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
 import { changeBatch, elementsOf, recordSetOf, textOf } from './route53-xml.ts';
 import { tooMany } from './too-many.ts';
@@ -103,8 +103,8 @@ export class Route53 implements DnsProvider {
   /** `judge`: what a failure means to the caller. */
   async #ask(
     { method = 'GET', path, body = '' }: LinkRequest,
-    judge: (answer: LinkAnswer) => ProviderError | undefined = () => undefined,
-  ): Promise<LinkAnswer> {
+    judge: (answer: LinkResponse) => ProviderError | undefined = () => undefined,
+  ): Promise<LinkResponse> {
     const headers = signedHeaders(
       {
         method,

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { jsonOf, type ProviderLink } from './provider-link.ts';
 import { type DnsProvider, type RecordSet, type RecordType, recordTypes } from './provider.ts';
 
-const answerSchema = z.object({
+const responseSchema = z.object({
   records: z.array(
     z.object({
       name: z.string(),
@@ -49,7 +49,7 @@ export class Webhook implements DnsProvider {
 
   async #records(filter: object): Promise<readonly RecordSet[]> {
     const text = await this.#ask({ action: 'list', ...filter });
-    const { records } = this.#link.read(answerSchema, jsonOf(text));
+    const { records } = this.#link.read(responseSchema, jsonOf(text));
     return records.flatMap(({ name, type, values, ttl }) => {
       const known = recordTypes.find((one) => one === type);
       return known === undefined || values.length === 0

@@ -10,7 +10,7 @@ import type { Role } from '../../model/security/roles.ts';
 import type { PluginRequest, PluginResponse } from '../../protocol/plugin-messages.ts';
 import { admitAs } from '../../server/api/callers.ts';
 import type { ClientSocket } from '../../server/api/clients.ts';
-import { accessTo, answersJson } from '../../server/api/spec/table.ts';
+import { accessTo, returnsJson } from '../../server/api/spec/table.ts';
 
 export class PluginRequests {
   readonly #app: FastifyInstance;
@@ -51,7 +51,7 @@ export class PluginRequests {
     if (role === undefined)
       throw new OrionError('FORBIDDEN', `${name} has no role: give it one in cluster.toml.`);
     admitAs(raw, { kind: 'plugin', name, role }, accessTo(method, url));
-    if (!answersJson(method, url)) {
+    if (!returnsJson(method, url)) {
       throw new OrionError(
         'FORBIDDEN',
         'Plugins can call only routes that answer with JSON: use the client library for streams.',

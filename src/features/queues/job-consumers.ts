@@ -2,7 +2,7 @@
 // A job has one command in flight. After a failed one, the job waits for the next tick.
 
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
-import { hasRoomForMessage, queuesOf } from '../../model/jobs/triggers.ts';
+import { hasCapacityForMessage, queuesOf } from '../../model/jobs/triggers.ts';
 import type { ControlOptions } from '../../server/control/control.ts';
 
 type Options = Pick<ControlOptions, 'view' | 'propose' | 'soon' | 'onError'>;
@@ -51,7 +51,7 @@ export class QueueConsumers {
     const { view } = this.#options;
     for (const job of view.table('job').values()) {
       const { name } = job.metadata;
-      if (this.#inFlight.has(name) || this.#failed.has(name) || !hasRoomForMessage(job)) continue;
+      if (this.#inFlight.has(name) || this.#failed.has(name) || !hasCapacityForMessage(job)) continue;
       if (queuesOf(job).some((queue) => view.queues.counts(queue).ready > 0)) void this.#feed(term, name);
     }
   }

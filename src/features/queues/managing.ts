@@ -10,7 +10,7 @@ import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts
 import { count, optionalBodyOf, queryOf } from '../../server/api/request.ts';
 import { sendItems } from '../../server/api/resources/list-text.ts';
 import { viewAs, viewFor } from '../../server/api/resources/reading.ts';
-import { allowAnswer } from '../../server/api/serving.ts';
+import { allowResponse } from '../../server/api/serving.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
 import { messageView, noSuch, type OfQueue, queueOf } from './requests.ts';
@@ -65,7 +65,7 @@ export function bulkRoutes(app: FastifyInstance, { controlPlane, bodies }: ApiCo
       .filter(({ id }) => only === undefined || id === only)
       .map(({ id }) => ({ kind, queue, id }));
     if (only !== undefined && all.length === 0) throw noSuch('dead letter', { queue, id: only });
-    allowAnswer(request, queueLimits.bulkMs);
+    allowResponse(request, queueLimits.bulkMs);
     for (let done = 0; done < all.length; done += queueLimits.batchMessagesMax) {
       const steps = all.slice(done, done + queueLimits.batchMessagesMax);
       try {

@@ -7,7 +7,7 @@ export const queuesOf = ({ spec }: Job): readonly string[] =>
   spec.triggers?.flatMap(({ queue }) => queue ?? []) ?? [];
 
 /** Whether `job` may take another message. Messages wait in their queue instead of as runs, so that priorities still count. */
-export function hasRoomForMessage({ spec, status }: Job): boolean {
+export function hasCapacityForMessage({ spec, status }: Job): boolean {
   return status.active < (overlapOf(spec) === 'allow' ? (spec.parallel ?? jobDefaults.parallel) : 1);
 }
 

@@ -234,7 +234,7 @@ class Forms {
         const name = at === 0 ? 'http' : `port-${number}`;
         return isRaw(given) ? Object.assign({ name }, given) : { name, port: number };
       }
-      if (typeof given === 'string') this.#refuse(place, portRemedy(given));
+      if (typeof given === 'string') this.#refuse(place, portHint(given));
       return given;
     });
   };
@@ -364,7 +364,7 @@ function signalName(value: unknown): unknown {
 }
 
 /** `8080:80` is how Compose publishes port 80 of a program. */
-function portRemedy(written: string): string {
+function portHint(written: string): string {
   const [inner = '', outer = ''] = written
     .replace(/\/\w+$/, '')
     .split(':')

@@ -140,7 +140,7 @@ function commandMistakes(
     if (message !== undefined) return [{ at, message }];
     if (at > 0 && scriptOption.test(words[at - 1] ?? '')) return [];
     const sign = shellSign(word, at === 0 && commandLength > 0, known);
-    const told = sign === undefined ? oddText(word) : `${sign}${remedyFor(word, words, isShell)}`;
+    const told = sign === undefined ? oddText(word) : `${sign}${hintFor(word, words, isShell)}`;
     return told === undefined ? [] : [{ at, message: told }];
   });
   if (found.length > 0 || !isShell || words.length <= 3 || !/^[\w./-]+$/.test(script)) return found;
@@ -165,7 +165,7 @@ function shellSign(word: string, isProgram: boolean, known: ReadonlySet<string>)
   return builtins.has(word) ? `${word} is a command of shells, and no shell reads this` : undefined;
 }
 
-function remedyFor(word: string, words: readonly string[], isShell: boolean): string {
+function hintFor(word: string, words: readonly string[], isShell: boolean): string {
   const [, name, value] = /^([A-Za-z_]\w*)=(.*)$/.exec(word) ?? [];
   if (name !== undefined && word === words[0]) return `: write ${name}: ${JSON.stringify(value)} under env`;
   const own = /\$\{?PORT\b/.test(word)

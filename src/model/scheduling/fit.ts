@@ -209,7 +209,7 @@ const fitFilters: readonly FitFilter[] = [
 ];
 
 /** Whether a node lacks something that other replicas on it may give back. */
-export const isWantOfRoom = (filter: object): boolean => wantsOfRoom.has(filter);
+export const isDiskFull = (filter: object): boolean => wantsOfRoom.has(filter);
 
 const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
 
@@ -249,7 +249,7 @@ export const fitKey = ({ metadata, spec }: Asking): string =>
   ]);
 
 /** Every filter's verdict on one more replica of `service` on `node`. */
-export function judgeFit(service: Asking, node: Node, room: Room): readonly FitVerdict[] {
+export function checkFit(service: Asking, node: Node, room: Room): readonly FitVerdict[] {
   const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
   return asked.map((filter) => {
     const passed = filter.check(service, node, room);

@@ -4,4 +4,4 @@
 export const accountSecret = 'acme/account';
 
 /** The authorities that sign certificates for local names (src/features/certificates/local-cas.ts). */
-export const localAuthoritiesSecret = 'authorities/local';
+export const localCasSecret = 'authorities/local';

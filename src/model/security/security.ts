@@ -11,7 +11,7 @@ type Sealed = string;
 /** What a machine, or an invitation to join, is for. A machine with a peer also has an agent, with credentials of its own. */
 export type MachineRole = 'peer' | 'agent';
 
-export interface AuthorityRecord {
+export interface CaRecord {
   /** PEM. */
   readonly certificate: string;
   /** SHA-256 of that, in hex. */
@@ -38,7 +38,7 @@ export interface SecurityRow {
   /** To which the certificates of its authorities are constrained. */
   readonly domain: string;
   /** Those that are trusted, the current one last. */
-  readonly authorities: readonly AuthorityRecord[];
+  readonly authorities: readonly CaRecord[];
   /**
    * PEM of the CAs before these, oldest first, from level 3 on. The cluster no longer trusts them, but peers still present them: a token
    * names its CA by hash alone, so a client needs the certificate to follow `crosses`.
@@ -144,4 +144,4 @@ export const keepsNoSecrets = (mode: 'open' | 'converting'): string =>
   `Only a locked cluster keeps secrets: lock it first, with \`orion cluster lock${mode === 'open' ? '' : ' --finish'}\`.`;
 
 /** Why a server is not trusted. The command line recognises it, and adds a hint. */
-export const unknownAuthority = 'its certificate is not signed by the authority of this cluster';
+export const unknownCa = 'its certificate is not signed by the authority of this cluster';

@@ -7,15 +7,15 @@ import { Agent, type IncomingMessage, request as requestHttp, type RequestOption
 import { request as requestHttps } from 'node:https';
 import { addressOfUrl } from '../../lib/address.ts';
 import { type ApiEndpoint, authorization, type Security } from '../../lib/endpoint.ts';
-import { fetchHttp, type Http, type HttpRequest, type StreamAnswer, textOf } from '../../lib/http.ts';
+import { fetchHttp, type Http, type HttpRequest, type StreamResponse, textOf } from '../../lib/http.ts';
 import { connectSecurely } from '../pki/dialling.ts';
 
-export interface NodeStreamAnswer extends StreamAnswer {
+export interface NodeStreamResponse extends StreamResponse {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
 interface NodeHttp extends Http {
-  stream(endpoint: ApiEndpoint, request: HttpRequest): Promise<NodeStreamAnswer>;
+  stream(endpoint: ApiEndpoint, request: HttpRequest): Promise<NodeStreamResponse>;
 }
 
 export const nodeHttp: NodeHttp = {

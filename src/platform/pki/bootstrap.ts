@@ -6,24 +6,24 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { recipientOf } from '../../model/security/security.ts';
-import { equipMachine, recordOf, signerOf } from './certify.ts';
-import { newSecret, type OpenSecret, sealAuthorityKey, sealSecret } from './cluster-secret.ts';
+import { enrolMachine, recordOf, signerOf } from './certify.ts';
+import { newSecret, type OpenSecret, sealCaKey, sealSecret } from './cluster-secret.ts';
 import { CredentialFile } from './credentials.ts';
 import { writeFirstCommand } from './first-command.ts';
 import { newDomain } from './identity.ts';
 import { encodeInvitation, inviteIdOf, newInvitation } from './invitation.ts';
-import { type Issue, newAuthority } from './issuing.ts';
+import { type Issue, newCa } from './issuing.ts';
 
-interface FoundingMachine {
+interface BootstrapMachine {
   readonly name: string;
   /** Its data directory: it exists, and has no credentials. */
   readonly directory: string;
 }
 
-export interface FoundingOptions {
-  readonly peer: FoundingMachine;
+export interface BootstrapOptions {
+  readonly peer: BootstrapMachine;
   /** On the same box. */
-  readonly agent: FoundingMachine;
+  readonly agent: BootstrapMachine;
   /** IP addresses of the box, by which programs may call it. */
   readonly addresses: readonly string[];
   /** `host:port` of the API, where the next box finds the cluster. */
@@ -47,11 +47,11 @@ export interface Founded {
 }
 
 /** Throws CONFLICT when one of the directories has credentials. */
-export async function foundCluster(options: FoundingOptions): Promise<Founded> {
+export async function foundCluster(options: BootstrapOptions): Promise<Founded> {
   const { peer, agent, addresses, recoveryKey, nowMs, issue } = options;
   const files = { peer: emptyFile(peer), agent: emptyFile(agent) };
   const domain = newDomain();
-  const signer = signerOf(domain, await newAuthority(domain, nowMs, issue));
+  const signer = signerOf(domain, await newCa(domain, nowMs, issue));
   const { certificate: authority, fingerprint } = signer;
   const trust = { authorities: [authority], crosses: [] };
   const subjects = [
@@ -59,8 +59,8 @@ export async function foundCluster(options: FoundingOptions): Promise<Founded> {
     { identity: { role: 'agent', name: agent.name }, addresses: [] },
   ] as const;
   const [peerMade, agentMade] = await Promise.all([
-    equipMachine(signer, trust, subjects[0], { nowMs, issue }),
-    equipMachine(signer, trust, subjects[1], { nowMs, issue }),
+    enrolMachine(signer, trust, subjects[0], { nowMs, issue }),
+    enrolMachine(signer, trust, subjects[1], { nowMs, issue }),
   ]);
   const secret = newSecret(1);
   const invitation = newInvitation({ role: 'peer', authority: fingerprint, peers: [options.api] });
@@ -69,7 +69,7 @@ export async function foundCluster(options: FoundingOptions): Promise<Founded> {
     mode: 'locked',
     domain,
     authority: recordOf(signer),
-    authorityKey: sealAuthorityKey(secret, signer, domain),
+    authorityKey: sealCaKey(secret, signer, domain),
     secret: {
       recovery: sealSecret(secret, domain, recoveryKey),
       [recipientOf(peer.name)]: sealSecret(secret, domain, peerMade.machine.box),
@@ -83,7 +83,7 @@ export async function foundCluster(options: FoundingOptions): Promise<Founded> {
   return { token: encodeInvitation(invitation), authority, secret };
 }
 
-function emptyFile({ directory }: FoundingMachine): CredentialFile {
+function emptyFile({ directory }: BootstrapMachine): CredentialFile {
   const file = new CredentialFile(directory);
   if (file.current === undefined) return file;
   throw new OrionError(

@@ -35,16 +35,13 @@ export async function issueHere(order: CertificateOrder): Promise<string> {
     extensions: [
       await SubjectKeyIdentifierExtension.create(publicKey),
       await AuthorityKeyIdentifierExtension.create(issuer ?? publicKey),
-      ...(order.kind === 'authority' ? authorityExtensions(order) : leafExtensions(order)),
+      ...(order.kind === 'authority' ? caExtensions(order) : leafExtensions(order)),
     ],
   });
   return certificate.toString('pem');
 }
 
-const authorityExtensions = ({
-  commonName,
-  permitted,
-}: CertificateOrder & { kind: 'authority' }): Extension[] => [
+const caExtensions = ({ commonName, permitted }: CertificateOrder & { kind: 'authority' }): Extension[] => [
   new BasicConstraintsExtension(true, undefined, true),
   new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
   new Extension(

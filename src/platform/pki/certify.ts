@@ -1,7 +1,7 @@
 // The certificate of a machine, and what the cluster remembers of it.
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
-import type { AuthorityRecord, IssuedCertificate, JoinedMachine } from '../../model/security/security.ts';
+import type { CaRecord, IssuedCertificate, JoinedMachine } from '../../model/security/security.ts';
 import { type ClusterTrust, type Credentials, newCredentials } from './credentials.ts';
 import type { Identity } from './identity.ts';
 import { type Authority, type Issue, issueLeaf } from './issuing.ts';
@@ -11,7 +11,7 @@ import { type BoxKeys, newBoxKeys } from './sealing.ts';
 import { fingerprintOf } from './trust.ts';
 
 /** An authority of the cluster with this domain. */
-export interface Signer extends AuthorityRecord, Authority {
+export interface Signer extends CaRecord, Authority {
   readonly domain: string;
 }
 
@@ -22,7 +22,7 @@ export function signerOf(domain: string, authority: Authority): Signer {
 }
 
 /** What the state holds of it. */
-export const recordOf = ({ certificate, fingerprint, expires }: Signer): AuthorityRecord => ({
+export const recordOf = ({ certificate, fingerprint, expires }: Signer): CaRecord => ({
   certificate,
   fingerprint,
   expires,
@@ -52,7 +52,7 @@ export async function certify(
 }
 
 /** For a machine that has no keys yet: its credentials, and what the state holds of it. */
-export async function equipMachine(
+export async function enrolMachine(
   signer: Signer,
   trust: ClusterTrust,
   { identity, addresses }: { readonly identity: Identity; readonly addresses: readonly string[] },

@@ -46,17 +46,17 @@ export function openSecrets(
   });
 }
 
-export const sealAuthorityKey = ({ keys }: OpenSecret, { privateKey }: Authority, domain: string): Sealed =>
-  seal(keys.sealing, Buffer.from(privateKey), authorityPurpose(domain));
+export const sealCaKey = ({ keys }: OpenSecret, { privateKey }: Authority, domain: string): Sealed =>
+  seal(keys.sealing, Buffer.from(privateKey), caPurpose(domain));
 
 /** The current authority, with its private key. Throws FORBIDDEN for another secret than the current one. */
 export function openSigner({ keys }: OpenSecret, cluster: SecurityRow): Signer | undefined {
   const { authorities, authorityKey, domain } = cluster;
   const authority = authorities.at(-1);
   if (authority === undefined) return undefined;
-  const privateKey = unseal(keys.sealing, authorityKey, authorityPurpose(domain)).toString();
+  const privateKey = unseal(keys.sealing, authorityKey, caPurpose(domain)).toString();
   return { ...authority, privateKey, domain };
 }
 
 const purposeOf = (domain: string, generation: number): string => `secret ${generation} of ${domain}`;
-const authorityPurpose = (domain: string): string => `authority of ${domain}`;
+const caPurpose = (domain: string): string => `authority of ${domain}`;

@@ -10,8 +10,8 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { Security } from '../../lib/endpoint.ts';
-import { judgementOf, judgeWith } from './tls.ts';
-import { fingerprintOf, type Judgement, type Presented, Trust } from './trust.ts';
+import { verdictOf, validateWith } from './tls.ts';
+import { fingerprintOf, type Verdict, type Presented, Trust } from './trust.ts';
 
 const contexts = new WeakMap<Security, SecureContext>();
 
@@ -30,10 +30,10 @@ export function connectSecurely(
     rejectUnauthorized: false, // judged here
   });
   socket.once('secureConnect', () => {
-    judgeWith((presented) => judge(security, presented), socket);
-    const judgement = judgementOf(socket);
-    if (judgement?.kind === 'trusted' && judgement.identity.role === 'peer') return;
-    const reason = judgement?.kind === 'refused' ? judgement.reason : 'its certificate is not that of a peer';
+    validateWith((presented) => judge(security, presented), socket);
+    const verdict = verdictOf(socket);
+    if (verdict?.kind === 'trusted' && verdict.identity.role === 'peer') return;
+    const reason = verdict?.kind === 'refused' ? verdict.reason : 'its certificate is not that of a peer';
     socket.destroy(new Error(reason)); // D1
   });
   return socket;
@@ -52,7 +52,7 @@ function contextOf(security: Security): SecureContext {
   return context;
 }
 
-function judge({ authorities }: Security, presented: Presented): Judgement {
+function judge({ authorities }: Security, presented: Presented): Verdict {
   const named = presented.authorities.filter((one) => authorities.includes(fingerprintOf(one)));
   const known = authorities.filter((one) => one.includes('BEGIN CERTIFICATE'));
   return new Trust([...known, ...named.map(String)]).judge(presented);

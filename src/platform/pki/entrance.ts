@@ -14,7 +14,7 @@ import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CredentialFile, Credentials } from './credentials.ts';
-import { judgeWith } from './tls.ts';
+import { validateWith } from './tls.ts';
 import { Trust } from './trust.ts';
 
 /** What a process knows of how it may speak. */
@@ -141,7 +141,7 @@ export class Entrance {
     const trust = new Trust(current.authorities);
     this.#server = createServer(serverOptions(current), (socket) => {
       const take = this.#shaking.get(endsOf(socket));
-      judgeWith((presented) => trust.judge(presented), socket);
+      validateWith((presented) => trust.judge(presented), socket);
       if (take === undefined) socket.destroy(); // it has ended meanwhile
       else take(socket);
     });

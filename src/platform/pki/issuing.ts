@@ -10,7 +10,7 @@ import { newKeyPair } from './key-pairs.ts';
 const dayMs = 86_400_000;
 /** How long a certificate of a peer or an agent is valid. It is renewed when a third of that has passed. */
 export const leafMs = 90 * dayMs;
-export const authorityMs = 3_650 * dayMs;
+export const caMs = 3_650 * dayMs;
 
 interface OrderCommon {
   readonly commonName: string;
@@ -56,7 +56,7 @@ export interface Authority {
 }
 
 /** A new authority of the cluster with this domain (identity.ts). */
-export async function newAuthority(
+export async function newCa(
   domain: string,
   nowMs: number,
   issue: Issue = issueElsewhere,
@@ -65,7 +65,7 @@ export async function newAuthority(
   const certificate = await issue({
     kind: 'authority',
     commonName: domain,
-    ...validity(nowMs, authorityMs),
+    ...validity(nowMs, caMs),
     publicKey,
     signingKey: privateKey,
   });
@@ -82,7 +82,7 @@ export function crossCertificate(
   return issue({
     kind: 'authority',
     commonName: next.domain,
-    ...validity(nowMs, authorityMs),
+    ...validity(nowMs, caMs),
     publicKey: next.publicKey,
     signingKey: before.privateKey,
     issuer: before.certificate,

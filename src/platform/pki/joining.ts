@@ -8,8 +8,8 @@ import { parseAddress } from '../../lib/address.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import {
-  type JoinAnswer,
-  joinAnswerSchema,
+  type JoinResponse,
+  joinResponseSchema,
   type JoinBody,
   type NewMachine,
 } from '../../protocol/api/machines.ts';
@@ -18,7 +18,7 @@ import { makeDirectories } from '../fs/directories.ts';
 import { newMachineKeys } from './certify.ts';
 import { CredentialFile, newCredentials } from './credentials.ts';
 import { type Invitation, parseInvitation } from './invitation.ts';
-import { callPeer, type PeerAnswer } from './peer-call.ts';
+import { callPeer, type PeerResponse } from './peer-call.ts';
 import { provedMachine } from './proved-machine.ts';
 import { fingerprintOf, type Presented, Trust } from './trust.ts';
 
@@ -31,7 +31,7 @@ export interface JoiningMachine extends Pick<NewMachine, 'role' | 'name' | 'addr
  * Writes the credentials of each machine into its directory. Throws USAGE for a token that is none, CONFLICT for a directory that belongs to
  * a cluster or a name that is taken, FORBIDDEN for a token that is not valid any more, UNREACHABLE when no peer answers.
  */
-export async function joinCluster(token: string, machines: readonly JoiningMachine[]): Promise<JoinAnswer> {
+export async function joinCluster(token: string, machines: readonly JoiningMachine[]): Promise<JoinResponse> {
   const invitation = parseInvitation(token);
   const joining = machines.map((machine) => {
     makeDirectories(machine.directory, 0o700);
@@ -47,7 +47,7 @@ export async function joinCluster(token: string, machines: readonly JoiningMachi
     secret,
     machines: joining.map(({ machine, keys }) => provedMachine(secret, machine, keys)),
   };
-  const answer = joinAnswerSchema.parse(JSON.parse((await askInTurn(invitation, body)).body));
+  const answer = joinResponseSchema.parse(JSON.parse((await askInTurn(invitation, body)).body));
   for (const [at, { file, keys }] of joining.entries()) {
     file.replace(newCredentials(keys, answer.certificates[at] ?? '', answer));
   }
@@ -55,7 +55,7 @@ export async function joinCluster(token: string, machines: readonly JoiningMachi
 }
 
 /** J2. The answer of the first peer that can give one. */
-async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Promise<PeerAnswer> {
+async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Promise<PeerResponse> {
   const deadlineMs = performance.now() + limits.joinMs;
   for (let turn = 0; ; turn += 1) {
     const text = peers[turn % peers.length] ?? '';

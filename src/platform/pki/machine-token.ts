@@ -9,7 +9,7 @@ import { CredentialFile } from './credentials.ts';
 import { callPeer } from './peer-call.ts';
 import { Trust } from './trust.ts';
 
-export interface BoxTokenOptions {
+export interface MachineTokenOptions {
   /** Data directory of the peer on this box. */
   readonly directory: string;
   /** URL of its API. */
@@ -19,7 +19,7 @@ export interface BoxTokenOptions {
 }
 
 /** Throws CONFIG_INVALID where the peer has no credentials, CONFLICT for a name that is taken, UNREACHABLE, or what the peer refuses. */
-export async function tokenOfBox({ directory, api, name }: BoxTokenOptions): Promise<string> {
+export async function tokenOfMachine({ directory, api, name }: MachineTokenOptions): Promise<string> {
   const { current: credentials } = new CredentialFile(directory);
   if (credentials === undefined) {
     throw new OrionError(

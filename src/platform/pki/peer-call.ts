@@ -24,7 +24,7 @@ export interface PeerCall {
   readonly refusalOf: (presented: Presented) => string | undefined;
 }
 
-export interface PeerAnswer {
+export interface PeerResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -37,7 +37,7 @@ export async function callPeer({
   headers,
   credentials,
   refusalOf,
-}: PeerCall): Promise<PeerAnswer> {
+}: PeerCall): Promise<PeerResponse> {
   const signal = AbortSignal.timeout(limits.joinMs);
   const socket = await secureConnection(address, credentials, signal);
   const presented = presentedBy(socket);

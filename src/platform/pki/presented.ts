@@ -6,7 +6,7 @@ import { limits } from '../../lib/limits.ts';
 import type { Presented } from './trust.ts';
 
 /** CA certificates that are read: a self-signed and a cross-signed one for each generation. */
-const authoritiesMax = 2 * limits.clusterSecretsMax;
+const casMax = 2 * limits.clusterSecretsMax;
 
 /** Undefined: no certificate. */
 export function presentedBy(socket: TLSSocket): Presented | undefined {
@@ -14,7 +14,7 @@ export function presentedBy(socket: TLSSocket): Presented | undefined {
   if (leaf === undefined) return undefined;
   const authorities: X509Certificate[] = [];
   for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) {
-    if (authorities.length === authoritiesMax) break;
+    if (authorities.length === casMax) break;
     authorities.push(next);
   }
   return { leaf, authorities };

@@ -3,7 +3,7 @@
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import { type RenewAnswer, renewAnswerSchema } from '../../protocol/api/machines.ts';
+import { type RenewResponse, renewResponseSchema } from '../../protocol/api/machines.ts';
 import { problemError } from '../../protocol/api/problem.ts';
 import { type CredentialFile, type Credentials, withTrust } from './credentials.ts';
 import { callPeer } from './peer-call.ts';
@@ -36,7 +36,7 @@ async function ask(
   url: string,
   credentials: Credentials,
   addresses: readonly string[],
-): Promise<RenewAnswer> {
+): Promise<RenewResponse> {
   const trust = new Trust(credentials.authorities);
   const { status, body } = await callPeer({
     address: addressOfUrl(url),
@@ -46,5 +46,5 @@ async function ask(
     refusalOf: (presented) => trust.refusalOfPeer(presented),
   });
   if (status !== 200) throw problemError(status, body);
-  return renewAnswerSchema.parse(JSON.parse(body));
+  return renewResponseSchema.parse(JSON.parse(body));
 }

@@ -2,15 +2,15 @@
 
 import type { TLSSocket } from 'node:tls';
 import { presentedBy } from './presented.ts';
-import type { Judgement, Presented } from './trust.ts';
+import type { Verdict, Presented } from './trust.ts';
 
-const judgements = new WeakMap<object, Judgement>();
+const verdicts = new WeakMap<object, Verdict>();
 
 /** Undefined for plain text, and for a side that presented no certificate. */
-export const judgementOf = (socket: object): Judgement | undefined => judgements.get(socket);
+export const verdictOf = (socket: object): Verdict | undefined => verdicts.get(socket);
 
 /** After the handshake, which proved that the other side has the key of its certificate. */
-export function judgeWith(judge: (presented: Presented) => Judgement, socket: TLSSocket): void {
+export function validateWith(judge: (presented: Presented) => Verdict, socket: TLSSocket): void {
   const presented = presentedBy(socket);
-  if (presented !== undefined) judgements.set(socket, judge(presented));
+  if (presented !== undefined) verdicts.set(socket, judge(presented));
 }

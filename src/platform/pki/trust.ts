@@ -7,7 +7,7 @@
 // T3. Dates are reported, not judged: a box that was off for long, or whose clock is wrong, must be able to renew its certificate.
 
 import { X509Certificate } from 'node:crypto';
-import { unknownAuthority } from '../../model/security/security.ts';
+import { unknownCa } from '../../model/security/security.ts';
 import { type Identity, identityOf } from './identity.ts';
 import { keyHashOf } from './public-key.ts';
 
@@ -18,7 +18,7 @@ export interface Presented {
   readonly authorities: readonly X509Certificate[];
 }
 
-export type Judgement =
+export type Verdict =
   | {
       readonly kind: 'trusted';
       readonly identity: Identity;
@@ -49,12 +49,12 @@ export class Trust {
     return known.slice(this.#authorities.length);
   }
 
-  judge({ leaf, authorities }: Presented): Judgement {
+  judge({ leaf, authorities }: Presented): Verdict {
     const authority =
       this.#authorities.find((one) => isSignedBy(leaf, one)) ??
       this.#followed(authorities).find((one) => isSignedBy(leaf, one));
     if (authority === undefined) {
-      return { kind: 'refused', reason: unknownAuthority };
+      return { kind: 'refused', reason: unknownCa };
     }
     const domain = domainOf(authority);
     const identities = namesOf(leaf).flatMap((name) => identityOf(name, domain) ?? []);
@@ -74,9 +74,9 @@ export class Trust {
 
   /** Why the other side is no peer of this cluster, or undefined. */
   refusalOfPeer(presented: Presented): string | undefined {
-    const judgement = this.judge(presented);
-    if (judgement.kind === 'refused') return judgement.reason;
-    return judgement.identity.role === 'peer' ? undefined : 'it is no peer';
+    const verdict = this.judge(presented);
+    if (verdict.kind === 'refused') return verdict.reason;
+    return verdict.identity.role === 'peer' ? undefined : 'it is no peer';
   }
 }
 

@@ -2,7 +2,7 @@
 // It ends with the process that started it, and not before: a Ctrl-C in a terminal reaches both.
 
 import { lookup } from 'node:dns';
-import type { LookupAnswer } from './lookup-process.ts';
+import type { LookupReply } from './lookup-process.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL')); // an exit would wait for lookups that are under way
@@ -10,7 +10,7 @@ process.on('disconnect', () => process.kill(process.pid, 'SIGKILL')); // an exit
 process.on('message', (message) => {
   const name = String(message);
   lookup(name, { all: true }, (error, addresses) => {
-    const answer: LookupAnswer =
+    const answer: LookupReply =
       error === null ? { name, addresses } : { name, code: error.code ?? 'EAI_FAIL' };
     process.send?.(answer, () => undefined); // Without a parent, `disconnect` is next.
   });

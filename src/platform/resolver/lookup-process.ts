@@ -12,7 +12,7 @@ import { limits } from '../../lib/limits.ts';
 import { helperPath } from '../helper-programs.ts';
 import { lookupError } from './resolver.ts';
 
-export type LookupAnswer =
+export type LookupReply =
   | { readonly name: string; readonly addresses: readonly LookupAddress[] }
   | { readonly name: string; readonly code: string };
 
@@ -57,14 +57,14 @@ export class LookupProcess {
       env: { ...process.env, UV_THREADPOOL_SIZE: String(limits.lookupsMax * 2), MALLOC_ARENA_MAX: '1' },
       execArgv: ['--max-semi-space-size=1', '--max-old-space-size=32'],
     });
-    child.on('message', (answer) => this.#onAnswer(answer as LookupAnswer));
+    child.on('message', (answer) => this.#onAnswer(answer as LookupReply));
     child.once('error', () => this.#onEnd(child));
     child.once('exit', () => this.#onEnd(child));
     child.channel?.unref();
     return child;
   }
 
-  #onAnswer(answer: LookupAnswer): void {
+  #onAnswer(answer: LookupReply): void {
     const question = this.#questions.get(answer.name);
     if (question === undefined) return;
     clearTimeout(question.deadline);

@@ -13,7 +13,7 @@ export type Selection = (name: string, isFolder: boolean) => boolean;
 
 export interface ListOptions {
   /** Called for each folder (relative, '' for the first) before its entries. Absent: all are packed. */
-  readonly select?: ((folder: string) => Selection) | undefined;
+  readonly select?: ((directory: string) => Selection) | undefined;
   /** Packs one entry of the folder alone, under the name `as`. */
   readonly only?: { readonly name: string; readonly as: string } | undefined;
   /** Permissions and empty folders, too, as a copy needs them. Otherwise just whether a file can be executed, as git keeps it. */
@@ -23,7 +23,7 @@ export interface ListOptions {
   readonly remedy?: string | undefined;
 }
 
-export interface FolderEntry extends TarEntry {
+export interface DirectoryEntry extends TarEntry {
   /** On the disk. */
   readonly file: string;
   /** As it was found: tells later whether a file or link has changed. */
@@ -34,40 +34,40 @@ export interface FolderEntry extends TarEntry {
 const faultsMax = 20;
 
 /** Throws `INVALID` with the entries that cannot be packed, `TOO_LARGE`, or `USAGE` if a folder cannot be read. */
-export async function entriesOf(folder: string, options: ListOptions): Promise<readonly FolderEntry[]> {
+export async function entriesOf(directory: string, options: ListOptions): Promise<readonly DirectoryEntry[]> {
   const { entriesMax, remedy } = options;
-  const entries: FolderEntry[] = [];
+  const entries: DirectoryEntry[] = [];
   const faults: string[] = [];
   const turns = new Turns();
-  for (const found of walk(folder, options)) {
+  for (const found of walk(directory, options)) {
     if (typeof found === 'string') faults.push(found);
     else entries.push(found);
     if (turns.isOver) await turns.next();
     if (entries.length <= entriesMax) continue;
     throw new OrionError(
       'TOO_LARGE',
-      `${folder} holds more than ${entriesMax} files${remedy === undefined ? '' : `. ${remedy}`}`,
+      `${directory} holds more than ${entriesMax} files${remedy === undefined ? '' : `. ${remedy}`}`,
     );
   }
   if (faults.length > 0) {
     const told = faults.toSorted().slice(0, faultsMax);
     if (faults.length > faultsMax) told.push(`and ${faults.length - faultsMax} more`);
     const end = remedy === undefined ? '' : `. ${remedy}`;
-    throw new OrionError('INVALID', `${folder} cannot be packed: ${told.join('; ')}${end}`);
+    throw new OrionError('INVALID', `${directory} cannot be packed: ${told.join('; ')}${end}`);
   }
   return entries.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Entries, and what is wrong with those that cannot be packed. */
-function* walk(folder: string, options: ListOptions): Generator<FolderEntry | string, void, undefined> {
+function* walk(directory: string, options: ListOptions): Generator<DirectoryEntry | string, void, undefined> {
   const { only, select, isCopy = false } = options;
   /** Relative on the disk, and in the archive. */
-  const folders = [{ inside: '', path: '' }];
-  for (let next = folders.pop(); next !== undefined; next = folders.pop()) {
+  const directories = [{ inside: '', path: '' }];
+  for (let next = directories.pop(); next !== undefined; next = directories.pop()) {
     const { inside, path } = next;
     const isTop = inside === '';
     const isSelected = select?.(inside);
-    for (const found of contentOf(join(folder, inside))) {
+    for (const found of contentOf(join(directory, inside))) {
       const { name } = found;
       if (isTop && only !== undefined && only.name !== name) continue;
       if (isSelected !== undefined && !isSelected(name, found.isDirectory())) continue;
@@ -75,17 +75,19 @@ function* walk(folder: string, options: ListOptions): Generator<FolderEntry | st
         inside: isTop ? name : `${inside}/${name}`,
         path: isTop ? (only?.as ?? name) : `${path}/${name}`,
       };
-      if (found.isDirectory()) folders.push(at);
-      if (!found.isDirectory() || isCopy) yield entryAt(join(folder, at.inside), at, { found, isCopy });
+      if (found.isDirectory()) directories.push(at);
+      if (!found.isDirectory() || isCopy) yield entryAt(join(directory, at.inside), at, { found, isCopy });
     }
   }
 }
 
-function contentOf(folder: string): readonly Dirent[] {
+function contentOf(directory: string): readonly Dirent[] {
   try {
-    return readdirSync(folder, { withFileTypes: true });
+    return readdirSync(directory, { withFileTypes: true });
   } catch (error) {
-    throw new OrionError('USAGE', `cannot read the folder ${folder}: ${messageOf(error)}`, { cause: error });
+    throw new OrionError('USAGE', `cannot read the folder ${directory}: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }
 
@@ -93,7 +95,7 @@ function entryAt(
   file: string,
   { inside, path }: { readonly inside: string; readonly path: string },
   { found, isCopy }: { readonly found: Dirent; readonly isCopy: boolean },
-): FolderEntry | string {
+): DirectoryEntry | string {
   if (found.name.includes('\uFFFD')) return `${inside}: its name is not UTF-8: rename it`;
   try {
     if (found.isSymbolicLink()) {

@@ -2,7 +2,7 @@
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { type FolderEntry, versionOf } from './directory-entries.ts';
+import { type DirectoryEntry, versionOf } from './directory-entries.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
 import { Turns } from './turns.ts';
 
@@ -11,7 +11,7 @@ const partBytes = 256 * 1024;
 
 /** The archive of `entries` from `offset` on. Throws `CONFLICT` when a file is no longer as listed. */
 export async function* archiveOf(
-  entries: readonly FolderEntry[],
+  entries: readonly DirectoryEntry[],
   { offset, remedy = 'Try again.' }: { readonly offset: number; readonly remedy?: string | undefined },
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const turns = new Turns();
@@ -30,10 +30,11 @@ export async function* archiveOf(
 }
 
 /** Of its blocks: header and content. */
-export const lengthOf = (entry: FolderEntry): number => encodeHeader(entry).length + paddedBytes(entry.bytes);
+export const lengthOf = (entry: DirectoryEntry): number =>
+  encodeHeader(entry).length + paddedBytes(entry.bytes);
 
 function* partsFrom(
-  entries: readonly FolderEntry[],
+  entries: readonly DirectoryEntry[],
   offset: number,
   remedy: string,
 ): Generator<Uint8Array, void, undefined> {
@@ -52,7 +53,7 @@ function* partsFrom(
   yield Buffer.alloc(2 * blockBytes).subarray(before);
 }
 
-function* blocksOf(entry: FolderEntry, remedy: string): Generator<Uint8Array, void, undefined> {
+function* blocksOf(entry: DirectoryEntry, remedy: string): Generator<Uint8Array, void, undefined> {
   const { kind, file, bytes, version } = entry;
   yield encodeHeader(entry);
   if (kind !== 'file') return;

@@ -15,7 +15,7 @@ export interface GitPlace {
 }
 
 export interface Checkout {
-  readonly folder: string;
+  readonly directory: string;
   readonly commit: string;
   /** Removes the folder. */
   readonly remove: () => void;
@@ -42,18 +42,18 @@ export async function checkOut({ url, revision }: GitPlace): Promise<Checkout> {
       `"${revision}" is no revision of ${told}: name a branch, a tag or a commit`,
     );
   }
-  const folder = mkdtempSync(join(tmpdir(), 'orion-git-'));
-  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  const directory = mkdtempSync(join(tmpdir(), 'orion-git-'));
+  const remove = (): void => rmSync(directory, { recursive: true, force: true });
   try {
-    const run = (...args: readonly string[]): Promise<string> => git(folder, args);
+    const run = (...args: readonly string[]): Promise<string> => git(directory, args);
     await run('init', '--quiet');
     await run('checkout', '--quiet', '--detach', await fetched(run, { url, revision }));
-    if (existsSync(join(folder, '.gitmodules'))) {
+    if (existsSync(join(directory, '.gitmodules'))) {
       await run('remote', 'add', 'origin', url);
       await run('submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1');
     }
-    const commit = readFileSync(join(folder, '.git/HEAD'), 'utf8').trim();
-    return { folder, commit, remove };
+    const commit = readFileSync(join(directory, '.git/HEAD'), 'utf8').trim();
+    return { directory, commit, remove };
   } catch (error) {
     remove();
     if (isOrionError(error)) throw error;
@@ -91,7 +91,7 @@ const absent = (url: string, revision: string, cause: unknown): OrionError =>
 const execute = promisify(execFile);
 
 /** What git prints. Throws what it says when it fails. */
-async function git(folder: string, args: readonly string[]): Promise<string> {
+async function git(directory: string, args: readonly string[]): Promise<string> {
   // A hook of another repository may have set where git looks.
   const { GIT_DIR: _, GIT_WORK_TREE: __, GIT_INDEX_FILE: ___, ...env } = process.env;
   // The same files on every machine, whatever its user has set.
@@ -105,7 +105,7 @@ async function git(folder: string, args: readonly string[]): Promise<string> {
   try {
     const all = [...settings.flatMap((one) => ['-c', one]), ...args];
     const { stdout } = await execute('git', all, {
-      cwd: folder,
+      cwd: directory,
       env: { ...env, LC_ALL: 'C' },
       maxBuffer: 16 * 1024 * 1024,
     });

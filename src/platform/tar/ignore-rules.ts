@@ -26,13 +26,13 @@ export interface IgnoreOptions {
 
 const none: Rules = { patterns: [], matcher: ignore() };
 
-/** For `packFolder`: what is packed of each folder within `folder`, which is absolute. */
-export function ignoreRules(folder: string, options: IgnoreOptions): (inside: string) => Selection {
-  const above = rulesAbove(folder, options);
+/** For `packDirectory`: what is packed of each folder within `folder`, which is absolute. */
+export function ignoreRules(directory: string, options: IgnoreOptions): (inside: string) => Selection {
+  const above = rulesAbove(directory, options);
   const { root } = above;
   const rules = new Map<string, Rules>();
   return (inside) => {
-    const path = relative(root, join(folder, inside));
+    const path = relative(root, join(directory, inside));
     const outer = inside === '' ? above.rules : rules.get(parentOf(inside));
     const own = rulesIn(root, path, outer ?? none, options);
     rules.set(inside, own);
@@ -46,12 +46,12 @@ const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIn
 
 /** The root of the repository around `folder`, and the rules on the way from there (G2). */
 function rulesAbove(
-  folder: string,
+  directory: string,
   options: IgnoreOptions,
 ): { readonly root: string; readonly rules: Rules } {
-  const alone = { root: folder, rules: none };
+  const alone = { root: directory, rules: none };
   const way: string[] = [];
-  let root = folder;
+  let root = directory;
   while (!existsSync(join(root, '.git'))) {
     const parent = dirname(root);
     if (parent === root) return alone;
@@ -60,7 +60,9 @@ function rulesAbove(
   }
   let rules = none;
   for (const one of way) rules = rulesIn(root, relative(root, one), rules, options);
-  return root !== folder && rules.matcher.ignores(`${relative(root, folder)}/`) ? alone : { root, rules };
+  return root !== directory && rules.matcher.ignores(`${relative(root, directory)}/`)
+    ? alone
+    : { root, rules };
 }
 
 /** Of the folder at `path`, with those of the folders above. */
@@ -80,6 +82,6 @@ function patternBelow(path: string, line: string): readonly string[] {
   if (path === '') return [line];
   const [, not = '', pattern = ''] = /^(!?)(.*)$/s.exec(line) ?? [];
   const isAnchored = /\/(?!\s*$)/.test(pattern);
-  const folder = path.replaceAll(/[\\*?[\]]/g, String.raw`\$&`);
-  return [`${not}/${folder}/${isAnchored ? '' : '**/'}${pattern.replace(/^\//, '')}`];
+  const directory = path.replaceAll(/[\\*?[\]]/g, String.raw`\$&`);
+  return [`${not}/${directory}/${isAnchored ? '' : '**/'}${pattern.replace(/^\//, '')}`];
 }

@@ -6,7 +6,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Source } from '../../model/services/source-schema.ts';
 import { ignoreRules, type IgnoreOptions } from './ignore-rules.ts';
-import { packFolder, type PackedFolder } from './tar.ts';
+import { packDirectory, type PackedDirectory } from './tar.ts';
 
 export interface PackedSource {
   readonly source: Source;
@@ -21,36 +21,36 @@ export interface SourceOptions extends IgnoreOptions {
   readonly excluded?: ReadonlySet<string>;
 }
 
-/** What `folder` (absolute) holds now, without reading its files. Throws as `packFolder`, or `INVALID` if nothing is left to pack. */
-export async function listSource(folder: string, options: SourceOptions): Promise<PackedFolder> {
+/** What `folder` (absolute) holds now, without reading its files. Throws as `packDirectory`, or `INVALID` if nothing is left to pack. */
+export async function listSource(directory: string, options: SourceOptions): Promise<PackedDirectory> {
   const { excluded = new Set(), ...ignoring } = options;
-  const rules = ignoreRules(folder, ignoring);
-  const packed = await packFolder(folder, {
+  const rules = ignoreRules(directory, ignoring);
+  const packed = await packDirectory(directory, {
     select: (inside) => {
       const isKept = rules(inside);
-      const before = inside === '' ? `${folder}/` : `${folder}/${inside}/`;
+      const before = inside === '' ? `${directory}/` : `${directory}/${inside}/`;
       return (name, isFolder) => !excluded.has(`${before}${name}`) && isKept(name, isFolder);
     },
     entriesMax: limits.sourceFilesMax,
     remedy: 'List in .orionignore what is not part of the program.',
   });
   if (packed.entries === 0) {
-    throw new OrionError('INVALID', `${folder} holds no files, or .gitignore and .orionignore leave none`);
+    throw new OrionError('INVALID', `${directory} holds no files, or .gitignore and .orionignore leave none`);
   }
   if (packed.bytes > limits.archiveBytesMax) {
-    const message = `${folder} holds ${packed.bytes} bytes, and a service has at most ${limits.archiveBytesMax}: list in .orionignore what is not part of the program`;
+    const message = `${directory} holds ${packed.bytes} bytes, and a service has at most ${limits.archiveBytesMax}: list in .orionignore what is not part of the program`;
     throw new OrionError('TOO_LARGE', message);
   }
   return packed;
 }
 
 /** With the digest of its content. Throws `CONFLICT` when a file changes meanwhile. */
-export async function packSource(folder: string, options: SourceOptions): Promise<PackedSource> {
-  const packed = await listSource(folder, options);
+export async function packSource(directory: string, options: SourceOptions): Promise<PackedSource> {
+  const packed = await listSource(directory, options);
   const hash = createHash('sha256');
   for await (const part of packed.read()) hash.update(part);
   const source = { digest: `sha256:${hash.digest('hex')}`, bytes: packed.bytes };
-  const packages = join(folder, 'node_modules/');
+  const packages = join(directory, 'node_modules/');
   const hasPackages = [...packed.versions().keys()].some((file) => file.startsWith(packages));
   return { source, read: (offset) => packed.read(offset), hasPackages };
 }

@@ -155,13 +155,13 @@ export function decodePax(content: Buffer): ReadonlyMap<string, string> {
     const length = Number(content.toString('latin1', at, space));
     const equals = content.indexOf(0x3d, space);
     const end = at + length;
-    const isSound =
+    const isIntact =
       space > at &&
       Number.isSafeInteger(length) &&
       equals > space &&
       equals < end &&
       content[end - 1] === 0x0a;
-    if (!isSound)
+    if (!isIntact)
       throw new OrionError('MALFORMED', 'This tar file is damaged: it holds an unreadable pax record.');
     records.set(content.toString('utf8', space + 1, equals), content.toString('utf8', equals + 1, end - 1));
     at = end;

@@ -9,7 +9,7 @@ import { archiveOf, lengthOf } from './file-contents.ts';
 import { blockBytes } from './tar-header.ts';
 import { Unpacking, type UnpackLimits, type Unpacked } from './unpacking.ts';
 
-export interface PackedFolder {
+export interface PackedDirectory {
   /** Of the tar file. */
   readonly bytes: number;
   /** Files, links and, in a copy, folders. */
@@ -24,8 +24,8 @@ export interface PackedFolder {
  * Lists `folder`, whose files are read later. Throws `INVALID` with the path of each entry that is no file, folder or link within the
  * folder, `TOO_LARGE`, or `USAGE` if the folder cannot be read.
  */
-export async function packFolder(folder: string, options: ListOptions): Promise<PackedFolder> {
-  const entries = await entriesOf(folder, options);
+export async function packDirectory(directory: string, options: ListOptions): Promise<PackedDirectory> {
+  const entries = await entriesOf(directory, options);
   const end = 2 * blockBytes;
   const bytes = entries.reduce((sum, entry) => sum + lengthOf(entry), end);
   return {
@@ -43,8 +43,8 @@ export async function packFolder(folder: string, options: ListOptions): Promise<
  */
 export async function unpackArchive(
   source: AsyncIterable<Uint8Array>,
-  folder: string,
+  directory: string,
   limits: UnpackLimits,
 ): Promise<Unpacked> {
-  return new Unpacking(folder, limits).run(source);
+  return new Unpacking(directory, limits).run(source);
 }

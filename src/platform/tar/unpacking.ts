@@ -49,16 +49,16 @@ const extraBytesMax = 1024 * 1024;
 const pathBytesMax = 4_096;
 
 export class Unpacking {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #limits: UnpackLimits;
   /** That are known to be real ones. */
-  readonly #folders = new Set<string>(['']);
+  readonly #directories = new Set<string>(['']);
   readonly #files = new Set<string>();
   readonly #links = new Map<string, string>();
   readonly #turns = new Turns();
 
-  constructor(folder: string, limits: UnpackLimits) {
-    this.#folder = folder;
+  constructor(directory: string, limits: UnpackLimits) {
+    this.#directory = directory;
     this.#limits = limits;
   }
 
@@ -138,7 +138,7 @@ export class Unpacking {
     }
     if (path === target) return;
     this.#enterAbove(path);
-    this.#replacing(path, (file) => linkSync(join(this.#folder, target), file));
+    this.#replacing(path, (file) => linkSync(join(this.#directory, target), file));
     this.#files.add(path);
     this.#links.delete(path);
   }
@@ -150,7 +150,7 @@ export class Unpacking {
 
   /** What `create` makes at `path`, instead of what is there (U4). */
   #replacing<T>(path: string, create: (file: string) => T): T {
-    const file = join(this.#folder, path);
+    const file = join(this.#directory, path);
     try {
       return create(file);
     } catch (error) {
@@ -168,16 +168,16 @@ export class Unpacking {
 
   /** Makes the folder `path` unless it is there, and the folders above it. */
   #enter(path: string, mode: number): void {
-    if (this.#folders.has(path)) return;
+    if (this.#directories.has(path)) return;
     this.#enterAbove(path);
-    const file = join(this.#folder, path);
+    const file = join(this.#directory, path);
     try {
       mkdirSync(file, mode);
     } catch (error) {
       if (!hasCode(error, 'EEXIST')) throw error;
       if (!lstatSync(file).isDirectory()) throw refused(path, 'there is something else than a folder');
     }
-    this.#folders.add(path);
+    this.#directories.add(path);
   }
 }
 

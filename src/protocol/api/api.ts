@@ -46,7 +46,7 @@ const changesSchema = z
   )
   .readonly();
 
-export const applyAnswerSchema = z.strictObject({
+export const applyResponseSchema = z.strictObject({
   status: z
     .enum(['accepted', 'dryRun'])
     .describe('accepted: the request is committed; that says nothing of what runs'),
@@ -64,16 +64,16 @@ export const applyAnswerSchema = z.strictObject({
     .exactOptional()
     .describe('likely mistakes, and of a dry run what to think about first, in sentences'),
 });
-export type ApplyAnswer = z.infer<typeof applyAnswerSchema>;
+export type ApplyResponse = z.infer<typeof applyResponseSchema>;
 
 /** `GET /api/nodes/NAME/loss`. */
-export const lossAnswerSchema = z.strictObject({
+export const lossResponseSchema = z.strictObject({
   placement: z
     .array(plannedReplica)
     .readonly()
     .describe('where the replicas of the node would stand without it, and those that make room for them'),
 });
-export type LossAnswer = z.infer<typeof lossAnswerSchema>;
+export type LossResponse = z.infer<typeof lossResponseSchema>;
 
 const revisionSchema = z.strictObject({
   revision: z.int().min(1),
@@ -101,16 +101,16 @@ export type RevisionView = z.infer<typeof revisionSchema>;
 /** `GET /api/services/NAME/revisions`, newest first. */
 export const revisionListSchema = listSchema(revisionSchema);
 
-export const liveAnswerSchema = z.strictObject({ status: z.literal('ok') });
+export const liveResponseSchema = z.strictObject({ status: z.literal('ok') });
 
-export const readyAnswerSchema = z.strictObject({
+export const readyResponseSchema = z.strictObject({
   status: z.enum(['ok', 'unavailable']),
   reasons: z
     .array(z.string())
     .readonly()
     .describe('why it cannot serve yet, in sentences; empty when it can'),
 });
-export type ReadyAnswer = z.infer<typeof readyAnswerSchema>;
+export type ReadyResponse = z.infer<typeof readyResponseSchema>;
 
 export type Problem = z.infer<typeof problemSchema>;
 
@@ -163,26 +163,26 @@ const beforeAndAfterSchema = z.strictObject({
 });
 
 /** Answers a change of members. */
-export const membersAnswerSchema = z.strictObject({
+export const membersResponseSchema = z.strictObject({
   configuration: configurationViewSchema,
   voters: beforeAndAfterSchema,
   tolerance: beforeAndAfterSchema.describe('how many voters may be lost while the others still decide'),
 });
-export type MembersAnswer = z.infer<typeof membersAnswerSchema>;
+export type MembersResponse = z.infer<typeof membersResponseSchema>;
 
 /** Answers a transfer. */
-export const transferAnswerSchema = z.strictObject({
-  ...membersAnswerSchema.shape,
+export const transferResponseSchema = z.strictObject({
+  ...membersResponseSchema.shape,
   before: z.string().describe('who led when it was asked for'),
   leader: z.string().describe('who leads now'),
 });
-export type TransferAnswer = z.infer<typeof transferAnswerSchema>;
+export type TransferResponse = z.infer<typeof transferResponseSchema>;
 
-export const pauseAnswerSchema = z.strictObject({
+export const pauseResponseSchema = z.strictObject({
   peer: z.string().describe('the leader that pauses'),
   seconds: z.int(),
 });
-export type PauseAnswer = z.infer<typeof pauseAnswerSchema>;
+export type PauseResponse = z.infer<typeof pauseResponseSchema>;
 
 const peerViewSchema = z.strictObject({
   id: z.string(),

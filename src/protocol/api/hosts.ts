@@ -27,21 +27,20 @@ export function hostGuard(
   allowedHosts: readonly string[],
   ownApi: () => string = () => '',
 ): (request: RequestOrigin) => boolean {
-  const allowed = new Set(allowedHosts.map((host) => hostOf(authorityOf(host) ?? host)));
+  const allowed = new Set(allowedHosts.map((host) => hostOf(caOf(host) ?? host)));
   const permits = (host: string | undefined): boolean =>
-    host !== undefined &&
-    (isLoopback(host) || allowed.has(host) || host === hostOf(authorityOf(ownApi()) ?? ''));
+    host !== undefined && (isLoopback(host) || allowed.has(host) || host === hostOf(caOf(ownApi()) ?? ''));
   let last: string | undefined; // permitted: most requests call a peer by one name
   return ({ host, origin }) => {
     if (host === undefined || (host !== last && !permits(hostOf(host)))) return false;
     last = host;
     if (origin === undefined) return true;
-    const authority = authorityOf(origin);
+    const authority = caOf(origin);
     return authority !== undefined && permits(hostOf(authority));
   };
 }
 
 /** `host:port` of a URL without a path; undefined when it is none. */
-function authorityOf(url: string): string | undefined {
+function caOf(url: string): string | undefined {
   return /^https?:\/\/([^/?#]+)\/?$/i.exec(url)?.[1];
 }

@@ -11,45 +11,45 @@ import { objectSchemas } from '../../model/objects.ts';
 import { unbindBodySchema } from '../../model/services/data-schema.ts';
 import { nodeHistorySchema, serviceUsageSchema, usageSchema } from '../agent/usage.ts';
 import {
-  applyAnswerSchema,
+  applyResponseSchema,
   clusterViewSchema,
   leaderStatsSchema,
   listSchema,
-  liveAnswerSchema,
-  lossAnswerSchema,
-  membersAnswerSchema,
-  pauseAnswerSchema,
-  readyAnswerSchema,
+  liveResponseSchema,
+  lossResponseSchema,
+  membersResponseSchema,
+  pauseResponseSchema,
+  readyResponseSchema,
   revisionListSchema,
-  transferAnswerSchema,
+  transferResponseSchema,
 } from './api.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
 import { certificateBodySchema } from './certificate-body.ts';
 import {
-  inviteAnswerSchema,
+  inviteResponseSchema,
   inviteBodySchema,
-  joinAnswerSchema,
+  joinResponseSchema,
   joinBodySchema,
-  renewAnswerSchema,
+  renewResponseSchema,
   renewBodySchema,
   rotateBodySchema,
   lockBodySchema,
   newMachineSchema,
   offerBodySchema,
-  securityAnswerSchema,
+  securityResponseSchema,
 } from './machines.ts';
 import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { addSchema } from './members.ts';
-import { auditAnswerSchema, operationSchema } from './operations.ts';
+import { auditResponseSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
-import { queueAnswers, queueBodies } from './queues.ts';
-import { moveBodySchema, rebalanceAnswerSchema } from './rebalance.ts';
+import { queueResponses, queueBodies } from './queues.ts';
+import { moveBodySchema, rebalanceResponseSchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
 import { secretBodySchema } from './secrets.ts';
 import {
   loginLinkSchema,
   newTokenSchema,
-  sessionAnswerSchema,
+  sessionResponseSchema,
   tokenBodySchema,
   whoAmISchema,
 } from './tokens.ts';
@@ -66,34 +66,34 @@ function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
 const given = {
   ...objectSchemas,
   ...listSchemas(),
-  ...queueAnswers,
-  ApplyAnswer: applyAnswerSchema,
-  LossAnswer: lossAnswerSchema,
-  RebalanceAnswer: rebalanceAnswerSchema,
+  ...queueResponses,
+  ApplyAnswer: applyResponseSchema,
+  LossAnswer: lossResponseSchema,
+  RebalanceAnswer: rebalanceResponseSchema,
   RevisionList: revisionListSchema,
-  LiveAnswer: liveAnswerSchema,
-  ReadyAnswer: readyAnswerSchema,
+  LiveAnswer: liveResponseSchema,
+  ReadyAnswer: readyResponseSchema,
   ClusterView: clusterViewSchema,
   LeaderStats: leaderStatsSchema,
   Usage: usageSchema,
   ServiceUsage: serviceUsageSchema,
   NodeHistory: nodeHistorySchema,
-  MembersAnswer: membersAnswerSchema,
-  PauseAnswer: pauseAnswerSchema,
-  TransferAnswer: transferAnswerSchema,
-  SecurityAnswer: securityAnswerSchema,
-  InviteAnswer: inviteAnswerSchema,
-  JoinAnswer: joinAnswerSchema,
-  RenewAnswer: renewAnswerSchema,
+  MembersAnswer: membersResponseSchema,
+  PauseAnswer: pauseResponseSchema,
+  TransferAnswer: transferResponseSchema,
+  SecurityAnswer: securityResponseSchema,
+  InviteAnswer: inviteResponseSchema,
+  JoinAnswer: joinResponseSchema,
+  RenewAnswer: renewResponseSchema,
   ArchiveStatus: archiveStatusSchema,
   ArchiveList: archiveListSchema,
   ArchiveCopies: archiveCopiesSchema,
   Operation: operationSchema,
-  AuditAnswer: auditAnswerSchema,
+  AuditAnswer: auditResponseSchema,
   Problem: problemSchema,
   NewToken: newTokenSchema,
   WhoAmI: whoAmISchema,
-  SessionAnswer: sessionAnswerSchema,
+  SessionAnswer: sessionResponseSchema,
   LoginLink: loginLinkSchema,
 };
 

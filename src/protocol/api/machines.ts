@@ -58,7 +58,7 @@ const trustShape = {
     .describe('PEM of authorities that earlier ones signed: to be sent along with the certificate'),
 };
 
-export const joinAnswerSchema = z.strictObject({
+export const joinResponseSchema = z.strictObject({
   cluster: z.string().describe('name of the cluster'),
   certificates: z.array(z.string()).readonly().describe('PEM, in the order of the machines'),
   ...trustShape,
@@ -68,29 +68,29 @@ export const joinAnswerSchema = z.strictObject({
     .describe('the members of the cluster'),
   next: z.string().exactOptional().describe('token for another box, after a peer has joined'),
 });
-export type JoinAnswer = z.infer<typeof joinAnswerSchema>;
+export type JoinResponse = z.infer<typeof joinResponseSchema>;
 
 /** `POST /api/certificates/renew`. */
 export const renewBodySchema = z.strictObject({
   addresses: z.array(ipSchema).max(limits.certificateAddressesMax),
 });
 
-export const renewAnswerSchema = z.strictObject({
+export const renewResponseSchema = z.strictObject({
   certificate: z.string().exactOptional().describe('PEM; absent: the one that was presented is still good'),
   ...trustShape,
 });
-export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
+export type RenewResponse = z.infer<typeof renewResponseSchema>;
 
 /** `POST /api/invites`. */
 export const inviteBodySchema = z.strictObject({
   role: roleSchema.default('peer').describe('peer: a box with peer and agent'),
 });
 
-export const inviteAnswerSchema = z.strictObject({
+export const inviteResponseSchema = z.strictObject({
   token: z.string().describe('for orion cluster join; it is valid once'),
   expires: timestampSchema,
 });
-export type InviteAnswer = z.infer<typeof inviteAnswerSchema>;
+export type InviteResponse = z.infer<typeof inviteResponseSchema>;
 
 /** `POST /api/security/rotate`. */
 export const rotateBodySchema = z.strictObject({
@@ -122,7 +122,7 @@ export type LockBody = z.infer<typeof lockBodySchema>;
 export type LockRequest = z.input<typeof lockBodySchema>;
 
 /** `GET /api/security`. */
-export const securityAnswerSchema = z.strictObject({
+export const securityResponseSchema = z.strictObject({
   mode: z
     .enum(['open', 'converting', 'locked'])
     .describe('converting: plain text is accepted, too, until the cluster is locked'),
@@ -171,4 +171,4 @@ export const securityAnswerSchema = z.strictObject({
     .exactOptional()
     .describe('after earlier keys were forgotten: takes the place of the access token of this request'),
 });
-export type SecurityAnswer = z.infer<typeof securityAnswerSchema>;
+export type SecurityResponse = z.infer<typeof securityResponseSchema>;

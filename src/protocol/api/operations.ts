@@ -47,10 +47,10 @@ export const operationSchema = z.strictObject({
 });
 export type OperationView = z.infer<typeof operationSchema>;
 
-export const auditAnswerSchema = z.strictObject({
+export const auditResponseSchema = z.strictObject({
   items: z.array(operationSchema).readonly().describe('newest first'),
   resourceVersion: z.string().describe('the log index that this is as of'),
   continue: z.string().exactOptional().describe('asks for the next page; absent on the last'),
   remaining: z.int().min(1).exactOptional().describe('how many older ones there are'),
 });
-export type AuditAnswer = z.infer<typeof auditAnswerSchema>;
+export type AuditResponse = z.infer<typeof auditResponseSchema>;

@@ -82,7 +82,7 @@ const queueSchema = z.strictObject({
 });
 
 /** By their names in the OpenAPI document. */
-export const queueAnswers = {
+export const queueResponses = {
   Queue: queueSchema,
   QueueList: z.strictObject({ items: z.array(queueSchema) }),
   Delivery: messageSchema.extend({ receipt, hideSeconds: z.int() }),
@@ -106,6 +106,6 @@ export const queueBodies = {
 export type PushBody = z.input<typeof pushBodySchema>;
 export type ParsedPush = z.output<typeof pushBodySchema>;
 export type Message = z.infer<typeof messageSchema>;
-export type MessageList = z.infer<typeof queueAnswers.MessageList>;
-export type Delivery = z.infer<typeof queueAnswers.Delivery>;
+export type MessageList = z.infer<typeof queueResponses.MessageList>;
+export type Delivery = z.infer<typeof queueResponses.Delivery>;
 export type Queue = z.infer<typeof queueSchema>;

@@ -12,14 +12,14 @@ const plannedMove = z.strictObject({
 
 export type PlannedMove = z.infer<typeof plannedMove>;
 
-export const rebalanceAnswerSchema = z.strictObject({
+export const rebalanceResponseSchema = z.strictObject({
   moves: z
     .array(plannedMove)
     .readonly()
     .describe('In order: each is planned on what the one before leaves. Empty if nodes are even.'),
 });
 
-export type RebalanceAnswer = z.infer<typeof rebalanceAnswerSchema>;
+export type RebalanceResponse = z.infer<typeof rebalanceResponseSchema>;
 
 export const moveBodySchema = z.strictObject({
   index: z.int().min(0).describe('Which replica, from 0.'),

@@ -21,7 +21,7 @@ export type AskedToken = z.infer<typeof tokenBodySchema>;
 export type NewToken = z.infer<typeof newTokenSchema>;
 export type WhoAmI = z.infer<typeof whoAmISchema>;
 
-export const sessionAnswerSchema = z.strictObject({
+export const sessionResponseSchema = z.strictObject({
   name: z.string().describe('Of the token that the session acts for.'),
   role: z.enum(roles).describe('What the session may do.'),
   ticket: z
@@ -35,5 +35,5 @@ export const loginLinkSchema = z.strictObject({
   ttlSeconds: z.int().optional().describe('How long the link is valid. Absent in an open cluster.'),
 });
 
-export type SessionAnswer = z.infer<typeof sessionAnswerSchema>;
+export type SessionResponse = z.infer<typeof sessionResponseSchema>;
 export type LoginLink = z.infer<typeof loginLinkSchema>;

@@ -21,7 +21,7 @@ export class Forwarder {
   /** Until when each server that failed is asked last. */
   readonly #lastUntilMs = new Map<string, number>();
   /** By all of a message but its id (F2). */
-  readonly #underWay = new Map<string, Promise<Buffer | undefined>>();
+  readonly #inFlight = new Map<string, Promise<Buffer | undefined>>();
   /** Clients (F1). */
   #waiting = 0;
 
@@ -36,7 +36,7 @@ export class Forwarder {
     const rest = message.toString('latin1', 2, 12) + message.toString('latin1', 12 + bytes.length);
     const key = `${name} ${type} ${group} ${rest}`;
     this.#waiting += 1;
-    const shared = await (this.#underWay.get(key) ?? this.#begin(key, message)).finally(() => {
+    const shared = await (this.#inFlight.get(key) ?? this.#begin(key, message)).finally(() => {
       this.#waiting -= 1;
     });
     if (shared === undefined) return undefined;
@@ -47,13 +47,13 @@ export class Forwarder {
   }
 
   async #begin(key: string, message: Buffer): Promise<Buffer | undefined> {
-    if (this.#underWay.size >= nameLimits.questionsMax) return undefined; // F1
+    if (this.#inFlight.size >= nameLimits.questionsMax) return undefined; // F1
     const asking = this.#askInTurn(message);
-    this.#underWay.set(key, asking);
+    this.#inFlight.set(key, asking);
     try {
       return await asking;
     } finally {
-      this.#underWay.delete(key);
+      this.#inFlight.delete(key);
     }
   }
 

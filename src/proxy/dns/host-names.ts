@@ -8,7 +8,7 @@ import { type Question, rcodes, type Reply } from './messages.ts';
 const types = { a: 1, aaaa: 28 } as const;
 
 /** Undefined: no route in such a zone has this host. The machine's own name servers may know it. */
-export function answerForHost(
+export function resolveHost(
   { name, type }: Question,
   table: Pick<NetworkTable, 'entries'>,
 ): Reply | undefined {

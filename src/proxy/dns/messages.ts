@@ -51,9 +51,9 @@ export interface BadQuery {
 export function readQuery(message: Buffer): Query | BadQuery {
   // An answer gets no answer: two servers would go on for ever.
   if (message.length < headerBytes || isResponse(message)) return { answer: undefined };
-  if (((message[2] ?? 0) >> 3) % 16 !== 0) return { answer: bareAnswer(message, rcodes.notImplemented) };
+  if (((message[2] ?? 0) >> 3) % 16 !== 0) return { answer: bareResponse(message, rcodes.notImplemented) };
   const question = message.length > nameLimits.queryBytesMax ? undefined : questionOf(message);
-  if (question === undefined) return { answer: bareAnswer(message, rcodes.malformed) };
+  if (question === undefined) return { answer: bareResponse(message, rcodes.malformed) };
   try {
     const { additionals = [] } = decode(message);
     const edns = additionals.find((record) => record.type === 'OPT');
@@ -65,7 +65,7 @@ export function readQuery(message: Buffer): Query | BadQuery {
       bytesMax: Math.max(plainBytes, Math.min(size, udpBytesMax)),
     };
   } catch {
-    return { answer: bareAnswer(message, rcodes.malformed) };
+    return { answer: bareResponse(message, rcodes.malformed) };
   }
 }
 
@@ -138,7 +138,7 @@ export function writeReply({ message, question, edns }: Query, reply: Reply): Bu
 const authoritative = 0x04_00;
 
 /** To a message of which nothing but its header is understood. */
-function bareAnswer(message: Buffer, rcode: Rcode): Buffer {
+function bareResponse(message: Buffer, rcode: Rcode): Buffer {
   const answer = Buffer.alloc(headerBytes);
   message.copy(answer, 0, 0, 3);
   answer[2] = ((answer[2] ?? 0) & 0x79) | responseBit;

@@ -11,14 +11,14 @@ import { nameLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NetworkTable } from '../table.ts';
 import { Forwarder } from './forwarder.ts';
-import { answerForHost } from './host-names.ts';
+import { resolveHost } from './host-names.ts';
 import { type Listeners, type ListeningSockets, openListeners, type Respond } from './listeners.ts';
 import { fitting, readQuery, rcodes, writeReply } from './messages.ts';
-import { answerForService } from './service-names.ts';
+import { resolveService } from './service-names.ts';
 import { type ServerAddress, SystemServers } from './system-servers.ts';
 import { frameBytesMax } from './tcp-frames.ts';
 
-export interface NameServerOptions {
+export interface DnsServerOptions {
   readonly table: NetworkTable;
   readonly log: Log;
   /** `address` or `problems` are others than before. */
@@ -37,8 +37,8 @@ const usualPort = 53;
 /** Where it listens if it cannot have its port: there, or at any that is free. */
 const otherPortOf = (port: number): number => port + 10_000;
 
-export class NameServer {
-  readonly #options: NameServerOptions;
+export class DnsServer {
+  readonly #options: DnsServerOptions;
   readonly #clock: Clock;
   readonly #forwarder: Forwarder;
   #listeners: Listeners | undefined;
@@ -47,7 +47,7 @@ export class NameServer {
   #run: { readonly port: number } | undefined;
   #cancelRetry: () => void = () => undefined;
 
-  constructor(options: NameServerOptions) {
+  constructor(options: DnsServerOptions) {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     const system = new SystemServers({ except: host });
@@ -163,7 +163,7 @@ export class NameServer {
     try {
       const isInternet = query.question.class === 1;
       const own = isInternet
-        ? (answerForService(query.question, { table, isOpenOnIpv6 }) ?? answerForHost(query.question, table))
+        ? (resolveService(query.question, { table, isOpenOnIpv6 }) ?? resolveHost(query.question, table))
         : undefined;
       const answer =
         own === undefined

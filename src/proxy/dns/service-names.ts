@@ -35,7 +35,7 @@ const soa: Answer = {
 };
 
 /** Undefined: the name is not one of ours. */
-export function answerForService(question: Question, options: ServiceNamesOptions): Reply | undefined {
+export function resolveService(question: Question, options: ServiceNamesOptions): Reply | undefined {
   const labels = question.name.split('.');
   if (labels.at(-1) !== zone) return undefined;
   const answers = recordsOf(labels.slice(0, -1), question.type, options);

@@ -20,7 +20,7 @@ export async function askServer(server: ServerAddress, message: Buffer, withinMs
 }
 
 /** U1 */
-function isAnswerTo(question: Buffer, answer: Buffer): boolean {
+function isResponseTo(question: Buffer, answer: Buffer): boolean {
   const [asked, answered] = [questionOf(question), questionOf(answer)];
   return (
     isResponse(answer) &&
@@ -46,7 +46,7 @@ function byUdp({ host, port }: ServerAddress, question: Buffer, signal: AbortSig
     signal.addEventListener('abort', onAbort, { once: true });
     socket.once('error', (error) => end(() => reject(error)));
     socket.on('message', (answer) => {
-      if (isAnswerTo(question, answer)) end(() => resolve(answer));
+      if (isResponseTo(question, answer)) end(() => resolve(answer));
     });
     // Connected, the socket takes packets of this server alone, and hears that nothing listens there.
     socket.once('connect', () => socket.send(question)); // A callback of `connect` would be called after a failure, too.
@@ -68,7 +68,7 @@ function byTcp({ host, port }: ServerAddress, question: Buffer, signal: AbortSig
     socket.on('error', (error) => end(() => reject(error)));
     socket.on('close', () => end(() => reject(new Error('it closed the connection without an answer'))));
     socket.on('data', (bytes) => {
-      const answer = frames.add(bytes).find((frame) => isAnswerTo(question, frame));
+      const answer = frames.add(bytes).find((frame) => isResponseTo(question, frame));
       if (answer !== undefined) end(() => resolve(answer));
     });
     socket.connect(port, host, () => socket.write(framed(question)));

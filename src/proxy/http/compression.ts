@@ -4,7 +4,7 @@ import { constants, createGzip, type Gzip } from 'node:zlib';
 import { acceptsGzip } from '../../lib/accept-encoding.ts';
 import type { Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
-import type { AnswerHead } from './response-head.ts';
+import type { ResponseHead } from './response-head.ts';
 
 /** Takes the body of an answer. */
 export interface BodySink {
@@ -22,7 +22,7 @@ const valueOf = (headers: readonly string[], name: string): string | undefined =
 };
 
 /** Headers for the client if this answer is compressed; undefined: it goes as it is. */
-export function compressedHeaders(exchange: Exchange, head: AnswerHead): string[] | undefined {
+export function compressedHeaders(exchange: Exchange, head: ResponseHead): string[] | undefined {
   const { headers, status, length, contentType } = head;
   if (contentType === undefined || !text.test(contentType)) return undefined;
   headers.push('Vary', 'Accept-Encoding');

@@ -7,20 +7,20 @@ import { httpLimits } from './limits.ts';
  * Calls `then` with what `judge` says of the first bytes, as soon as that is not undefined. A client that does not send enough in time is
  * closed.
  */
-export function judgeFirstPiece<Judgement>(
+export function inspectFirstPiece<Verdict>(
   socket: Socket,
-  judge: (bytes: Buffer) => Judgement | undefined,
-  then: (judgement: Judgement) => void,
+  judge: (bytes: Buffer) => Verdict | undefined,
+  then: (verdict: Verdict) => void,
 ): void {
   let bytes: Buffer = Buffer.alloc(0);
   const read = (): boolean => {
     const piece = socket.read() as Buffer | null;
     if (piece === null) return false;
     bytes = bytes.length === 0 ? piece : Buffer.concat([bytes, piece]);
-    const judgement = judge(bytes);
-    if (judgement === undefined) return false;
+    const verdict = judge(bytes);
+    if (verdict === undefined) return false;
     socket.unshift(bytes);
-    then(judgement);
+    then(verdict);
     return true;
   };
   if (read()) return;

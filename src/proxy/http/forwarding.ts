@@ -13,8 +13,8 @@ import { type Destination, Passage, type Traffic } from './passage.ts';
 import type { Receiver, ReplicaConnection } from './replica-connection.ts';
 import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
-import { changedAnswer, switchingHead } from './response-changes.ts';
-import type { AnswerHead } from './response-head.ts';
+import { changedResponse, switchingHead } from './response-changes.ts';
+import type { ResponseHead } from './response-head.ts';
 import type { Watched } from './under-way.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -42,7 +42,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     this.#activeMs = traffic.nowMs;
     exchange.onDrain = () => this.#onClientDrain();
     exchange.onClosed = () => this.#onClosed();
-    traffic.underWay.add(this);
+    traffic.inFlight.add(this);
   }
 
   /** It is the client's turn: to take its answer, of which the end may be on its way, or to send more of its request. */
@@ -65,19 +65,19 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     }
   }
 
-  onInformation({ status, headers }: AnswerHead): void {
+  onInformation({ status, headers }: ResponseHead): void {
     if (status === 100 || this.exchange.isClosed) return;
     try {
       this.exchange.inform(status, headers);
     } catch {} // a hint that is written in an odd way is no answer less
   }
 
-  onHead(head: AnswerHead, isAlone: boolean): void {
+  onHead(head: ResponseHead, isAlone: boolean): void {
     const { exchange, to } = this;
     this.#activeMs = this.traffic.nowMs;
     this.traffic.waiting.found(to.service);
     this.#isEndless = head.contentType?.startsWith('text/event-stream') === true;
-    const { headers, sink } = changedAnswer(exchange, to, head, this.backend?.id ?? '');
+    const { headers, sink } = changedResponse(exchange, to, head, this.backend?.id ?? '');
     exchange.respond(head.status, headers, sink === undefined && head.length !== undefined);
     this.#hasHead = true;
     if (sink !== undefined) this.#sink = sink;
@@ -95,13 +95,13 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     }
   }
 
-  onSwitch(head: AnswerHead, replica: Duplex, first: Buffer): void {
+  onSwitch(head: ResponseHead, replica: Duplex, first: Buffer): void {
     if (this.exchange.upgrade === undefined) {
       replica.destroy();
       return this.onLost('it switched to a protocol for which nobody had asked');
     }
     this.isOver = true;
-    this.traffic.underWay.delete(this);
+    this.traffic.inFlight.delete(this);
     const client = this.exchange.switch(switchingHead(this.to.route, head));
     if (first.length > 0) client.write(first);
     splice(client, replica, () => this.ended('served'));
@@ -177,7 +177,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
 
   /** The client has its whole answer, or is gone. */
   #onClosed(): void {
-    this.traffic.underWay.delete(this);
+    this.traffic.inFlight.delete(this);
     if (this.isOver) return;
     this.#connection?.destroy();
     this.#finish();

@@ -16,7 +16,7 @@ import type { TcpPorts } from '../tcp-ports.ts';
 import { Certificates } from './certificates.ts';
 import { ClientConnection, type PublishedTarget } from './client-connection.ts';
 import type { Exchange } from './exchange.ts';
-import { judgeFirstPiece, speaksHttp2 } from './first-piece.ts';
+import { inspectFirstPiece, speaksHttp2 } from './first-piece.ts';
 import { Forwarding } from './forwarding.ts';
 import { Gate } from './gate.ts';
 import { GrpcForwarding, isGrpc } from './grpc-forwarding.ts';
@@ -29,7 +29,7 @@ import { endHalfClosed, requests1, type RequestsOptions } from './requests-1.ts'
 import { serve2 } from './requests-2.ts';
 import { Router } from './router.ts';
 import { SecureEntrance } from './secure-entrance.ts';
-import { UnderWay } from './under-way.ts';
+import { InFlight } from './under-way.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 export interface HttpFrontOptions {
@@ -47,7 +47,7 @@ export interface HttpFrontOptions {
 export class HttpFront {
   readonly #options: HttpFrontOptions;
   readonly #clients = new WeakMap<Duplex, ClientConnection>();
-  readonly #connections = new UnderWay<ClientConnection>();
+  readonly #connections = new InFlight<ClientConnection>();
   readonly #traffic: Traffic;
   readonly #pool: ReplicaPool;
   readonly #sessions: GrpcSessions;
@@ -82,7 +82,7 @@ export class HttpFront {
     this.#secure.update();
     this.#pool = new ReplicaPool(backends);
     this.#sessions = new GrpcSessions(backends);
-    this.#traffic = { backends, waiting, underWay: new UnderWay(), nowMs: performance.now() };
+    this.#traffic = { backends, waiting, inFlight: new InFlight(), nowMs: performance.now() };
     this.#timer = setInterval(() => this.#look(), httpLimits.lookMs).unref();
     table.onChange((changed) => {
       if (changed.some((key) => key.startsWith('route/') || key.startsWith('certificate/'))) {
@@ -146,7 +146,7 @@ export class HttpFront {
 
   /** Plain text: HTTP/1, or HTTP/2 of clients that know that it is spoken here, as those of gRPC. */
   #sort(socket: Socket, target: PublishedTarget | undefined): void {
-    judgeFirstPiece(socket, speaksHttp2, (isHttp2) => this.#serve(socket, isHttp2, target));
+    inspectFirstPiece(socket, speaksHttp2, (isHttp2) => this.#serve(socket, isHttp2, target));
   }
 
   #serve(socket: Socket | TLSSocket, isHttp2: boolean, target?: PublishedTarget): void {
@@ -178,7 +178,7 @@ export class HttpFront {
 
   #look(): void {
     this.#traffic.nowMs = performance.now();
-    this.#traffic.underWay.look(this.#traffic.nowMs);
+    this.#traffic.inFlight.look(this.#traffic.nowMs);
     this.#connections.look(this.#traffic.nowMs);
     this.#pool.look();
     if (this.#isClosed && this.#connections.all.length === 0 && this.#pool.isEmpty)

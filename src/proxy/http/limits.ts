@@ -10,7 +10,7 @@ export const httpLimits = {
   /** Headers of a request. */
   requestHeadersMax: 200,
   /** The head of an answer of a replica. */
-  answerHeadBytesMax: 128 * KiB,
+  responseHeadBytesMax: 128 * KiB,
   /** For a client to send the head of a request, and to agree on TLS, in milliseconds. */
   headReadMs: 10_000,
   /** A client that sends nothing of its request, or takes nothing of its answer, for this long is closed, in milliseconds. */

@@ -8,7 +8,7 @@ import type { Backend, Backends } from '../backends.ts';
 import type { Exchange } from './exchange.ts';
 import { refuse } from './pages.ts';
 import type { Route } from './route.ts';
-import type { UnderWay } from './under-way.ts';
+import type { InFlight } from './under-way.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
 /** Where a request goes. */
@@ -27,7 +27,7 @@ export interface Destination {
 export interface Traffic {
   readonly backends: Backends;
   readonly waiting: WaitingRoom;
-  readonly underWay: UnderWay;
+  readonly inFlight: InFlight;
   /** The time of the last such look: exact enough for silence. */
   nowMs: number;
 }

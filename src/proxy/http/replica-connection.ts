@@ -6,17 +6,17 @@
 import type { Duplex } from 'node:stream';
 import { ChunkedBody } from './chunked-body.ts';
 import { httpLimits } from './limits.ts';
-import { type AnswerHead, parseAnswerHead } from './response-head.ts';
+import { type ResponseHead, parseResponseHead } from './response-head.ts';
 
 /** Gets an answer as it arrives. */
 export interface Receiver {
-  onInformation(head: AnswerHead): void;
+  onInformation(head: ResponseHead): void;
   /** `isAlone`: the body comes later. */
-  onHead(head: AnswerHead, isAlone: boolean): void;
+  onHead(head: ResponseHead, isAlone: boolean): void;
   /** `isLast`: nothing follows. */
   onBody(data: Buffer | undefined, isLast: boolean, trailers: readonly string[]): void;
   /** The replica has switched to another protocol; `first` are its first bytes. */
-  onSwitch(head: AnswerHead, socket: Duplex, first: Buffer): void;
+  onSwitch(head: ResponseHead, socket: Duplex, first: Buffer): void;
   /** The replica takes bytes again. */
   onDrain(): void;
   /** No complete answer comes: why, as the end of a sentence. */
@@ -136,14 +136,14 @@ export class ReplicaConnection {
   #readHead(bytes: Buffer): void {
     const all = this.#rest === undefined ? bytes : Buffer.concat([this.#rest, bytes]);
     const end = all.indexOf('\r\n\r\n', 0, 'latin1');
-    if (end < 0 ? all.length > httpLimits.answerHeadBytesMax : end > httpLimits.answerHeadBytesMax)
+    if (end < 0 ? all.length > httpLimits.responseHeadBytesMax : end > httpLimits.responseHeadBytesMax)
       throw new Error('the head of its answer is too long');
     if (end < 0) {
       this.#rest = all;
       return;
     }
     this.#rest = undefined;
-    const head = parseAnswerHead(all.toString('latin1', 0, end + 2), httpLimits.keptMs);
+    const head = parseResponseHead(all.toString('latin1', 0, end + 2), httpLimits.keptMs);
     const body = all.subarray(end + 4);
     if (head.status === 101) return this.#switch(head, body);
     if (head.status < 200) {
@@ -155,7 +155,7 @@ export class ReplicaConnection {
     this.#beginBody(head, body);
   }
 
-  #beginBody(head: AnswerHead, body: Buffer): void {
+  #beginBody(head: ResponseHead, body: Buffer): void {
     const isEmpty = this.#isHead || head.status === 204 || head.status === 304;
     this.#left = isEmpty ? 0 : (head.length ?? 0);
     this.#chunks = head.isChunked && !isEmpty ? new ChunkedBody() : undefined;
@@ -166,7 +166,7 @@ export class ReplicaConnection {
     if (!isAlone && !this.isClosed) this.#read(body);
   }
 
-  #switch(head: AnswerHead, first: Buffer): void {
+  #switch(head: ResponseHead, first: Buffer): void {
     const receiver = this.#receiver;
     this.#receiver = undefined;
     this.isClosed = true;

@@ -1,6 +1,6 @@
 // The head of an answer of a replica: its status, the headers for the client, and how its body ends (RFC 9112, section 6.3).
 
-export interface AnswerHead {
+export interface ResponseHead {
   readonly status: number;
   /** Name, value, name, value: without those that concern this connection alone. */
   readonly headers: string[];
@@ -15,7 +15,7 @@ export interface AnswerHead {
 }
 
 /** Throws what is wrong with it, as the end of a sentence. `text` ends with the line end of the last header. */
-export function parseAnswerHead(text: string, keptMs: number): AnswerHead {
+export function parseResponseHead(text: string, keptMs: number): ResponseHead {
   let at = text.indexOf('\r\n') + 2;
   if (!text.startsWith('HTTP/1.') || text.charCodeAt(8) !== 32) throw new Error('its answer is not HTTP/1');
   const status = Number(text.slice(9, 12));

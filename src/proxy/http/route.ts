@@ -13,12 +13,12 @@ export interface Route {
   readonly service: string | undefined;
   readonly port: string | undefined;
   readonly requestChanges: HeadChanges | undefined;
-  readonly answerChanges: AnswerChanges | undefined;
+  readonly responseChanges: ResponseChanges | undefined;
   readonly allowed: BlockList | undefined;
   readonly timeoutMs: number;
 }
 
-export interface AnswerChanges {
+export interface ResponseChanges {
   /** Name, value, name, value. */
   readonly added: readonly string[];
   /** Names in lower case; those that are added, too. */
@@ -38,7 +38,7 @@ export function compileRoute(name: string, spec: RouteSpec): Route {
         .join(''),
       removed: namesOf(spec.requestHeaders),
     },
-    answerChanges: spec.headers && {
+    responseChanges: spec.headers && {
       added: pairsOf(spec.headers).flat(),
       replaced: namesOf(spec.headers),
     },
@@ -55,7 +55,7 @@ export const publishedRoute = (service: string, port: string): Route => ({
   service,
   port,
   requestChanges: undefined,
-  answerChanges: undefined,
+  responseChanges: undefined,
   allowed: undefined,
   timeoutMs: routeTimeoutSeconds * 1_000,
 });

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Certificates } from './certificates.ts';
-import { asksForChallenge, judgeFirstPiece } from './first-piece.ts';
+import { asksForChallenge, inspectFirstPiece } from './first-piece.ts';
 import { httpLimits } from './limits.ts';
 
 export class SecureEntrance {
@@ -39,7 +39,7 @@ export class SecureEntrance {
   take(socket: Socket): void {
     if (!this.#certificates.hasChallenges) this.#server.emit('connection', socket);
     else {
-      judgeFirstPiece(socket, asksForChallenge, (isChallenge) => {
+      inspectFirstPiece(socket, asksForChallenge, (isChallenge) => {
         (isChallenge ? this.#challenges : this.#server).emit('connection', socket);
       });
     }

@@ -7,7 +7,7 @@ export interface Watched {
   look(nowMs: number): void;
 }
 
-export class UnderWay<One extends Watched = Watched> {
+export class InFlight<One extends Watched = Watched> {
   readonly #watched: One[] = [];
 
   get all(): readonly One[] {

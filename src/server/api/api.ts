@@ -72,7 +72,7 @@ export interface ApiOptions extends Omit<
   /** URL of this API. Default: one of those. */
   readonly ownApi?: () => string;
   /** The folder of the built dashboard. Default: none is served. */
-  readonly dashboardFolder?: string;
+  readonly dashboardDirectory?: string;
   /** Default: there are none. */
   readonly tunnels?: TunnelSource;
   /** What becomes a WebSocket here, by path, beside a watch; default: nothing. */
@@ -110,10 +110,11 @@ export function buildApi(options: ApiOptions): Api {
     (plugins.isPlugin(socket) ? undefined : options.refusalOf?.(socket));
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
-  const { access = everyone, controlPlane, dashboardFolder } = options;
+  const { access = everyone, controlPlane, dashboardDirectory } = options;
   const origins = new PageOrigins(() => controlPlane.peerApis(), access.isLocked);
   const permitted = originGuard(options, origins);
-  const servePage = dashboardFolder === undefined ? undefined : dashboardPages(dashboardFolder, origins);
+  const servePage =
+    dashboardDirectory === undefined ? undefined : dashboardPages(dashboardDirectory, origins);
   guardRoutes(app, { permitted, clients, endingOf, origins, servePage });
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });

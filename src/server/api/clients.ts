@@ -5,7 +5,7 @@
 //     too many, 503 when all have. Far beyond that connections are dropped.
 // L2. Requests of one client are counted by a bucket that refills steadily; an empty one answers 429.
 // L3. Streams are answers without an end. One too many is refused as connections are. A reader that takes nothing for
-//     `answerStallMs` is cut off; one to whom nothing is sent stays.
+//     `responseStallMs` is cut off; one to whom nothing is sent stays.
 // L4. When the peer stops, each stream is told once.
 
 import { OrionError } from '../../lib/errors.ts';
@@ -103,7 +103,7 @@ export class Clients {
 
   /** L3. What was sent over `socket` waits for its reader, or waits no longer. */
   onWaiting(socket: ClientSocket, waits: boolean): void {
-    socket.setTimeout?.(waits ? this.#bounds.answerStallMs : 0);
+    socket.setTimeout?.(waits ? this.#bounds.responseStallMs : 0);
   }
 
   /** L4. */

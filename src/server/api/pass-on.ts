@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { nodeHttp, type NodeStreamAnswer } from '../../platform/net/node-http.ts';
+import { nodeHttp, type NodeStreamResponse } from '../../platform/net/node-http.ts';
 import { callerHeaders } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { ReplyStream } from './reply-stream.ts';
@@ -24,7 +24,7 @@ export async function passOn(
   }
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
-  const answer = await leaderAnswer({ target: leader, security: securityToPeers?.() }, request, gone);
+  const answer = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone);
   stream.start(answer.status, passedHeaders(answer), () => gone.abort());
   copyBody(answer, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
@@ -34,11 +34,11 @@ export async function passOn(
   return reply;
 }
 
-async function leaderAnswer(
+async function leaderResponse(
   leader: ApiEndpoint,
   request: FastifyRequest,
   gone: AbortController,
-): Promise<NodeStreamAnswer> {
+): Promise<NodeStreamResponse> {
   const headers = {
     accept: request.headers.accept ?? '*/*',
     [forwardedHeader]: '1',
@@ -54,7 +54,7 @@ async function leaderAnswer(
   }
 }
 
-function passedHeaders({ headers }: NodeStreamAnswer): Record<string, string> {
+function passedHeaders({ headers }: NodeStreamResponse): Record<string, string> {
   const passed: Record<string, string> = {};
   for (const name of ['content-type', 'retry-after']) {
     const value = headers[name];
@@ -63,7 +63,7 @@ function passedHeaders({ headers }: NodeStreamAnswer): Record<string, string> {
   return passed;
 }
 
-async function copyBody({ body }: NodeStreamAnswer, stream: ReplyStream): Promise<void> {
+async function copyBody({ body }: NodeStreamResponse, stream: ReplyStream): Promise<void> {
   for await (const chunk of body) await stream.write(chunk);
   stream.end();
 }

@@ -27,7 +27,7 @@ export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawSer
     // Names are far shorter: a longer one is just absent.
     routerOptions: { maxParamLength: bounds.headerBytesMax },
     requestTimeout: bounds.requestReadMs,
-    connectionTimeout: bounds.answerStallMs,
+    connectionTimeout: bounds.responseStallMs,
     keepAliveTimeout: bounds.keepAliveMs,
     http: {
       headersTimeout: bounds.headerReadMs,
@@ -83,7 +83,7 @@ interface Ending {
 }
 
 /** The connection of this request stays open for `ms` without an answer: a small board signs slowly. */
-export function allowAnswer(
+export function allowResponse(
   { raw }: { readonly raw: { readonly socket: Pick<ClientSocket, 'setTimeout'> } },
   ms: number,
 ): void {

@@ -8,7 +8,7 @@ import Fastify, { type FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { servingLimits } from '../../lib/limits.ts';
 import { firstLevel, supportedLevel } from '../../model/level.ts';
-import type { ClusterView, ReadyAnswer } from '../../protocol/api/api.ts';
+import type { ClusterView, ReadyResponse } from '../../protocol/api/api.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
 import { sendJson } from './context.ts';
 import { problemOf, unknownHere } from './errors.ts';
@@ -44,7 +44,7 @@ export function buildWaitingApi(options: WaitingApiOptions): FastifyInstance {
     app.get(path, async (_request, reply) => sendJson(reply, 200, { status: 'ok' }));
   }
   for (const path of ['/ready', '/readyz']) {
-    const answer: ReadyAnswer = { status: 'unavailable', reasons: [reason] };
+    const answer: ReadyResponse = { status: 'unavailable', reasons: [reason] };
     app.get(path, async (_request, reply) => sendJson(reply, 503, answer));
   }
   const view = viewOf(options);

@@ -35,7 +35,7 @@ import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { changesByNode } from './assigned.ts';
 import { FleetDemand } from './demand.ts';
-import { type AgentLocking, Equipping } from './enrolment.ts';
+import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
@@ -49,7 +49,7 @@ import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
 
-export interface GatewayOptions {
+export interface DispatcherOptions {
   readonly controlPlane: ControlPlane;
   /** The keeper of the nodes' state: it hears of every session and heartbeat. */
   readonly liveness: {
@@ -72,11 +72,11 @@ export interface GatewayOptions {
   readonly log: Log;
 }
 
-export function createGateway(options: GatewayOptions): Gateway {
-  return new Gateway(options);
+export function createDispatcher(options: DispatcherOptions): Dispatcher {
+  return new Dispatcher(options);
 }
 
-export class Gateway implements LogSource, SessionHost {
+export class Dispatcher implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: Log;
@@ -91,7 +91,7 @@ export class Gateway implements LogSource, SessionHost {
   readonly demand: FleetDemand;
   /** To the replicas of nodes. */
   readonly tunnels: Tunnels;
-  readonly #options: GatewayOptions;
+  readonly #options: DispatcherOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
     maxPayload: limits.agentMessageBytesMax,
@@ -104,7 +104,7 @@ export class Gateway implements LogSource, SessionHost {
   readonly #used = new Map<string, NodeStats>();
   readonly #byNode = new Map<string, { readonly session: Session; readonly agentId: string }>();
   readonly #logs: ServiceLogs;
-  readonly #equipping: Equipping | undefined;
+  readonly #enrolment: AgentEnrolment | undefined;
   /** What proxies need to know. */
   readonly #network: readonly (NetworkFeed | NetworkSecrets)[];
   readonly #unsubscribe: (() => void)[];
@@ -112,7 +112,7 @@ export class Gateway implements LogSource, SessionHost {
   #sweptMs: number;
   #cancelSweep: () => void = () => {};
 
-  constructor(options: GatewayOptions) {
+  constructor(options: DispatcherOptions) {
     this.#options = options;
     this.controlPlane = options.controlPlane;
     this.clock = options.clock;
@@ -140,9 +140,9 @@ export class Gateway implements LogSource, SessionHost {
       clock: options.clock,
       openStreams: () => [...this.#sessions].reduce((sum, session) => sum + session.logs.size, 0),
     });
-    this.#equipping =
+    this.#enrolment =
       options.locking &&
-      new Equipping({
+      new AgentEnrolment({
         locking: options.locking,
         sessions: () => [...this.#byNode].map(([node, { session }]) => ({ node, session })),
         nowMs: () => options.clock.monotonicMs(),
@@ -305,7 +305,7 @@ export class Gateway implements LogSource, SessionHost {
   }
 
   onOffer(...offer: Parameters<SessionHost['onOffer']>): void {
-    void this.#equipping?.onOffer(...offer);
+    void this.#enrolment?.onOffer(...offer);
   }
 
   onEvent(event: Event['spec']): void {
@@ -381,7 +381,7 @@ export class Gateway implements LogSource, SessionHost {
       else if (session.isIncomplete) session.redirect(); // G5
       else session.tellPeers(peers);
     }
-    this.#equipping?.look();
+    this.#enrolment?.look();
   }
 }
 

@@ -13,12 +13,12 @@ import type { Session } from './session.ts';
 /** Gives credentials (security/locking.ts). */
 export interface AgentLocking {
   /** The cluster is being locked, and agents may speak TLS alone. */
-  readonly mayEquipAgents: boolean;
+  readonly mayEnrolAgents: boolean;
   isWaiting(role: 'agent', node: string): boolean;
-  equipAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials>;
+  enrolAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials>;
 }
 
-export interface EquippingOptions {
+export interface AgentEnrolmentOptions {
   readonly locking: AgentLocking;
   /** Those that speak for a node. */
   readonly sessions: () => Iterable<{ readonly node: string; readonly session: Session }>;
@@ -37,13 +37,13 @@ interface Asked {
   hasOffered: boolean;
 }
 
-export class Equipping {
-  readonly #options: EquippingOptions;
+export class AgentEnrolment {
+  readonly #options: AgentEnrolmentOptions;
   #asked: Asked | undefined;
   /** Those that had their turn. */
   readonly #seen = new WeakSet<Session>();
 
-  constructor(options: EquippingOptions) {
+  constructor(options: AgentEnrolmentOptions) {
     this.#options = options;
   }
 
@@ -54,7 +54,7 @@ export class Equipping {
       this.#asked !== undefined &&
       !this.#asked.session.isClosed &&
       nowMs() - this.#asked.sinceMs < patienceMs;
-    if (isBusy || !locking.mayEquipAgents) return;
+    if (isBusy || !locking.mayEnrolAgents) return;
     this.#asked = undefined;
     for (const { node, session } of sessions()) {
       const isAble = session.isLive && session.node === undefined && session.capabilities.has('credentials');
@@ -73,7 +73,7 @@ export class Equipping {
     if (asked?.session !== session || asked.hasOffered || !locking.isWaiting('agent', node)) return;
     asked.hasOffered = true;
     try {
-      const { certificate, authorities, crosses } = await locking.equipAgent(node, asked.nonce, machine);
+      const { certificate, authorities, crosses } = await locking.enrolAgent(node, asked.nonce, machine);
       session.send({
         type: 'credentials',
         certificate,

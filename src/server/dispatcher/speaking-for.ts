@@ -7,21 +7,21 @@
 import type { WebSocketServer } from 'ws';
 import { OrionError } from '../../lib/errors.ts';
 import { relayedNodeHeader } from '../../model/capabilities.ts';
-import { judgementOf } from '../../platform/pki/tls.ts';
+import { verdictOf } from '../../platform/pki/tls.ts';
 
 type Request = Parameters<WebSocketServer['handleUpgrade']>[0];
 
 /** The node; undefined for any. Throws UNAUTHENTICATED. `isConverting`: agents may still speak plain text with the peer between. */
 export function nodeOf({ socket, headers }: Request, isConverting: boolean): string | undefined {
   if (!('encrypted' in socket)) return undefined; // F2
-  const judgement = judgementOf(socket);
-  if (judgement?.kind === 'trusted') {
-    const { role, name } = judgement.identity;
+  const verdict = verdictOf(socket);
+  if (verdict?.kind === 'trusted') {
+    const { role, name } = verdict.identity;
     if (role === 'agent') return name;
     const node = headers[relayedNodeHeader];
     if (typeof node === 'string') return node; // F1
     if (isConverting) return undefined;
   }
-  const reason = judgement?.kind === 'refused' ? judgement.reason : 'it presented none';
+  const reason = verdict?.kind === 'refused' ? verdict.reason : 'it presented none';
   throw new OrionError('UNAUTHENTICATED', `An agent needs the certificate of its node: ${reason}.`);
 }

@@ -18,7 +18,7 @@ import { makeDirectories } from '../../platform/fs/directories.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { type BackupChunk, type BackupHeader, readBackup } from '../../protocol/backup.ts';
 import type { Restored, RestoreOptions } from '../../protocol/recovery.ts';
-import { equipRestoredPeer } from '../security/restoring.ts';
+import { enrolRestoredPeer } from '../security/restoring.ts';
 import { decodeRow } from '../state/row-codec.ts';
 import { securityKey } from '../state/row.ts';
 import { openStorage } from '../storage/open.ts';
@@ -69,7 +69,7 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
       await storage.close();
       if (security !== undefined && recoveryKey !== undefined) {
         const peer = { name: listed.id, directory: partial, recoveryKey, nowMs: Date.now(), issue };
-        await equipRestoredPeer(security, peer);
+        await enrolRestoredPeer(security, peer);
       }
       await rm(directory, { recursive: true, force: true }); // empty, if it is there at all
       await rename(partial, directory); // V2

@@ -1,7 +1,12 @@
 // What a peer offers to those who work through it: API, gateway and controllers see this and the view, nothing else.
 
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
-import type { ClusterView, MemberRequest, MembersAnswer, TransferAnswer } from '../../protocol/api/api.ts';
+import type {
+  ClusterView,
+  MemberRequest,
+  MembersResponse,
+  TransferResponse,
+} from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
 import type { BackupChunk, BackupHeader } from '../../protocol/backup.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -74,7 +79,7 @@ export interface ControlPlane {
    * `LAST_VOTER`, `QUORUM_AT_RISK`, `CHANGE_IN_PROGRESS`, `CONFLICT`, `NO_LEADER`, `NO_QUORUM` or `BUSY`, with nothing
    * changed; `OUTCOME_UNKNOWN` when it may still come true.
    */
-  changeMembers(request: MemberRequest, origin: Origin): Promise<MembersAnswer>;
+  changeMembers(request: MemberRequest, origin: Origin): Promise<MembersResponse>;
 
   /**
    * Has the leader hand over to the voter called `to`, or to the one that holds most; resolves once another leads. Throws
@@ -82,7 +87,7 @@ export interface ControlPlane {
    * `OUTCOME_UNKNOWN` when it may still come true. Written down afterwards as an operation of `origin`, by way of who leads
    * then: it may be missing, if this peer or that leader dies at once.
    */
-  transferLeadership(to: string | undefined, origin: Origin): Promise<TransferAnswer>;
+  transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse>;
 
   /**
    * The state as it is on disk now, with at least what this peer has applied when it is asked, to be read at leisure.

@@ -16,16 +16,16 @@ import { type Alarms, ownTroubles } from './alarms.ts';
 import { Applier } from './applier.ts';
 import { Barriers } from './barriers.ts';
 import { Driver } from './driver.ts';
-import { answerForward } from './forwarding.ts';
+import { handleForward } from './forwarding.ts';
 import { PendingMemberChanges } from './membership/pending-member-changes.ts';
 import { MismatchFlagWriter } from './mismatch-flag-writer.ts';
 import type { MismatchFlag } from './mismatch-flag.ts';
 import { PeerRequests } from './peer-requests.ts';
 import { PeerStatsExchange, statsOf } from './peer-stats.ts';
 import type {
-  CallAnswer,
+  CallReply,
   CommandCodec,
-  ForwardAnswer,
+  ForwardReply,
   LogStore,
   PeerMessage,
   StateStore,
@@ -62,7 +62,7 @@ export interface CoreOptions {
   readonly onTrusted: (isTrusted: boolean) => void;
   readonly onStall: (ms: number) => void;
   /** Carries out a request that only the leader can; this peer leads. */
-  readonly onCall: (request: LeaderRequest) => Promise<CallAnswer>;
+  readonly onCall: (request: LeaderRequest) => Promise<CallReply>;
   readonly report: Log;
   readonly onFatal: (error: unknown) => void;
 }
@@ -70,10 +70,10 @@ export interface CoreOptions {
 export class Core implements WriteParts {
   readonly proposals: Proposals;
   /** Writes forwarded to the leader. */
-  readonly forwards: PeerRequests<ForwardAnswer>;
+  readonly forwards: PeerRequests<ForwardReply>;
   readonly members: PendingMemberChanges;
   /** Requests that only the leader can carry out. */
-  readonly calls: PeerRequests<CallAnswer>;
+  readonly calls: PeerRequests<CallReply>;
   readonly barriers: Barriers;
   readonly transfers: Transfers;
   readonly applier: Applier;
@@ -265,7 +265,7 @@ export class Core implements WriteParts {
         this.forwards.onAnswer(from, message.requestId, message.answer);
         return;
       case 'call':
-        void this.#answerCall(from, message.requestId, message.term, message.request);
+        void this.#handleCall(from, message.requestId, message.term, message.request);
         return;
       case 'callAnswer':
         this.calls.onAnswer(from, message.requestId, message.answer);
@@ -349,9 +349,9 @@ export class Core implements WriteParts {
     alarms.set(kind, self.peerId, stands ? ownTroubles[kind] : undefined);
   }
 
-  async #answerCall(from: StoreId, requestId: number, term: Term, request: LeaderRequest): Promise<void> {
+  async #handleCall(from: StoreId, requestId: number, term: Term, request: LeaderRequest): Promise<void> {
     const leads = this.#status.role === 'leader' && this.#status.term === term;
-    const answer: CallAnswer = leads ? await this.#options.onCall(request) : { kind: 'refused' };
+    const answer: CallReply = leads ? await this.#options.onCall(request) : { kind: 'refused' };
     this.#options.transport.send(from, { kind: 'callAnswer', requestId, answer });
   }
 
@@ -362,7 +362,7 @@ export class Core implements WriteParts {
     const leadsTerm = mayWrite ? this.#status.term : undefined;
     const answer = this.applier.lagging
       ? ({ kind: 'refused', reason: 'BUSY' } as const)
-      : await answerForward({ proposals: this.proposals, codec, leadsTerm, term, data });
+      : await handleForward({ proposals: this.proposals, codec, leadsTerm, term, data });
     transport.send(from, { kind: 'forwardAnswer', requestId, answer });
   }
 }

@@ -11,12 +11,12 @@ import { unreachable } from '../../lib/assert.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { PeerRequests } from './peer-requests.ts';
-import type { CommandCodec, ForwardAnswer } from './ports.ts';
+import type { CommandCodec, ForwardReply } from './ports.ts';
 import type { Proposals, Settlement } from './proposals.ts';
 
 /** The follower's side. Settles at the latest after `withinMs` milliseconds. */
 export async function forwardWrite(
-  requests: PeerRequests<ForwardAnswer>,
+  requests: PeerRequests<ForwardReply>,
   write: { to: StoreId; term: Term; data: Uint8Array; withinMs: number },
 ): Promise<Settlement> {
   const { to, term, data, withinMs } = write;
@@ -37,7 +37,7 @@ export async function forwardWrite(
   }
 }
 
-function settlementOf(answer: ForwardAnswer): Settlement {
+function settlementOf(answer: ForwardReply): Settlement {
   switch (answer.kind) {
     case 'applied': {
       const { index, result } = answer;
@@ -52,14 +52,14 @@ function settlementOf(answer: ForwardAnswer): Settlement {
 }
 
 /** The leader's side: one forwarded write, proposed if `leadsTerm` still is the term it was meant for. */
-export async function answerForward(options: {
+export async function handleForward(options: {
   proposals: Proposals;
   codec: CommandCodec;
   /** The term that this peer leads now, if any. */
   leadsTerm: Term | undefined;
   term: Term;
   data: Uint8Array;
-}): Promise<ForwardAnswer> {
+}): Promise<ForwardReply> {
   const { proposals, codec, leadsTerm, term, data } = options;
   if (leadsTerm !== term) return { kind: 'refused', reason: 'NOT_LEADER' };
   if (!isReadable(codec, data)) return { kind: 'refused', reason: 'UNKNOWN_COMMAND' }; // F2

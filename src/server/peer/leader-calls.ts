@@ -14,7 +14,7 @@ import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { Core } from './core.ts';
 import type { LeadershipTracker } from './leadership-tracker.ts';
 import type { PeerRequests } from './peer-requests.ts';
-import type { CallAnswer } from './ports.ts';
+import type { CallReply } from './ports.ts';
 import type { Route } from './writer.ts';
 
 export interface LeaderCallsOptions {
@@ -62,7 +62,7 @@ export class LeaderCalls {
   }
 
   /** On the leader: carries out the request, and returns the outcome in a form that can be sent. */
-  async perform(request: LeaderRequest): Promise<CallAnswer> {
+  async perform(request: LeaderRequest): Promise<CallReply> {
     const core = this.#options.core();
     if (core === undefined) return { kind: 'refused' };
     try {
@@ -75,7 +75,7 @@ export class LeaderCalls {
     }
   }
 
-  #attempt(request: LeaderRequest, withinMs: number): Promise<CallAnswer> | CallAnswer {
+  #attempt(request: LeaderRequest, withinMs: number): Promise<CallReply> | CallReply {
     const route = this.#options.route();
     switch (route.kind) {
       case 'here':
@@ -94,9 +94,9 @@ export class LeaderCalls {
 }
 
 async function ask(
-  calls: PeerRequests<CallAnswer>,
+  calls: PeerRequests<CallReply>,
   call: { to: StoreId; term: Term; request: LeaderRequest; withinMs: number },
-): Promise<CallAnswer> {
+): Promise<CallReply> {
   const { to, term, request, withinMs } = call;
   const outcome = await calls.ask({
     to,

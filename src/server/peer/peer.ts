@@ -11,7 +11,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { type Command, type CommandBody, commandSchemaVersion, type Origin } from '../../model/command.ts';
 import { levelOf } from '../../model/spec-level.ts';
-import type { MemberRequest, MembersAnswer, TransferAnswer } from '../../protocol/api/api.ts';
+import type { MemberRequest, MembersResponse, TransferResponse } from '../../protocol/api/api.ts';
 import type { LeaderStats } from '../../protocol/api/watch.ts';
 import { emptyStateHash } from '../state/state-hash.ts';
 import { State } from '../state/state.ts';
@@ -197,14 +197,14 @@ export class Peer implements ControlPlane {
     }
   }
 
-  async changeMembers(request: MemberRequest, origin: Origin): Promise<MembersAnswer> {
-    return (await this.#leaderCalls.call({ ...request, origin })) as MembersAnswer;
+  async changeMembers(request: MemberRequest, origin: Origin): Promise<MembersResponse> {
+    return (await this.#leaderCalls.call({ ...request, origin })) as MembersResponse;
   }
 
-  async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferAnswer> {
+  async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse> {
     const { clock, report } = this.#options;
     const deadlineMs = clock.monotonicMs() + limits.requestMs;
-    const answer = (await this.#leaderCalls.call({ kind: 'transfer', to })) as TransferAnswer;
+    const answer = (await this.#leaderCalls.call({ kind: 'transfer', to })) as TransferResponse;
     const { before, leader: after } = answer;
     await new Promise<void>((resolve) => {
       const cancelTimer = clock.after(Math.max(0, deadlineMs - clock.monotonicMs()), resolve); // E3

@@ -197,7 +197,7 @@ export type PeerMessage =
   | { readonly kind: 'raft'; readonly message: Message }
   /** A command for the leader of `term`. Any other peer refuses it. */
   | { readonly kind: 'forward'; readonly requestId: number; readonly term: Term; readonly data: Uint8Array }
-  | { readonly kind: 'forwardAnswer'; readonly requestId: number; readonly answer: ForwardAnswer }
+  | { readonly kind: 'forwardAnswer'; readonly requestId: number; readonly answer: ForwardReply }
   /** A request that only the leader of `term` can carry out. Any other peer refuses it. */
   | {
       readonly kind: 'call';
@@ -205,7 +205,7 @@ export type PeerMessage =
       readonly term: Term;
       readonly request: LeaderRequest;
     }
-  | { readonly kind: 'callAnswer'; readonly requestId: number; readonly answer: CallAnswer }
+  | { readonly kind: 'callAnswer'; readonly requestId: number; readonly answer: CallReply }
   | SnapshotSenderMessage
   | SnapshotReceiverMessage
   /** The sender's state at `index`: one that `limits.stateHashEvery` divides, or any while states differ or are compared anew. */
@@ -232,7 +232,7 @@ export interface Alarm {
 }
 
 /** How a call to the leader ended. */
-export type CallAnswer =
+export type CallReply =
   | { readonly kind: 'done'; readonly value: unknown }
   /** Without effect, for a reason that the caller is told. */
   | { readonly kind: 'failed'; readonly code: ErrorCode; readonly message: string }
@@ -240,7 +240,7 @@ export type CallAnswer =
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' };
 
-export type ForwardAnswer =
+export type ForwardReply =
   /** Applied by the leader at `index`, with the result encoded as msgpack. */
   | { readonly kind: 'applied'; readonly index: LogIndex; readonly result: unknown }
   /** Never appended anywhere, or overtaken by another term's committed entry: certainly not applied. */

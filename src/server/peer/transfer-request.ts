@@ -8,7 +8,7 @@ import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { TransferAnswer, TransferRequest } from '../../protocol/api/api.ts';
+import type { TransferResponse, TransferRequest } from '../../protocol/api/api.ts';
 import type { Core } from './core.ts';
 import type { LeadershipTracker } from './leadership-tracker.ts';
 import { unchanged, unknownMember } from './membership/members.ts';
@@ -20,7 +20,7 @@ export async function transferLeadership(
   core: Core,
   { to }: TransferRequest,
   options: { readonly self: PeerId; readonly clock: Clock; readonly leadership: LeadershipTracker },
-): Promise<TransferAnswer> {
+): Promise<TransferResponse> {
   const { self: before, clock, leadership } = options;
   const deadlineMs = clock.monotonicMs() + limits.requestMs;
   const { configuration } = core.status;

@@ -16,7 +16,7 @@ import type { Applied } from './control-plane.ts';
 import { forwardWrite } from './forwarding.ts';
 import type { LeadershipTracker } from './leadership-tracker.ts';
 import type { PeerRequests } from './peer-requests.ts';
-import type { ForwardAnswer } from './ports.ts';
+import type { ForwardReply } from './ports.ts';
 import type { Proposals, Settlement } from './proposals.ts';
 
 /** Where a write can go now. */
@@ -29,7 +29,7 @@ export type Route =
 /** The parts that carry a write; absent while this peer has no core. */
 export interface WriteParts {
   readonly proposals: Proposals;
-  readonly forwards: PeerRequests<ForwardAnswer>;
+  readonly forwards: PeerRequests<ForwardReply>;
 }
 
 export class Writer {

@@ -8,7 +8,7 @@ import { messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import type { Equipment } from './enrolment.ts';
+import type { Enrolment } from './enrolment.ts';
 import type { Locking } from './locking.ts';
 import type { PeerRenewal } from './peer-renewal.ts';
 
@@ -16,7 +16,7 @@ export interface ConversionOptions {
   /** Id of this peer. */
   readonly peer: string;
   readonly security: Pick<ClusterSecurity, 'mode'>;
-  readonly equipment: Pick<Equipment, 'look'>;
+  readonly enrolment: Pick<Enrolment, 'look'>;
   readonly renewal: Pick<PeerRenewal, 'look'>;
   readonly locking: Pick<Locking, 'isWaiting'>;
   /** Id of the peer that leads, as far as it is known. */
@@ -64,13 +64,13 @@ export class Conversion {
   }
 
   async #look(): Promise<void> {
-    const { security, equipment, renewal, onLocked, report } = this.#options;
+    const { security, enrolment, renewal, onLocked, report } = this.#options;
     const before = this.#mode;
     this.#mode = security.mode;
     if (this.#mode === 'locked' && before !== 'locked') onLocked();
     if (this.#mode === 'converting') this.#renewLink();
     try {
-      if (await equipment.look()) await renewal.look(); // which tells the cluster
+      if (await enrolment.look()) await renewal.look(); // which tells the cluster
     } catch (error) {
       report({ error: messageOf(error) }, 'this peer cannot take its credentials');
     }

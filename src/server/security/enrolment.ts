@@ -17,7 +17,7 @@ import { keyHashOf } from '../../platform/pki/public-key.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { View } from '../state/view.ts';
 
-export interface EquipmentOptions {
+export interface EnrolmentOptions {
   /** Id of this peer. */
   readonly peer: string;
   /** Its data directory. */
@@ -31,11 +31,11 @@ export interface EquipmentOptions {
   readonly issue?: Issue | undefined;
 }
 
-export class Equipment {
-  readonly #options: EquipmentOptions;
+export class Enrolment {
+  readonly #options: EnrolmentOptions;
   readonly #keys: NextKeys;
 
-  constructor(options: EquipmentOptions) {
+  constructor(options: EnrolmentOptions) {
     this.#options = options;
     this.#keys = new NextKeys(options.directory);
   }

@@ -17,22 +17,22 @@ import { ownOrigin } from '../../model/own-origin.ts';
 import { type JoinedMachine, type MachineRole, recipientOf } from '../../model/security/security.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { certify, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
-import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import { newSecret, sealCaKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
 import { trustOf } from '../../platform/pki/credentials.ts';
 import { newDomain } from '../../platform/pki/identity.ts';
-import { type Issue, newAuthority } from '../../platform/pki/issuing.ts';
+import { type Issue, newCa } from '../../platform/pki/issuing.ts';
 import { provedKey, secretOfOffer } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import {
   type LockBody,
   type NewMachine,
   newMachineSchema,
-  type RenewAnswer,
+  type RenewResponse,
 } from '../../protocol/api/machines.ts';
 import { problemError } from '../../protocol/api/problem.ts';
 import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import type { Equipment } from './enrolment.ts';
+import type { Enrolment } from './enrolment.ts';
 import { isHere, plainMachines, speaksPlain } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
 
@@ -41,7 +41,7 @@ export interface LockingOptions {
   readonly peer: string;
   readonly controlPlane: Pick<ControlPlane, 'view' | 'propose' | 'cluster' | 'readBarrier'>;
   readonly security: ClusterSecurity;
-  readonly equipment: Pick<Equipment, 'offer'>;
+  readonly enrolment: Pick<Enrolment, 'offer'>;
   readonly wallMs: () => number;
   readonly report: Log;
   /** Default: in a process of its own. */
@@ -49,7 +49,7 @@ export interface LockingOptions {
 }
 
 /** What an agent gets. */
-export type AgentCredentials = Required<RenewAnswer>;
+export type AgentCredentials = Required<RenewResponse>;
 
 const lookMs = 2_000;
 /** An answer is owed by then. */
@@ -105,11 +105,11 @@ export class Locking {
 
   /** Public keys of this peer. Throws CONFLICT when it has credentials. */
   offer(nonce: string): NewMachine {
-    return this.#options.equipment.offer(nonce);
+    return this.#options.enrolment.offer(nonce);
   }
 
   /** L3. */
-  get mayEquipAgents(): boolean {
+  get mayEnrolAgents(): boolean {
     const { controlPlane, security } = this.#options;
     if (security.mode !== 'converting' || security.signer === undefined) return false;
     return !controlPlane
@@ -123,7 +123,7 @@ export class Locking {
   }
 
   /** Credentials for the agent of `node`, which said `machine` over its session. */
-  async equipAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials> {
+  async enrolAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials> {
     const { controlPlane, security, wallMs, issue } = this.#options;
     const { signer } = security;
     const { cluster } = controlPlane.view.security;
@@ -165,7 +165,7 @@ export class Locking {
     });
     const offers = (await Promise.all(asked)).filter((one) => one !== undefined);
     const domain = newDomain();
-    const signer = signerOf(domain, await newAuthority(domain, wallMs(), issue));
+    const signer = signerOf(domain, await newCa(domain, wallMs(), issue));
     const secret = newSecret(1);
     const boxes = [
       ['recovery', recoveryKey] as const,
@@ -177,7 +177,7 @@ export class Locking {
         mode: 'converting',
         domain,
         authority: recordOf(signer),
-        authorityKey: sealAuthorityKey(secret, signer, domain),
+        authorityKey: sealCaKey(secret, signer, domain),
         secret: Object.fromEntries(boxes.map(([to, box]) => [to, sealSecret(secret, domain, box)])),
         recoveryKey,
         machines: offers.map((offer) => memberOf(offer, signer)),

@@ -2,11 +2,11 @@
 
 import type { Node } from '../../model/objects.ts';
 import type { MachineRole } from '../../model/security/security.ts';
-import type { SecurityAnswer } from '../../protocol/api/machines.ts';
+import type { SecurityResponse } from '../../protocol/api/machines.ts';
 import type { ControlPlane, PeerView } from '../peer/control-plane.ts';
 import type { View } from '../state/view.ts';
 
-type Plain = Pick<SecurityAnswer['plain'][number], 'reason' | 'isComing'>;
+type Plain = Pick<SecurityResponse['plain'][number], 'reason' | 'isComing'>;
 
 const soon: Plain = { reason: 'gets its certificate within seconds', isComing: true };
 const isOff: Plain = { reason: 'is off', isComing: false };
@@ -23,11 +23,13 @@ export const isHere = ({ id, level }: Pick<PeerView, 'id' | 'level'>, self: stri
   id === self || (level ?? null) !== null;
 
 /** Empty in an open and in a locked cluster. */
-export function plainMachines(controlPlane: Pick<ControlPlane, 'view' | 'cluster'>): SecurityAnswer['plain'] {
+export function plainMachines(
+  controlPlane: Pick<ControlPlane, 'view' | 'cluster'>,
+): SecurityResponse['plain'] {
   const { view } = controlPlane;
   if (view.security.cluster?.mode !== 'converting') return [];
   const { self, peers } = controlPlane.cluster();
-  const plain: SecurityAnswer['plain'][number][] = [];
+  const plain: SecurityResponse['plain'][number][] = [];
   for (const peer of peers) {
     const name = peer.id;
     if (speaksPlain(view, 'peer', name)) {

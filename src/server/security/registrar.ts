@@ -13,7 +13,7 @@ import {
   type CertificateFiles,
   readCertificateFiles,
 } from '../../features/certificates/certificate-files.ts';
-import { readLocalAuthorities } from '../../features/certificates/local-cas.ts';
+import { readLocalCas } from '../../features/certificates/local-cas.ts';
 import { addressOfUrl, formatAddress } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
@@ -30,7 +30,7 @@ import {
   type SealedSecret,
 } from '../../model/security/security.ts';
 import { certify, issuedOf, recordOf, type Signer, signerOf } from '../../platform/pki/certify.ts';
-import { newSecret, sealAuthorityKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
+import { newSecret, sealCaKey, sealSecret, sealSecrets } from '../../platform/pki/cluster-secret.ts';
 import { trustOf } from '../../platform/pki/credentials.ts';
 import {
   encodeInvitation,
@@ -38,18 +38,18 @@ import {
   inviteIdOf,
   newInvitation,
 } from '../../platform/pki/invitation.ts';
-import { crossCertificate, type Issue, newAuthority } from '../../platform/pki/issuing.ts';
+import { crossCertificate, type Issue, newCa } from '../../platform/pki/issuing.ts';
 import { presentedBy } from '../../platform/pki/presented.ts';
 import { provedKey } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
 import {
-  type InviteAnswer,
-  type JoinAnswer,
+  type InviteResponse,
+  type JoinResponse,
   type JoinBody,
   type NewMachine,
-  type RenewAnswer,
-  type SecurityAnswer,
+  type RenewResponse,
+  type SecurityResponse,
 } from '../../protocol/api/machines.ts';
 import type { SecretKey } from '../../protocol/api/secrets.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
@@ -80,7 +80,7 @@ export class Registrar {
   }
 
   /** What people see. */
-  status(): SecurityAnswer {
+  status(): SecurityResponse {
     const { controlPlane, security } = this.#options;
     const { cluster } = controlPlane.view.security;
     const current = cluster?.authorities.at(-1)?.fingerprint;
@@ -97,7 +97,7 @@ export class Registrar {
       })),
       plain: plainMachines(controlPlane),
       ...(secretKey !== undefined && { secretKey }),
-      localAuthorities: readLocalAuthorities(new KeptTexts({ view: controlPlane.view, security })).map(
+      localAuthorities: readLocalCas(new KeptTexts({ view: controlPlane.view, security })).map(
         ({ certificate }) => certificate,
       ),
     };
@@ -127,14 +127,14 @@ export class Registrar {
     return { generation: current.generation, publicKey: current.keys.box.publicKey };
   }
 
-  async invite(role: MachineRole, origin: Origin): Promise<InviteAnswer> {
+  async invite(role: MachineRole, origin: Origin): Promise<InviteResponse> {
     const invitation = this.#newInvitation(role, this.#signer());
     await this.#propose({ kind: 'invite.create', invite: inviteOf(invitation) }, origin);
     const expiresMs = this.#options.wallMs() + limits.inviteSeconds * 1_000;
     return { token: encodeInvitation(invitation), expires: new Date(expiresMs).toISOString() };
   }
 
-  async join({ secret, machines }: JoinBody, origin: Origin): Promise<JoinAnswer> {
+  async join({ secret, machines }: JoinBody, origin: Origin): Promise<JoinResponse> {
     const { controlPlane, security } = this.#options;
     const signer = this.#signer();
     await controlPlane.readBarrier(); // a wrong secret costs no certificate
@@ -168,7 +168,7 @@ export class Registrar {
   }
 
   /** For the machine at the other end of `socket`. Throws FORBIDDEN for one that does not belong to the cluster. */
-  async renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewAnswer> {
+  async renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse> {
     const signer = this.#signer();
     const leaf = socket instanceof TLSSocket ? presentedBy(socket)?.leaf : undefined;
     const key = leaf && keyHashOf(leaf.publicKey);
@@ -199,11 +199,11 @@ export class Registrar {
   }
 
   /** Another authority and secret. With `finish`, those before are forgotten, though machines have not renewed their certificates. */
-  async rotate({ finish }: { readonly finish: boolean }, origin: Origin): Promise<SecurityAnswer> {
+  async rotate({ finish }: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse> {
     const { controlPlane, wallMs, issue, renewOwn } = this.#options;
     const signer = this.#signer();
     const { cluster } = controlPlane.view.security;
-    const isUnderWay = cluster !== undefined && cluster.authorities.length > 1;
+    const isInFlight = cluster !== undefined && cluster.authorities.length > 1;
     await this.#resealSecrets(origin); // an earlier replacement may have left some
     if (finish) {
       await this.#propose({ kind: 'security.forget' }, origin);
@@ -215,14 +215,14 @@ export class Registrar {
         'Below feature level 3, a rotation would lock out every client: upgrade all peers first, or remove those that will not return.';
       throw new OrionError('LEVEL_TOO_LOW', message);
     }
-    if (cluster === undefined || isUnderWay) {
+    if (cluster === undefined || isInFlight) {
       const late = this.status().machines.filter(({ renewed }) => !renewed);
       const names = late.map(({ role, name }) => `${role} ${name}`).join(', ');
       const message = `The authority is being replaced already. These have not renewed their certificates yet: ${names}. Start or remove them, or forget the earlier authority now with \`orion cert rotate --finish\`.`;
       throw new OrionError('CONFLICT', message);
     }
     const { domain } = signer;
-    const next = signerOf(domain, await newAuthority(domain, wallMs(), issue));
+    const next = signerOf(domain, await newCa(domain, wallMs(), issue));
     const publicKey = new X509Certificate(next.certificate).publicKey.export({ type: 'spki', format: 'pem' });
     const cross = await crossCertificate(
       { domain, publicKey: publicKey.toString() },
@@ -241,7 +241,7 @@ export class Registrar {
         kind: 'security.rotate',
         generation: secret.generation,
         authority: recordOf(next),
-        authorityKey: sealAuthorityKey(secret, next, domain),
+        authorityKey: sealCaKey(secret, next, domain),
         cross,
         sealed: Object.fromEntries(boxes.map(([name, box]) => [name, sealSecret(secret, domain, box)])),
       },
@@ -335,7 +335,7 @@ export class Registrar {
   }
 
   /** What machines trust, and send along with their certificates. */
-  #trust(): Pick<RenewAnswer, 'authorities' | 'crosses'> {
+  #trust(): Pick<RenewResponse, 'authorities' | 'crosses'> {
     const { cluster } = this.#options.controlPlane.view.security;
     return cluster === undefined ? { authorities: [], crosses: [] } : trustOf(cluster);
   }

@@ -3,7 +3,7 @@
 
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import type { SecurityRow } from '../../model/security/security.ts';
-import { equipMachine } from '../../platform/pki/certify.ts';
+import { enrolMachine } from '../../platform/pki/certify.ts';
 import { type OpenSecret, openSecrets, openSigner, sealSecrets } from '../../platform/pki/cluster-secret.ts';
 import { CredentialFile, trustOf } from '../../platform/pki/credentials.ts';
 import { writeFirstCommand } from '../../platform/pki/first-command.ts';
@@ -24,14 +24,14 @@ export interface RestoredPeer {
 }
 
 /** `cluster`: from the backup. Throws USAGE for text that is no recovery key, FORBIDDEN for that of another cluster. */
-export async function equipRestoredPeer(cluster: SecurityRow, peer: RestoredPeer): Promise<void> {
+export async function enrolRestoredPeer(cluster: SecurityRow, peer: RestoredPeer): Promise<void> {
   const { name, directory, nowMs, issue } = peer;
   const secrets = opened(cluster, peer.recoveryKey);
   const current = secrets.at(-1);
   const signer = current && openSigner(current, cluster);
   if (signer === undefined) throw foreignKey();
   const subject = { identity: { role: 'peer', name }, addresses: ownAddresses() } as const;
-  const { credentials, machine } = await equipMachine(signer, trustOf(cluster), subject, { nowMs, issue });
+  const { credentials, machine } = await enrolMachine(signer, trustOf(cluster), subject, { nowMs, issue });
   writeFirstCommand(directory, {
     kind: 'machine.restore',
     machine,

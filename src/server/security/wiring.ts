@@ -7,13 +7,13 @@ import type { Log } from '../../lib/log.ts';
 import type { Token } from '../../model/objects.ts';
 import type { CredentialFile } from '../../platform/pki/credentials.ts';
 import { ownAddresses } from '../../platform/pki/own-addresses.ts';
-import { judgementOf } from '../../platform/pki/tls.ts';
+import { verdictOf } from '../../platform/pki/tls.ts';
 import type { CallerFacts } from '../api/callers.ts';
 import { JoiningPeers } from '../control/joining-peers.ts';
 import type { Peer } from '../peer/peer.ts';
 import { ClusterSecurity } from './cluster-security.ts';
 import { Conversion, type ConversionOptions } from './conversion.ts';
-import { Equipment } from './enrolment.ts';
+import { Enrolment } from './enrolment.ts';
 import { FirstProposal } from './first-proposal.ts';
 import { Locking } from './locking.ts';
 import { PeerRenewal } from './peer-renewal.ts';
@@ -52,8 +52,8 @@ export function createPeerSecurity(options: {
   const propose = peer.proposeAsLeader.bind(peer);
   const { signToken, verifyToken } = tokensOf(security);
   const addresses = ownAddresses;
-  const equipment = new Equipment({ peer: id, directory: dataDir, view, credentials, addresses, wallMs });
-  const locking = new Locking({ peer: id, controlPlane: peer, security, equipment, wallMs, report: log });
+  const enrolment = new Enrolment({ peer: id, directory: dataDir, view, credentials, addresses, wallMs });
+  const locking = new Locking({ peer: id, controlPlane: peer, security, enrolment, wallMs, report: log });
   const renewal = new PeerRenewal({
     peer: id,
     controlPlane: peer,
@@ -69,11 +69,11 @@ export function createPeerSecurity(options: {
       isLocked: () => security.mode === 'locked',
       verifyToken,
       machineOf: (socket) => {
-        const judgement = judgementOf(socket);
-        if (judgement?.kind !== 'trusted') return undefined;
-        const { role, name } = judgement.identity;
+        const verdict = verdictOf(socket);
+        if (verdict?.kind !== 'trusted') return undefined;
+        const { role, name } = verdict.identity;
         // A machine that was removed has a certificate, too.
-        return view.security.credential(role, name)?.key === judgement.key ? { role, name } : undefined;
+        return view.security.credential(role, name)?.key === verdict.key ? { role, name } : undefined;
       },
       sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
       tokenSigner: () => (security.secrets.length === 0 ? undefined : signToken),
@@ -84,7 +84,7 @@ export function createPeerSecurity(options: {
     conversion: new Conversion({
       peer: id,
       security,
-      equipment,
+      enrolment,
       renewal,
       locking,
       leader: () => peer.cluster().leader,

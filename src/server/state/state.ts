@@ -23,7 +23,7 @@ import { type RowOf, type TableName, tableOf } from '../../model/kinds.ts';
 import { firstLevel } from '../../model/level.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { LevelRow, OperationRow, RevisionRow } from '../../model/records.ts';
-import { answerWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
+import { replyWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
 import { runCommand } from './apply/run.ts';
 import { revokeTokensOfRemoved } from './apply/token.ts';
 import { refused } from './apply/validate.ts';
@@ -256,7 +256,7 @@ export class State implements View {
     const { origin } = command;
     const { operations } = this.#contents;
     const answer =
-      origin && answerWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
+      origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#judge(command, entry, origin?.role);
     this.#keep(entry, sealed);

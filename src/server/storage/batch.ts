@@ -187,11 +187,11 @@ function checksumOf(bytes: Buffer): number {
 }
 
 function hasHeader(content: Buffer, from: number): boolean {
-  return !soundHeaders(content, from).next().done;
+  return !intactHeaders(content, from).next().done;
 }
 
 /** Those of the batches behind byte `from`, the start of a sector (B1), whether or not their entries can be read. */
-export function* soundHeaders(content: Buffer, from: number): Generator<BatchHeader> {
+export function* intactHeaders(content: Buffer, from: number): Generator<BatchHeader> {
   for (let at = from; at < content.length;) {
     const header = decodeHeader(content, at);
     if (header !== undefined) yield header;

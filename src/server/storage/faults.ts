@@ -4,13 +4,13 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 
 /** An operation of the disk failed. Never retried: what a failed sync left behind cannot be known. */
 export function diskFailed(what: string, cause: unknown): OrionError {
-  return new OrionError('DISK_FAILED', `${what} failed: ${messageOf(cause)}. ${remedyOf(messageOf(cause))}`, {
+  return new OrionError('DISK_FAILED', `${what} failed: ${messageOf(cause)}. ${hintOf(messageOf(cause))}`, {
     cause,
   });
 }
 
 /** By the words of the system: LevelDB tells its errors in words alone. */
-function remedyOf(text: string): string {
+function hintOf(text: string): string {
   if (/EACCES|EPERM|Permission denied|Operation not permitted/.test(text)) {
     return 'The user that runs this peer must own its data directory and everything in it (ls -l, chown -R): mend that, then start the peer again.';
   }
@@ -58,7 +58,7 @@ export function identityLost(path: string, why: string): OrionError {
 }
 
 /** Whether an operation failed only because the disk is full. LevelDB tells it in words alone. */
-export function isNoRoom(error: unknown): boolean {
+export function isOutOfSpace(error: unknown): boolean {
   return /No space left on device|ENOSPC|Disk quota exceeded|EDQUOT/.test(messageOf(error));
 }
 

@@ -78,7 +78,7 @@ export class LogFiles {
   }
 
   /** All entries go, and the log goes on behind `base`, with `change`; durable when it resolves (F3). Throws `DISK_FAILED`. */
-  beginAnew(base: LogBase, change: LogChange, { isLoss }: { readonly isLoss: boolean }): Promise<void> {
+  beginAgain(base: LogBase, change: LogChange, { isLoss }: { readonly isLoss: boolean }): Promise<void> {
     return this.#exclusively(async () => {
       const { index, term } = base;
       const { sequence, number } = this.writer.next;
@@ -86,7 +86,7 @@ export class LogFiles {
       const start = { sequence, number, previous };
       await this.#writeBase({ base, hardState: change.hardState, start });
       this.index.restart(base);
-      await this.writer.beginAnew(previous);
+      await this.writer.beginAgain(previous);
       await this.append(change);
       const before = this.segments.dropBefore(sequence);
       await (isLoss ? this.#setAside(before) : this.remove(before));

@@ -9,7 +9,7 @@
 import type { HardState } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
 import type { BaseRecord } from './base-file.ts';
-import { BatchEncoder, soundHeaders } from './batch.ts';
+import { BatchEncoder, intactHeaders } from './batch.ts';
 import { type Disk, readWhole } from './disk.ts';
 import { onDisk } from './faults.ts';
 import { type Recovered, recoverLog } from './recovery.ts';
@@ -28,7 +28,7 @@ export interface Sound {
 }
 
 /** Reads the log, and repairs it until it reads without an error. Throws `DISK_FAILED`. */
-export async function recoverSound(options: {
+export async function recoverIntact(options: {
   readonly disk: Disk;
   /** Of the segments. */
   readonly directory: string;
@@ -96,7 +96,7 @@ async function highestHardState(disk: Disk, record: BaseRecord, recovered: Recov
   let highest = last === undefined ? record.hardState : later(record.hardState, last.header.hardState);
   for (const segment of damage?.lost ?? []) {
     const from = segment === damage?.segment ? damage.offset : 0;
-    for (const { hardState } of soundHeaders(await contentOf(disk, segment), from)) {
+    for (const { hardState } of intactHeaders(await contentOf(disk, segment), from)) {
       highest = later(highest, hardState);
     }
   }

@@ -5,7 +5,7 @@
 //     repeated.
 
 import type { Disk, DiskFile } from './disk.ts';
-import { isNoRoom } from './faults.ts';
+import { isOutOfSpace } from './faults.ts';
 
 export class Meter implements Disk {
   /** Since it was made, into all files. */
@@ -69,7 +69,7 @@ export class Meter implements Disk {
       try {
         return await work();
       } catch (error) {
-        if (!isNoRoom(error) || !(await this.waitForRoom())) throw error;
+        if (!isOutOfSpace(error) || !(await this.waitForRoom())) throw error;
       }
     }
   }

@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Disk } from './disk.ts';
-import { diskFailed, diskFull, isNoRoom, onDisk } from './faults.ts';
+import { diskFailed, diskFull, isOutOfSpace, onDisk } from './faults.ts';
 
 const fileName = 'differs';
 const text = 'The state in this folder is not the one that the other peers have: see docs/operations.md.\n';
@@ -67,7 +67,7 @@ class MismatchFlagFile implements OpenMismatchFlag {
       else await this.#disk.unlink(path);
       await this.#disk.syncDirectory(this.#directory);
     } catch (error) {
-      throw isNoRoom(error) ? diskFull(`writing ${path}`, error) : diskFailed(`writing ${path}`, error);
+      throw isOutOfSpace(error) ? diskFull(`writing ${path}`, error) : diskFailed(`writing ${path}`, error);
     }
     this.#isSet = isSet;
   }

@@ -120,7 +120,7 @@ export class OpenLog implements LogStore {
       await files.append(change);
     } else {
       const { index, term, time, configuration } = install;
-      await files.beginAnew({ index, term, time, configuration }, change, { isLoss: false });
+      await files.beginAgain({ index, term, time, configuration }, change, { isLoss: false });
     }
     if (mended) await this.#superblock.setImpaired(false);
   }

@@ -10,7 +10,7 @@ import type { SavedPlaces } from '../peer/membership/saved-places.ts';
 import type { SeenRuns } from '../peer/membership/seen-runs.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
 import { createCommandCodec } from './codec.ts';
-import { diskFull, isNoRoom, onDisk } from './faults.ts';
+import { diskFull, isOutOfSpace, onDisk } from './faults.ts';
 import { lockDirectory } from './lock.ts';
 import { openMismatchFlag, type OpenMismatchFlag } from './mismatch-flag.ts';
 import { nodeDisk } from './node-disk.ts';
@@ -43,7 +43,7 @@ interface StorageOptions {
  * it throws `DISK_FULL`. An attempt that found no room is like one that a power cut ended. `onWait` is told why, once, before
  * it waits, and answers what ends whatever it began.
  */
-export async function openStorageOnceThereIsRoom(
+export async function openStorageWhenSpaceIsFree(
   options: StorageOptions & {
     readonly clock: Pick<Clock, 'after'>;
     readonly signal: AbortSignal;
@@ -57,7 +57,7 @@ export async function openStorageOnceThereIsRoom(
       try {
         return await openStorage(options);
       } catch (error) {
-        if (!isNoRoom(error)) throw error;
+        if (!isOutOfSpace(error)) throw error;
         const full = diskFull(`opening ${directory}`, causeOf(error));
         if (signal.aborted) throw full;
         onOver ??= await onWait(full.message);

@@ -10,7 +10,7 @@ import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { SeenRun, SeenRuns } from '../peer/membership/seen-runs.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
-import { diskFailed, diskFull, formatTooNew, isNoRoom, onDisk } from './faults.ts';
+import { diskFailed, diskFull, formatTooNew, isOutOfSpace, onDisk } from './faults.ts';
 import { frame, unframe } from './frame.ts';
 
 const format = 2;
@@ -99,7 +99,7 @@ class SeenRunsFile implements OpenSeenRuns {
       await replaceWhole(this.#disk, { directory: this.#directory, name: fileName, bytes }); // N1
     } catch (error) {
       this.#isDirty = true;
-      throw isNoRoom(error) ? diskFull(`writing ${path}`, error) : diskFailed(`writing ${path}`, error);
+      throw isOutOfSpace(error) ? diskFull(`writing ${path}`, error) : diskFailed(`writing ${path}`, error);
     }
   }
 

@@ -19,7 +19,7 @@ import { BaseFile, isBase } from './base-file.ts';
 import type { Disk } from './disk.ts';
 import { identityLost, onDisk } from './faults.ts';
 import { type LogChange, LogFiles } from './log-files.ts';
-import { type OnLoss, recoverSound, type Sound } from './log-repair.ts';
+import { type OnLoss, recoverIntact, type Sound } from './log-repair.ts';
 import { matchLogToState, type StatePosition } from './log-state-match.ts';
 import { Meter } from './meter.ts';
 import { OpenLog } from './open-log.ts';
@@ -68,7 +68,7 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     await superblock.setImpaired(true); // L4
     report?.(fields, 'entries of this disk were lost: the others have to give them back');
   };
-  const sound = await recoverSound({ disk, directory, record, onLoss });
+  const sound = await recoverIntact({ disk, directory, record, onLoss });
   const { index, last, segments } = sound.recovered;
   if (superblock.identity.clusterId !== undefined && index.lastIndex === 0 && index.genesis === undefined) {
     throw identityLost(directory, 'nothing of the log can be read, not even who founded the cluster');
@@ -118,7 +118,7 @@ async function settle(options: {
     const applied = state?.snapshot?.index ?? 0;
     if (isLoss) await options.onLoss({ lastIndex: index.lastIndex, applied });
     const hardState = notBelow(files.hardState, entries.at(-1)?.term ?? base.term);
-    await files.beginAnew(base, { hardState, truncateFrom: undefined, entries }, { isLoss }); // L5
+    await files.beginAgain(base, { hardState, truncateFrom: undefined, entries }, { isLoss }); // L5
   } else if (last !== undefined) {
     await files.append(copyOf(last)); // L2
     await files.remove(segments.dropCopied(last.header.number)); // L3

@@ -69,7 +69,7 @@ export class SegmentWriter {
   }
 
   /** The next batch begins a segment, and a chain that comes from `previous`. */
-  async beginAnew(previous: number): Promise<void> {
+  async beginAgain(previous: number): Promise<void> {
     await this.close();
     this.#previous = previous;
   }

@@ -10,7 +10,7 @@ import type { PeerId } from '../../../raft/types.ts';
 import type { Address } from '../../lib/address.ts';
 import { openSocket } from '../../platform/net/sockets.ts';
 import { Entrance, type PortSecurity } from '../../platform/pki/entrance.ts';
-import { judgementOf } from '../../platform/pki/tls.ts';
+import { verdictOf } from '../../platform/pki/tls.ts';
 
 export class Encryption {
   readonly #security: PortSecurity;
@@ -49,20 +49,20 @@ export class Encryption {
   /** Why nothing is to be read from an accepted connection, or undefined (N1). */
   refusalOf(socket: Socket): string | undefined {
     if (!isEncrypted(socket)) return this.#entrance.refusalOf(socket)?.message;
-    const judgement = judgementOf(socket);
-    if (judgement === undefined) return 'it presented no certificate';
-    if (judgement.kind === 'refused') return judgement.reason;
-    const { role, name } = judgement.identity;
+    const verdict = verdictOf(socket);
+    if (verdict === undefined) return 'it presented no certificate';
+    if (verdict.kind === 'refused') return verdict.reason;
+    const { role, name } = verdict.identity;
     return role === 'peer' ? undefined : `its certificate is that of the agent of ${name}, not of a peer`;
   }
 
   /** Why the other side is not the peer that it says it is, or undefined. `canEncrypt`: it has credentials. */
   mismatch(socket: Socket, peerId: PeerId, canEncrypt: boolean): string | undefined {
-    const judgement = judgementOf(socket);
-    if (judgement?.kind !== 'trusted') {
+    const verdict = verdictOf(socket);
+    if (verdict?.kind !== 'trusted') {
       return canEncrypt && this.isReady ? 'both sides have credentials: speak TLS' : undefined; // N3
     }
-    const { name } = judgement.identity;
+    const { name } = verdict.identity;
     return name === peerId ? undefined : `it says that it is ${peerId}, with the certificate of ${name}`;
   }
 
@@ -71,7 +71,7 @@ export class Encryption {
     let isReached = false;
     socket.once('connect', () => (isReached = true));
     socket.once('close', () => {
-      if (isReached && judgementOf(socket) === undefined) this.#plain.add(peerId);
+      if (isReached && verdictOf(socket) === undefined) this.#plain.add(peerId);
     });
   }
 }

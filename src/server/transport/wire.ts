@@ -2,7 +2,7 @@
 // By hand rather than by a schema: these checks run for every message, and the vocabulary is small.
 // W1. A value that passes holds everything its type promises; one that does not is `undefined`, never an exception.
 
-import type { Alarm, CallAnswer, ForwardAnswer, PeerMessage } from '../peer/ports.ts';
+import type { Alarm, CallReply, ForwardReply, PeerMessage } from '../peer/ports.ts';
 import { isRaftMessage } from './raft-wire.ts';
 import {
   asFields,
@@ -52,17 +52,17 @@ function isPeerMessage(it: Fields): boolean | 'unknown' {
     case 'forward':
       return isCount(it['requestId']) && isCount(it['term']) && isBytes(it['data']);
     case 'forwardAnswer':
-      return isCount(it['requestId']) && isForwardAnswer(asFields(it['answer']));
+      return isCount(it['requestId']) && isForwardReply(asFields(it['answer']));
     case 'call':
       return isCount(it['requestId']) && isCount(it['term']) && isLeaderRequest(asFields(it['request']));
     case 'callAnswer':
-      return isCount(it['requestId']) && isCallAnswer(asFields(it['answer']));
+      return isCount(it['requestId']) && isCallReply(asFields(it['answer']));
     case 'stateHash':
       return isCount(it['index']) && isText(it['hash']);
     case 'alarms':
       return isSmallList(it['alarms'], isAlarm);
     case 'figures':
-      return isFlag(it['asks']) && isFigures(asFields(it['figures']));
+      return isFlag(it['asks']) && isStats(asFields(it['figures']));
     case 'snapshotOffer':
       return isCount(it['transfer']) && isCount(it['term']) && isSnapshot(it['snapshot']);
     case 'snapshotAccept':
@@ -90,14 +90,14 @@ function isAlarm(value: unknown): boolean {
   return isText(it?.['peer']) && isText(it['kind']) && isText(it['message']) && isCount(it['sinceMs']);
 }
 
-function isFigures(it: Fields | undefined): boolean {
+function isStats(it: Fields | undefined): boolean {
   const fsyncP99Ms = it?.['fsyncP99Ms'];
   const isTime = fsyncP99Ms === null || (Number.isFinite(fsyncP99Ms) && Number(fsyncP99Ms) >= 0);
   return isTime && isCount(it?.['logBytes']) && isCount(it?.['appliedIndex']);
 }
 
-function isForwardAnswer(it: Fields | undefined): boolean {
-  switch (it?.['kind'] as ForwardAnswer['kind'] | undefined) {
+function isForwardReply(it: Fields | undefined): boolean {
+  switch (it?.['kind'] as ForwardReply['kind'] | undefined) {
     case 'applied':
       return isCount(it?.['index']);
     case 'refused':
@@ -134,8 +134,8 @@ function isOrigin(it: Fields | undefined): boolean {
   return ['actor', 'method', 'path', 'from', 'agent', 'operation'].every((key) => isText(it?.[key]));
 }
 
-function isCallAnswer(it: Fields | undefined): boolean {
-  switch (it?.['kind'] as CallAnswer['kind'] | undefined) {
+function isCallReply(it: Fields | undefined): boolean {
+  switch (it?.['kind'] as CallReply['kind'] | undefined) {
     case 'failed':
       return isText(it?.['code']) && isText(it['message']);
     case 'done':

@@ -14,7 +14,7 @@ import {
 import type { Job, Run } from '../../model/objects.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
-import { judgeNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
+import { checkNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
   /** The most important fact, in one sentence. */
@@ -41,7 +41,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const unplaced = active.find(({ status }) => status.reason === 'UNPLACED');
   const service = asService(job);
   const { nodes, assignments } = objects;
-  const verdicts = withBinding(judgeNodes(service, nodes, assignments), { service, index: 0, nodes });
+  const verdicts = withBinding(checkNodes(service, nodes, assignments), { service, index: 0, nodes });
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
   const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
   const problems = [

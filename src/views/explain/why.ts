@@ -7,7 +7,7 @@
 import type { Assignment, Condition, Event, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
-import { type Asking, type FitVerdict, judgeFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';
+import { type Asking, type FitVerdict, checkFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';
 import { proxyType } from '../../model/scheduling/node.ts';
 import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
 import {
@@ -91,7 +91,7 @@ function whyService(service: Service, objects: WhyObjects): Why {
     missing: missingReplicas(service, assignments),
     bindings: bindingLines(service),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
-    nodes: judgePlaces(service, objects),
+    nodes: validatePlaces(service, objects),
     events: eventsOn([service, ...own], events, service.spec.source !== undefined),
   };
 }
@@ -121,7 +121,7 @@ function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {
     missing: [],
     bindings: service === undefined ? [] : bindingLines(service),
     replicas: [stateOf(assignment)],
-    nodes: service === undefined ? [] : judgePlaces(service, objects, assignment),
+    nodes: service === undefined ? [] : validatePlaces(service, objects, assignment),
     events: eventsOn([assignment, ...node], events),
   };
 }
@@ -159,7 +159,7 @@ function eventsOn(
  * What each of `nodes` says to one more replica of `service`, in the order of names. `assignments` are all that there are;
  * `freed` is one that the replica would take the place of.
  */
-export function judgeNodes(
+export function checkNodes(
   service: Asking,
   nodes: Iterable<Node>,
   assignments: readonly Assignment[],
@@ -177,22 +177,22 @@ export function judgeNodes(
       const { name } = node.metadata;
       const all = roomOf(node, ofNode.get(name) ?? []);
       const room = freed?.spec.node === name ? roomWithout(all, freed) : all;
-      const filters = judgeFit(service, node, room);
+      const filters = checkFit(service, node, room);
       return { node: name, fits: filters.every(({ passed }) => passed), filters };
     });
 }
 
 /**
- * As {@link judgeNodes}, with one verdict more where a replica of `service` could not start for a reason of a node: what failed
+ * As {@link checkNodes}, with one verdict more where a replica of `service` could not start for a reason of a node: what failed
  * there, and until when the node is avoided.
  */
-export function judgePlaces(
+export function validatePlaces(
   service: Service,
   { nodes, assignments, wallMs }: Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'>,
   freed?: Assignment,
 ): NodeVerdict[] {
   const index = freed?.spec.index ?? missingReplicas(service, assignments)[0] ?? indexesOf(service)[0];
-  const verdicts = withBinding(judgeNodes(service, nodes, assignments, freed), { service, index, nodes });
+  const verdicts = withBinding(checkNodes(service, nodes, assignments, freed), { service, index, nodes });
   const avoided = avoidedNodes(service, wallMs);
   const failing = failuresOfNodes(service, assignments);
   if (avoided.size + failing.size === 0) return verdicts;

@@ -11,7 +11,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
-import type { LossAnswer } from '../../protocol/api/api.ts';
+import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
@@ -212,7 +212,7 @@ export class Feed {
   }
 
   askLoss(node: string): void {
-    const tell = (answer: Answer<LossAnswer['placement']>): void =>
+    const tell = (answer: Answer<LossResponse['placement']>): void =>
       this.#onInput({ kind: 'loss', node, answer });
     this.#client.planLoss(node).then(
       ({ placement }) => tell({ value: placement }),

@@ -5,7 +5,7 @@ import type { Collection } from '../../model/kinds.ts';
 import type { OrionObject } from '../../model/objects.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
-import type { ClusterView, LossAnswer, RevisionView } from '../../protocol/api/api.ts';
+import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { PeerEvent } from './freshness.ts';
@@ -43,7 +43,7 @@ export type Input =
   /** `error` undefined: everything that was asked for was sent. */
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
-  | { readonly kind: 'loss'; readonly node: string; readonly answer: Answer<LossAnswer['placement']> }
+  | { readonly kind: 'loss'; readonly node: string; readonly answer: Answer<LossResponse['placement']> }
   | { readonly kind: 'moves'; readonly answer: Answer<readonly PlannedMove[]> }
   | { readonly kind: 'usage.now'; readonly answer: Answer<Usage> }
   | { readonly kind: 'usage.service'; readonly name: string; readonly answer: Answer<ServiceUsage> }

@@ -1,13 +1,13 @@
 // What the leader answers to "what if": where the replicas of a node would go without it, and which moves make nodes even.
 
-import type { LossAnswer } from '../../protocol/api/api.ts';
+import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Text } from './outcome.ts';
 import { Rebalance } from './rebalance.ts';
 import type { Answer } from './response.ts';
 import { moveText, plural } from './wording.ts';
 
-type Placement = LossAnswer['placement'];
+type Placement = LossResponse['placement'];
 
 /** Replicas and moves that a question lists. */
 const listedMax = 8;

@@ -25,7 +25,7 @@ export function historyOf(world: World, ref: Ref | undefined): UsageWish['histor
 }
 
 /** The last answers. Of histories only one service and one node are kept: those that were looked at last. */
-export class UsageFigures {
+export class UsageStats {
   now: Answer<Usage>;
   service: { readonly name: string; readonly answer: Answer<ServiceUsage> } | undefined;
   node: { readonly name: string; readonly answer: Answer<NodeHistory> } | undefined;

@@ -10,7 +10,7 @@ import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import { Plans } from './plans.ts';
 import { Ring } from './ring.ts';
-import { UsageFigures } from './usage.ts';
+import { UsageStats } from './usage.ts';
 
 export interface Change {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
@@ -44,7 +44,7 @@ export class World {
   readonly #loads = new Map<string, Load>();
   readonly total: Load = { cpu: new Ring(loadsMax), memory: new Ring(loadsMax) };
   readonly plans = new Plans();
-  readonly usage = new UsageFigures();
+  readonly usage = new UsageStats();
   stats: Stats | undefined;
   /** As the leader sees it; as the peer does that is heard, while that has no news of a leader. */
   cluster: ClusterView | undefined;

@@ -34,7 +34,7 @@ function columnsFor({ stats, cluster }: World): readonly Column<PeerView>[] {
     { title: 'VOTER', cell: (peer) => (peer.voter ? 'yes' : 'no') },
     {
       title: 'MATCH',
-      cell: (peer) => figureText(peer.match),
+      cell: (peer) => statText(peer.match),
       sort: (peer) => peer.match ?? -1,
       align: 'right',
     },
@@ -59,7 +59,7 @@ function columnsFor({ stats, cluster }: World): readonly Column<PeerView>[] {
     },
     {
       title: 'APPLIED',
-      cell: (peer) => figureText(figures(peer)?.appliedIndex ?? null),
+      cell: (peer) => statText(figures(peer)?.appliedIndex ?? null),
       align: 'right',
       from: 90,
     },
@@ -70,7 +70,7 @@ function columnsFor({ stats, cluster }: World): readonly Column<PeerView>[] {
   ];
 }
 
-const figureText = (value: number | null): string => (value === null ? '-' : grouped(value));
+const statText = (value: number | null): string => (value === null ? '-' : grouped(value));
 const sizeText = (bytes: number | null | undefined): string =>
   bytes === null || bytes === undefined ? '-' : bytesOf(bytes);
 

@@ -87,15 +87,15 @@ describe.skipIf(obstacle !== undefined)(
     });
 
     test('a container has its user, and files and folders of its service', async () => {
-      const folder = temporaryDirectory();
-      chmodSync(folder, 0o755);
-      writeFileSync(join(folder, 'given'), 'given');
+      const directory = temporaryDirectory();
+      chmodSync(directory, 0o755);
+      writeFileSync(join(directory, 'given'), 'given');
       const source = 'pwd; id -u; cat /data/given own /etc/other; touch /data/new 2>/dev/null || echo no';
       const rig = new RuntimeRig(
         make,
         shell(source, {
           container: { user: 'app' },
-          mounts: [{ source: folder, target: '/data', readOnly: true }],
+          mounts: [{ source: directory, target: '/data', readOnly: true }],
           files: [
             { setting: 'a', path: 'own', data: ' setting' },
             { setting: 'b', path: '/etc/other', data: ' other\n' },
@@ -134,11 +134,13 @@ describe.skipIf(obstacle !== undefined)(
       const rig = new RuntimeRig(make, shell(source, { usedSecrets, container: { user: 'app' } }));
       giveSecrets(rig, { word: 'hidden\n', key: 'of a door\n' });
       expect(await outputOf(rig)).toBe('db://hidden\nof a door\n1000\n');
-      const folder = rig.options.secrets.filesOf(rig.assigned.assignmentId);
+      const directory = rig.options.secrets.filesOf(rig.assigned.assignmentId);
       // An agent that is not root writes them again at the next start.
-      expect(readdirSync(folder).map((name) => statSync(join(folder, name)).mode & 0o777)).toEqual([0o644]);
+      expect(readdirSync(directory).map((name) => statSync(join(directory, name)).mode & 0o777)).toEqual([
+        0o644,
+      ]);
       rig.runtime().remove(rig.assigned);
-      expect(existsSync(folder)).toBe(false);
+      expect(existsSync(directory)).toBe(false);
     });
 
     test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {

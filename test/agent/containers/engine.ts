@@ -41,7 +41,7 @@ const more = ['stty', 'tail', 'tar', 'touch', 'true'];
 
 const findProgram = (name: string): string | undefined =>
   [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
-    .map((folder) => join(folder, name))
+    .map((directory) => join(directory, name))
     .find((path) => existsSync(path));
 
 /** Why there can be no containers here; undefined where they work. */
@@ -53,10 +53,10 @@ export function noContainers(): string | undefined {
 }
 
 export class TestEngine {
-  readonly folder = mkdtempSync(join(tmpdir(), 'orion-engine-'));
-  readonly socket = join(this.folder, 'podman.sock');
+  readonly directory = mkdtempSync(join(tmpdir(), 'orion-engine-'));
+  readonly socket = join(this.directory, 'podman.sock');
   /** Those of the image, as a tar file. */
-  readonly files = join(this.folder, 'files.tar');
+  readonly files = join(this.directory, 'files.tar');
   #close = (): Promise<void> => Promise.resolve();
 
   static async start(): Promise<TestEngine> {
@@ -72,7 +72,7 @@ export class TestEngine {
 
   /** Builds `name` from the test image and further lines of a Dockerfile. */
   build(name: string, ...lines: readonly string[]): void {
-    const context = mkdtempSync(join(this.folder, 'build-'));
+    const context = mkdtempSync(join(this.directory, 'build-'));
     writeFileSync(join(context, 'Dockerfile'), [`FROM ${image}`, ...lines].join('\n'));
     // The OCI format has no HEALTHCHECK.
     this.podman('build', '--quiet', '--format', 'docker', '--layers=false', '--tag', name, context);
@@ -81,7 +81,7 @@ export class TestEngine {
   async serve(): Promise<void> {
     const args = [...this.#places, 'system', 'service', '--time', '0', `unix://${this.socket}`];
     // Its monitors leave files where it was started.
-    const service = spawn('podman', args, { cwd: this.folder, env: this.#environment, stdio: 'ignore' });
+    const service = spawn('podman', args, { cwd: this.directory, env: this.#environment, stdio: 'ignore' });
     const ended = once(service, 'exit');
     this.#close = async () => {
       service.kill('SIGKILL');
@@ -101,7 +101,7 @@ export class TestEngine {
     this.podman('rm', '--all', '--force', '--time', '0');
     this.#endMonitors();
     for (const place of this.#mounted()) execFileSync('umount', ['--lazy', place]);
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** Podman keeps one for each command that ran in a container, for five minutes, and then looks into its folders. */
@@ -109,7 +109,7 @@ export class TestEngine {
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
       try {
         const [program = '', ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-        const isOurs = program.endsWith('conmon') && args.some((arg) => arg.startsWith(`${this.folder}/`));
+        const isOurs = program.endsWith('conmon') && args.some((arg) => arg.startsWith(`${this.directory}/`));
         if (isOurs) process.kill(Number(pid), 'SIGKILL');
       } catch {
         // It has ended.
@@ -122,11 +122,11 @@ export class TestEngine {
     const places = readFileSync('/proc/self/mountinfo', 'utf8')
       .split('\n')
       .map((line) => line.split(' ')[4] ?? '');
-    return places.filter((place) => place.startsWith(`${this.folder}/`)).toReversed();
+    return places.filter((place) => place.startsWith(`${this.directory}/`)).toReversed();
   }
 
   get #places(): readonly string[] {
-    const at = (name: string): string => join(this.folder, name);
+    const at = (name: string): string => join(this.directory, name);
     return ['--root', at('root'), '--runroot', at('run'), '--tmpdir', at('tmp')];
   }
 
@@ -134,9 +134,9 @@ export class TestEngine {
     const { PATH } = process.env;
     return {
       PATH,
-      HOME: this.folder,
-      CONTAINERS_CONF: join(this.folder, 'containers.conf'),
-      CONTAINERS_REGISTRIES_CONF: join(this.folder, 'registries.conf'),
+      HOME: this.directory,
+      CONTAINERS_CONF: join(this.directory, 'containers.conf'),
+      CONTAINERS_REGISTRIES_CONF: join(this.directory, 'registries.conf'),
     };
   }
 
@@ -149,15 +149,16 @@ runtime = "runc"
 cgroup_manager = "cgroupfs"
 events_logger = "file"
 [network]
-network_config_dir = "${join(this.folder, 'networks')}"
+network_config_dir = "${join(this.directory, 'networks')}"
 `;
-    writeFileSync(join(this.folder, 'containers.conf'), conf);
+    writeFileSync(join(this.directory, 'containers.conf'), conf);
     writeFileSync(
-      join(this.folder, 'registries.conf'),
+      join(this.directory, 'registries.conf'),
       '[[registry]]\nlocation = "127.0.0.1"\ninsecure = true\n',
     );
-    const files = join(this.folder, 'files');
-    for (const folder of ['bin', 'etc', 'tmp', 'work']) mkdirSync(join(files, folder), { recursive: true });
+    const files = join(this.directory, 'files');
+    for (const directory of ['bin', 'etc', 'tmp', 'work'])
+      mkdirSync(join(files, directory), { recursive: true });
     copyFileSync(findProgram('busybox') ?? '', join(files, 'bin/busybox'));
     chmodSync(join(files, 'bin/busybox'), 0o755);
     for (const name of [...commands, ...more]) symlinkSync('busybox', join(files, 'bin', name));

@@ -2,7 +2,7 @@
 // `heal` completes it, as an operator would.
 
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { SecurityAnswer } from '../../../src/protocol/api/machines.ts';
+import type { SecurityResponse } from '../../../src/protocol/api/machines.ts';
 import { mainFile } from '../../e2e/program.ts';
 import { largeManifest } from '../../e2e/services.ts';
 import type { Daemon } from '../daemon.ts';
@@ -163,7 +163,7 @@ export const changes = {
   'renew-certificates': {
     needs: ['locked'],
     async inject({ fleet }) {
-      const security = (): Promise<SecurityAnswer> => fleet.call({ path: '/api/security' });
+      const security = (): Promise<SecurityResponse> => fleet.call({ path: '/api/security' });
       await fleet.until('the last rotation is over', async () => (await security()).authorities.length === 1);
       await fleet.until(
         'a rotation begins',

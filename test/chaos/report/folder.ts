@@ -9,23 +9,23 @@ import { timelineOf } from './timeline.ts';
 
 const entriesPerWrite = 1_000;
 
-export function makeFolder(name: string): string {
+export function makeDirectory(name: string): string {
   const parent = join(projectRoot, '.orion/chaos');
   mkdirSync(parent, { recursive: true });
   return mkdtempSync(join(parent, `${name}-`));
 }
 
 export async function writeReport(
-  folder: string,
+  directory: string,
   history: History,
   { title, command, verdict }: { readonly title: string; readonly command: string; readonly verdict: string },
 ): Promise<void> {
   const page = { title, summary: `${command}\n\n${verdict}`, epochMs: Date.now() - nowMs() };
-  await writeFile(join(folder, 'history.jsonl'), linesOf(history));
-  await writeFile(join(folder, 'repeat.sh'), `#!/bin/sh\ncd "$(dirname "$0")" && ${command}\n`, {
+  await writeFile(join(directory, 'history.jsonl'), linesOf(history));
+  await writeFile(join(directory, 'repeat.sh'), `#!/bin/sh\ncd "$(dirname "$0")" && ${command}\n`, {
     mode: 0o755,
   });
-  await writeFile(join(folder, 'timeline.html'), timelineOf(history, page));
+  await writeFile(join(directory, 'timeline.html'), timelineOf(history, page));
 }
 
 /** A long history does not fit into one string. */

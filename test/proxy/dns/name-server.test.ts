@@ -11,7 +11,7 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { nameLimits } from '../../../src/lib/limits.ts';
 import type { NetworkRows } from '../../../src/model/network/network-rows.ts';
 import { addressOfService } from '../../../src/model/network/service-address.ts';
-import { NameServer, type NameServerOptions } from '../../../src/proxy/dns/name-server.ts';
+import { DnsServer, type DnsServerOptions } from '../../../src/proxy/dns/name-server.ts';
 import { type ServerAddress, SystemServers } from '../../../src/proxy/dns/system-servers.ts';
 import { framed, Frames } from '../../../src/proxy/dns/tcp-frames.ts';
 import { NetworkTable } from '../../../src/proxy/table.ts';
@@ -40,13 +40,13 @@ const rows: NetworkRows = {
 };
 
 async function start(
-  options: Partial<NameServerOptions> = {},
+  options: Partial<DnsServerOptions> = {},
   port = 0,
-): Promise<{ server: NameServer; at: ServerAddress; resolver: Resolver }> {
+): Promise<{ server: DnsServer; at: ServerAddress; resolver: Resolver }> {
   const table = new NetworkTable();
   table.update('a', { version: { epoch: 1, term: 1, version: 1 }, complete: true, rows });
-  const server = await new Promise<NameServer>((resolve) => {
-    const made = new NameServer({
+  const server = await new Promise<DnsServer>((resolve) => {
+    const made = new DnsServer({
       table,
       log: () => undefined,
       servers: () => [],

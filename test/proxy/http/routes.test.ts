@@ -4,7 +4,7 @@ import http from 'node:http';
 import { gunzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
 import { parsePath } from '../../../src/proxy/http/paths.ts';
-import { UnderWay } from '../../../src/proxy/http/under-way.ts';
+import { InFlight } from '../../../src/proxy/http/under-way.ts';
 import { until } from '../../dispatcher/harness.ts';
 import { type Rig, startRig } from './rig.ts';
 
@@ -199,8 +199,8 @@ test('`maintenance` and `errorPage` say what the owner wants to say', async () =
 test('a service without a replica is answered with the reason and what helps, and nothing is kept', async () => {
   const rig = await startRig();
   rig.route({ service: 'web' });
-  const added = vi.spyOn(UnderWay.prototype, 'add');
-  const deleted = vi.spyOn(UnderWay.prototype, 'delete');
+  const added = vi.spyOn(InFlight.prototype, 'add');
+  const deleted = vi.spyOn(InFlight.prototype, 'delete');
   const { status, body } = await rig.ask('/', { headers: { accept: 'text/html' } });
   expect([status, /No replica of web is ready\. <code>orion why web<\/code>/.test(body)]).toEqual([
     503,

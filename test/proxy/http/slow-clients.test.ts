@@ -8,12 +8,12 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { httpLimits } from '../../../src/proxy/http/limits.ts';
-import { UnderWay, type Watched } from '../../../src/proxy/http/under-way.ts';
+import { InFlight, type Watched } from '../../../src/proxy/http/under-way.ts';
 import { until } from '../../dispatcher/harness.ts';
 import { startRig } from './rig.ts';
 
-const added = vi.spyOn(UnderWay.prototype, 'add');
-const deleted = vi.spyOn(UnderWay.prototype, 'delete');
+const added = vi.spyOn(InFlight.prototype, 'add');
+const deleted = vi.spyOn(InFlight.prototype, 'delete');
 
 /** The connection or request that the proxy has begun to watch last. */
 const lastWatched = (): Watched => added.mock.lastCall?.[0] as Watched;

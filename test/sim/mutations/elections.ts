@@ -58,9 +58,9 @@ export const electionMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: 'if (message.term < this.term) return this.#answerStale(message);',
+        find: 'if (message.term < this.term) return this.#replyToStale(message);',
         replace:
-          "if (message.term < this.term && message.kind !== 'voteResponse') return this.#answerStale(message);",
+          "if (message.term < this.term && message.kind !== 'voteResponse') return this.#replyToStale(message);",
       },
     ],
   },

@@ -60,7 +60,7 @@ export const leadingMutations: readonly Mutation[] = [
       {
         find: 'const isAsked = this.leader !== undefined && this.#forwardedReads.tryAdd(requestId);',
         replace:
-          "if (this.leader !== undefined) return outbox.answerRead({ kind: 'confirmed', requestId, index: this.#shared.log.commit });\n    const isAsked = false;",
+          "if (this.leader !== undefined) return outbox.handleRead({ kind: 'confirmed', requestId, index: this.#shared.log.commit });\n    const isAsked = false;",
       },
     ],
   },
@@ -81,7 +81,7 @@ export const leadingMutations: readonly Mutation[] = [
     file: rounds,
     edits: [
       {
-        find: 'return this.#quorum.reached((voter) =>\n      voter === this.#self ? now : (this.#answerOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),\n    );',
+        find: 'return this.#quorum.reached((voter) =>\n      voter === this.#self ? now : (this.#responseOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),\n    );',
         replace:
           'return Math.max(\n      this.#quorum.voters.length === 1 ? now : Number.NEGATIVE_INFINITY,\n      ...[...this.#answered.values()].map(({ sentMs }) => sentMs),\n    );',
       },
@@ -130,6 +130,6 @@ export const leadingMutations: readonly Mutation[] = [
     name: 'controllers run on while the leader hands over',
     source: 'R11: the lease is void before TimeoutNow is sent',
     file: leadership,
-    edits: [{ find: 'if (this.#transfer.isUnderWay) return undefined;', replace: '' }],
+    edits: [{ find: 'if (this.#transfer.isInFlight) return undefined;', replace: '' }],
   },
 ];

@@ -45,9 +45,9 @@ export const replicationMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: 'if (message.term < this.term) return this.#answerStale(message);',
+        find: 'if (message.term < this.term) return this.#replyToStale(message);',
         replace:
-          "if (message.term < this.term && message.kind !== 'appendRequest') return this.#answerStale(message);",
+          "if (message.term < this.term && message.kind !== 'appendRequest') return this.#replyToStale(message);",
       },
     ],
   },
@@ -57,9 +57,9 @@ export const replicationMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: 'if (message.term < this.term) return this.#answerStale(message);',
+        find: 'if (message.term < this.term) return this.#replyToStale(message);',
         replace:
-          "if (message.term < this.term && message.kind !== 'heartbeatRequest') return this.#answerStale(message);",
+          "if (message.term < this.term && message.kind !== 'heartbeatRequest') return this.#replyToStale(message);",
       },
     ],
   },

@@ -36,9 +36,9 @@ export const snapshotMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: "if (this.leader !== undefined) this.#answer(answerInstalled(this.leader, this.#shared), 'log');",
+        find: "if (this.leader !== undefined) this.#answer(replyInstalled(this.leader, this.#shared), 'log');",
         replace:
-          'if (this.leader !== undefined) this.#shared.outbox.send(answerInstalled(this.leader, this.#shared));',
+          'if (this.leader !== undefined) this.#shared.outbox.send(replyInstalled(this.leader, this.#shared));',
       },
     ],
   },

@@ -42,7 +42,9 @@ export class Drive {
   #image: Image | undefined;
   #wentBackTo: number | undefined;
   #drawn = 0;
-  #hold: { readonly how: 'full' | 'slow'; readonly folders: readonly string[]; hasHeld: boolean } | undefined;
+  #hold:
+    | { readonly how: 'full' | 'slow'; readonly directories: readonly string[]; hasHeld: boolean }
+    | undefined;
 
   constructor(options: DriveOptions) {
     this.#options = options;
@@ -103,8 +105,8 @@ export class Drive {
   /** From now on writes to the log, or to the states that are there, find no room, or their syncs do not end. */
   hold(how: 'full' | 'slow', what: 'log' | 'state'): void {
     const pattern = what === 'log' ? /^.*\/log\//u : /^.*\/state\/\d+\//u;
-    const folders = new Set(this.disk.paths().flatMap((path) => pattern.exec(path) ?? []));
-    this.#hold = { how, folders: [...folders], hasHeld: false };
+    const directories = new Set(this.disk.paths().flatMap((path) => pattern.exec(path) ?? []));
+    this.#hold = { how, directories: [...directories], hasHeld: false };
   }
 
   release(): void {
@@ -118,7 +120,7 @@ export class Drive {
 
   holds(how: 'full' | 'slow', path: string): boolean {
     const hold = this.#hold;
-    if (hold?.how !== how || !hold.folders.some((folder) => path.startsWith(folder))) return false;
+    if (hold?.how !== how || !hold.directories.some((directory) => path.startsWith(directory))) return false;
     hold.hasHeld = true;
     return true;
   }

@@ -14,7 +14,7 @@ import {
   type Message,
 } from '../../../raft/types.ts';
 import type { Command } from '../../../src/model/command.ts';
-import type { MembersAnswer } from '../../../src/protocol/api/api.ts';
+import type { MembersResponse } from '../../../src/protocol/api/api.ts';
 import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import { Reached } from '../invariants/reached.ts';
 import { a, b, c, committed, second, started, testInvariants, written } from '../made-up.ts';
@@ -56,7 +56,7 @@ const learner = (name: string, wants: 'voter' | 'learner', disk = name) =>
 const add = (id: string, replace = false) =>
   ({ kind: 'add', id, api: '', raft: '', as: 'voter', replace }) as const;
 
-function toldOf(index: number, learners: MembersAnswer['configuration']['learners'] = []): MembersAnswer {
+function toldOf(index: number, learners: MembersResponse['configuration']['learners'] = []): MembersResponse {
   const voters = founders.map(({ peerId: id, storeId }) => ({ id, storeId, api: '', raft: '' }));
   const [before, after] = [
     { before: 3, after: 3 },

@@ -7,7 +7,7 @@
 // A3. A change that is done stands in the log as it was told: committed, and without voters on their way out.
 
 import type { Configuration, Entry, Membership, StoreId } from '../../../raft/types.ts';
-import type { MemberRequest, MembersAnswer } from '../../../src/protocol/api/api.ts';
+import type { MemberRequest, MembersResponse } from '../../../src/protocol/api/api.ts';
 import { Violation } from '../observation.ts';
 import { configurationOf } from './ledger.ts';
 
@@ -19,13 +19,13 @@ interface Asked {
 export class MemberAnswers {
   readonly #asked: Asked[] = [];
   /** By index: what was told, until it is seen to be committed. */
-  readonly #told = new Map<number, MembersAnswer['configuration']>();
+  readonly #told = new Map<number, MembersResponse['configuration']>();
   readonly #committed = new Map<number, Configuration>();
   readonly #gone = new Set<StoreId>();
   #newest: Configuration | undefined;
 
   /** Told what came of it by `refused` or `done`, or never. */
-  ask(request: MemberRequest): { refused(): void; done(answer: MembersAnswer): void } {
+  ask(request: MemberRequest): { refused(): void; done(answer: MembersResponse): void } {
     const asked: Asked = { request, refused: false };
     this.#asked.push(asked);
     return {

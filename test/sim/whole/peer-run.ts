@@ -6,7 +6,7 @@ import { asIndex } from '../../../raft/types.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
 import { firstLevel } from '../../../src/model/level.ts';
 import type { Control } from '../../../src/server/control/control.ts';
-import { createGateway, type Gateway } from '../../../src/server/dispatcher/dispatcher.ts';
+import { createDispatcher, type Dispatcher } from '../../../src/server/dispatcher/dispatcher.ts';
 import type { SeenRuns } from '../../../src/server/peer/membership/seen-runs.ts';
 import { Peer } from '../../../src/server/peer/peer.ts';
 import type {
@@ -48,7 +48,7 @@ export class Run {
   peer: Peer | undefined;
   control: Control | undefined;
   /** Of its agents. */
-  gateway: Gateway | undefined;
+  gateway: Dispatcher | undefined;
   /** As its disk says now. */
   identity: () => StoreIdentity | undefined = () => undefined;
   logBase: () => number | undefined = () => undefined;
@@ -173,9 +173,9 @@ export class Run {
     });
   }
 
-  #runGateway(peer: Peer, control: Control): Gateway {
+  #runGateway(peer: Peer, control: Control): Dispatcher {
     const { process, note } = this.#options;
-    return createGateway({
+    return createDispatcher({
       controlPlane: peer,
       liveness: control,
       onEvent: () => {},

@@ -7,7 +7,7 @@ import { placementText } from '../../../src/model/scheduling/placement.ts';
 import { bindingLines } from '../../../src/model/services/binding.ts';
 import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
 import { whyJob } from '../../../src/views/explain/why-job.ts';
-import { judgePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
+import { validatePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { jobOf, objectOf, type Ref, refText } from '../../../src/views/model/refs.ts';
 import { serviceState, whyOfService } from '../../../src/views/model/service-state.ts';
@@ -43,7 +43,7 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
   const missing = missingReplicas(service, context.world.assignmentsOfService(name));
   const { word, tone } = serviceState(service);
   const why = whyOfService(service, context.world);
-  const verdicts = judgePlaces(service, factsOf(context));
+  const verdicts = validatePlaces(service, factsOf(context));
   return [
     [span(` service/${name} `, 'strong'), span(`is ${word}`, tone), span(why === '' ? '' : `: ${why}`)],
     [
@@ -90,11 +90,11 @@ function assignmentLines(one: Assignment, context: ViewContext): readonly Line[]
     [],
   ];
   if (service === undefined) return [...head, [span(' its service is gone: it is being stopped', 'dim')]];
-  const verdicts = judgePlaces(service, factsOf(context), one);
+  const verdicts = validatePlaces(service, factsOf(context), one);
   return [...head, ...verdictLines(verdicts, service, context)];
 }
 
-const factsOf = ({ world, now }: ViewContext): Parameters<typeof judgePlaces>[1] => ({
+const factsOf = ({ world, now }: ViewContext): Parameters<typeof validatePlaces>[1] => ({
   nodes: [...world.nodes.values()],
   assignments: [...world.assignments.values()],
   wallMs: now.wallMs,

@@ -39,7 +39,7 @@ export class CertSetCommand extends OutputCommand {
   }
 }
 
-export class CertAuthorityCommand extends OutputCommand {
+export class CertCaCommand extends OutputCommand {
   static override paths = [['cert', 'authority']];
   static override usage = {
     category,

@@ -6,9 +6,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { newRecoveryKey } from '../../../platform/pki/recovery-key.ts';
-import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { confirm } from '../../confirm.ts';
-import { authorityIn } from '../../connection/credentials.ts';
+import { caIn } from '../../connection/credentials.ts';
 import { keepAccess } from '../../connection/keep-access.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
@@ -60,7 +60,7 @@ export class ClusterLockCommand extends ClientCommand {
       name: `admin-${randomBytes(3).toString('hex')}`,
       role: 'admin',
     });
-    const ca = authorityIn(token);
+    const ca = caIn(token);
     const { name, peers } = await client.cluster();
     const context = this.access().context ?? name;
     const urls = peers.map(({ api }) => new URL(api).origin);
@@ -75,7 +75,7 @@ export class ClusterLockCommand extends ClientCommand {
   }
 
   /** Until all machines with this role that can have certificates have them. Answers those without one. */
-  async #follow(client: OrionClient, awaited: 'peer' | 'agent'): Promise<SecurityAnswer['plain']> {
+  async #follow(client: OrionClient, awaited: 'peer' | 'agent'): Promise<SecurityResponse['plain']> {
     let told = 0;
     for (;;) {
       const { mode, plain } = await client.security();
@@ -102,5 +102,5 @@ export class ClusterLockCommand extends ClientCommand {
   }
 }
 
-const namesOf = (plain: SecurityAnswer['plain']): string =>
+const namesOf = (plain: SecurityResponse['plain']): string =>
   plain.map(({ role, name, reason }) => `${objectName(role, name)} (${reason})`).join(', ');

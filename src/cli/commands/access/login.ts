@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 import { OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { parseUrls } from '../../arguments.ts';
-import { authorityIn, credentialsFor } from '../../connection/credentials.ts';
+import { caIn, credentialsFor } from '../../connection/credentials.ts';
 import { keepAccess } from '../../connection/keep-access.ts';
 import { openClient } from '../../connection/open-client.ts';
 import type { Context } from '../../context.ts';
@@ -38,7 +38,7 @@ export class LoginCommand extends OrionCommand {
       throw new OrionError('USAGE', `--name: ${nameRule}`);
     const given = credentialsFor(undefined, env);
     const token = given.token ?? (await tokenFrom(this.context));
-    const ca = given.ca ?? authorityIn(token);
+    const ca = given.ca ?? caIn(token);
     if (ca === undefined)
       throw new OrionError('USAGE', 'this is no token of orion: `orion token create` prints one');
     const client = openClient(peers, { token, ca });

@@ -1,13 +1,13 @@
 // `orion cert status|rotate` and `orion cluster invite`: certificates of a protected cluster, and tokens for further boxes.
 
 import { Option } from 'clipanion';
-import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { listViews } from '../inspect/kind-command.ts';
 
-type Machine = SecurityAnswer['machines'][number];
+type Machine = SecurityResponse['machines'][number];
 
 const dayOf = (time: string): string => time.slice(0, 10);
 
@@ -104,10 +104,10 @@ export class ClusterInviteCommand extends OutputCommand {
   }
 }
 
-const namesIn = ({ machines }: SecurityAnswer): readonly string[] =>
+const namesIn = ({ machines }: SecurityResponse): readonly string[] =>
   machines.map(({ role, name }) => objectName(role, name));
 
-function renderSecurity({ mode, authorities, machines, token }: SecurityAnswer, style: TableStyle): string {
+function renderSecurity({ mode, authorities, machines, token }: SecurityResponse, style: TableStyle): string {
   if (mode === 'open') return 'This cluster is open: nothing is encrypted, and there are no certificates.\n';
   const [current, ...earlier] = authorities.toReversed();
   const lines = [

@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { tokensOfMachine } from '../../../model/security/machine-tokens.ts';
-import type { ClusterView, MembersAnswer } from '../../../protocol/api/api.ts';
+import type { ClusterView, MembersResponse } from '../../../protocol/api/api.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -15,7 +15,7 @@ abstract class MembersCommand extends OutputCommand {
   abstract id: string;
   /** How many voters the change takes away or brings in, once it is done. */
   protected abstract difference(view: ClusterView): number;
-  protected abstract change(): Promise<MembersAnswer>;
+  protected abstract change(): Promise<MembersResponse>;
   /** What has happened, for people. */
   protected abstract outcome(): string;
 
@@ -70,7 +70,7 @@ export class ClusterAddCommand extends MembersCommand {
     return this.learner || this.replace ? 0 : 1;
   }
 
-  protected override change(): Promise<MembersAnswer> {
+  protected override change(): Promise<MembersResponse> {
     const { id, api, raft, learner, replace } = this;
     return this.client().addPeer({ id, api, raft, as: learner ? 'learner' : 'voter', replace });
   }
@@ -108,7 +108,7 @@ export class ClusterRemoveCommand extends MembersCommand {
     );
   }
 
-  protected override change(): Promise<MembersAnswer> {
+  protected override change(): Promise<MembersResponse> {
     return this.client().removePeer(this.id);
   }
 
@@ -131,7 +131,7 @@ export class ClusterPromoteCommand extends MembersCommand {
     return memberOf(view, this.id).voter ? 0 : 1;
   }
 
-  protected override change(): Promise<MembersAnswer> {
+  protected override change(): Promise<MembersResponse> {
     return this.client().promotePeer(this.id);
   }
 
@@ -148,7 +148,7 @@ export function memberOf({ peers }: ClusterView, id: string): ClusterView['peers
   throw new OrionError('NOT_FOUND', `There is no peer ${id}: there are ${ids}.`);
 }
 
-type BeforeAndAfter = MembersAnswer['voters'];
+type BeforeAndAfter = MembersResponse['voters'];
 
 const tolerance = (voters: number): number => Math.max(0, Math.floor((voters - 1) / 2));
 

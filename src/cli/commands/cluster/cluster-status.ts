@@ -4,7 +4,7 @@ import type { OrionClient } from '../../../client/index.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
-import type { SecurityAnswer } from '../../../protocol/api/machines.ts';
+import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { bytesOf, printable } from '../../../views/text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -56,7 +56,7 @@ function renderQuorum({ quorum }: ClusterView): string {
 }
 
 /** Undefined: the peer is of the first release. */
-async function securityOf(client: OrionClient): Promise<SecurityAnswer | undefined> {
+async function securityOf(client: OrionClient): Promise<SecurityResponse | undefined> {
   try {
     return await client.security();
   } catch (error) {
@@ -65,7 +65,7 @@ async function securityOf(client: OrionClient): Promise<SecurityAnswer | undefin
   }
 }
 
-function renderSecurity(security: SecurityAnswer | undefined, style: TableStyle): string {
+function renderSecurity(security: SecurityResponse | undefined, style: TableStyle): string {
   if (security === undefined) return '';
   const { mode, plain } = security;
   switch (mode) {

@@ -33,7 +33,7 @@ export class RehearseCommand extends OutputCommand {
     if (pauseSeconds > limits.pauseSecondsMax) {
       throw new OrionError('USAGE', `--seconds is at most ${limits.pauseSecondsMax}, not ${pauseSeconds}`);
     }
-    await Promise.all(this.urls.map(requireAnswer));
+    await Promise.all(this.urls.map(requireResponse));
     const client = this.client();
     const leader = await dispensableLeader(client);
     if (!this.yes) {
@@ -69,7 +69,7 @@ export class RehearseCommand extends OutputCommand {
   }
 }
 
-const requireAnswer = (url: string): Promise<void> =>
+const requireResponse = (url: string): Promise<void> =>
   requestUrl(url).catch((error: unknown) => {
     throw new OrionError(
       'USAGE',

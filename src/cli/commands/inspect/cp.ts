@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Tunnel } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import { packFolder, unpackArchive } from '../../../platform/tar/tar.ts';
+import { packDirectory, unpackArchive } from '../../../platform/tar/tar.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { parseReplica, type ReplicaName } from './replica-argument.ts';
 
@@ -47,14 +47,14 @@ export class CpCommand extends ClientCommand {
     }
     const target = resolve(this.to);
     const isInto = await isFolder(target);
-    const folder = isInto ? target : dirname(target);
-    if (!(await isFolder(folder))) {
+    const directory = isInto ? target : dirname(target);
+    if (!(await isFolder(directory))) {
       tunnel.close();
-      throw new OrionError('USAGE', `the folder ${folder} does not exist`);
+      throw new OrionError('USAGE', `the folder ${directory} does not exist`);
     }
     const bounds = { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax };
     const as = isInto ? undefined : basename(target);
-    await withTunnel(tunnel, unpackArchive(tunnel.output, folder, { ...bounds, as }));
+    await withTunnel(tunnel, unpackArchive(tunnel.output, directory, { ...bounds, as }));
   }
 
   async #write({ service, replica, path }: Place): Promise<void> {
@@ -77,7 +77,7 @@ export class CpCommand extends ClientCommand {
     if (!isInto && !source.isFolder && path.endsWith('/')) {
       throw new OrionError('USAGE', `the folder ${path} does not exist there`);
     }
-    const packed = await packFolder(dirname(source.path), {
+    const packed = await packDirectory(dirname(source.path), {
       only: { name: basename(source.path), as: isInto ? basename(source.path) : posix.basename(path) },
       isCopy: true,
       entriesMax: limits.copyEntriesMax,

@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { objectName } from '../../kinds.ts';
 import { renderDryRun } from '../../output/dry-run.ts';
 import type { Views } from '../../output/output.ts';
@@ -56,7 +56,7 @@ export async function applyFiles(
   client: OrionClient,
   files: ManifestFiles,
   options: { readonly dryRun: boolean; readonly prune: boolean },
-): Promise<ApplyAnswer> {
+): Promise<ApplyResponse> {
   try {
     const { text, format } = requestFor(files.manifests);
     if (!options.dryRun) await files.upload(client);
@@ -69,18 +69,18 @@ export async function applyFiles(
 }
 
 /** What a peer warns of, and the likely mistakes in `files`, with their places; a peer of an older version knows none of them. */
-export function warningsOf({ warnings = [] }: ApplyAnswer, { mistakes }: ManifestFiles): readonly string[] {
+export function warningsOf({ warnings = [] }: ApplyResponse, { mistakes }: ManifestFiles): readonly string[] {
   const told = new Set(mistakes.map((mistake) => mistake.told));
   return [...warnings.filter((warning) => !told.has(warning)), ...mistakes.map(({ placed }) => placed)];
 }
 
 /** `service/hello created`, one line a change. */
-export function renderChanges({ changes }: ApplyAnswer): string {
+export function renderChanges({ changes }: ApplyResponse): string {
   const lines = changes.map(({ kind, name, action }) => `${objectName(kind, name)} ${action}\n`);
   return lines.length === 0 ? 'nothing to change\n' : lines.join('');
 }
 
-export const applyViews: Views<ApplyAnswer> = {
+export const applyViews: Views<ApplyResponse> = {
   table: renderChanges,
   names: ({ changes }) => changes.map(({ kind, name }) => objectName(kind, name)),
 };

@@ -17,7 +17,7 @@ import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { renderManifests } from '../../../model/manifest/manifest.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
 import type { Service } from '../../../model/objects.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { parseTarget } from '../../kinds.ts';
 import { Draft } from '../../project/draft.ts';
 import { applyViews } from './apply.ts';
@@ -51,18 +51,18 @@ export class EditCommand extends FollowCommand {
     const client = this.client();
     if (name === undefined) throw new OrionError('USAGE', 'name the service to edit');
     const service = await client.get('services', name);
-    const folder = await mkdtemp(join(tmpdir(), 'orion-edit-'));
-    const draft = new Draft(join(folder, `${name}.yaml`), service);
-    let answer: ApplyAnswer | undefined;
+    const directory = await mkdtemp(join(tmpdir(), 'orion-edit-'));
+    const draft = new Draft(join(directory, `${name}.yaml`), service);
+    let answer: ApplyResponse | undefined;
     try {
       answer = await this.#untilApplied(client, draft, service);
     } catch (error) {
       const left = await draft.text().catch(() => undefined); // undefined: no text that we can read, and somebody's all the same
-      if (left !== undefined && draft.isUntouched(left)) await rm(folder, { recursive: true });
+      if (left !== undefined && draft.isUntouched(left)) await rm(directory, { recursive: true });
       else this.say(`nothing was changed; your text is kept in ${draft.file}`); // E1
       throw error;
     }
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
     if (answer === undefined) return this.say('nothing was changed');
     await this.show(format, answer, applyViews);
     this.warn(answer.warnings ?? []);
@@ -70,7 +70,11 @@ export class EditCommand extends FollowCommand {
   }
 
   /** Undefined when the editor left nothing to apply. */
-  async #untilApplied(client: OrionClient, draft: Draft, service: Service): Promise<ApplyAnswer | undefined> {
+  async #untilApplied(
+    client: OrionClient,
+    draft: Draft,
+    service: Service,
+  ): Promise<ApplyResponse | undefined> {
     await draft.open();
     let refused: { readonly text: string; readonly error: OrionError } | undefined;
     for (;;) {
@@ -110,7 +114,7 @@ export class EditCommand extends FollowCommand {
 }
 
 /** Applies `body` if the service still asks for what it did when it was `opened` (E2). Throws what the client throws. */
-async function applyOver(client: OrionClient, opened: Service, body: string): Promise<ApplyAnswer> {
+async function applyOver(client: OrionClient, opened: Service, body: string): Promise<ApplyResponse> {
   let known = opened;
   for (let tries = 1; ; tries += 1) {
     try {

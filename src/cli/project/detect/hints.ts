@@ -69,9 +69,9 @@ const kinds: readonly Kind[] = [
 ];
 
 /** What is known of `folder`, which was given as `path`, and what to type. */
-export function hintFor(folder: string, path: string): string {
+export function hintFor(directory: string, path: string): string {
   for (const { files, what, remedy } of kinds) {
-    const file = files.find((one) => existsSync(join(folder, one)));
+    const file = files.find((one) => existsSync(join(directory, one)));
     if (file === undefined) continue;
     const typed = remedy.replace('FILE', join(path, file)).replaceAll('PATH', path);
     return `it has ${file}, ${what}. Type:\n  ${typed}`;

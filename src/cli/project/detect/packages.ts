@@ -41,7 +41,7 @@ const managers: Readonly<Record<string, Manager>> = {
 const unlocked: Manager = { name: 'npm', install: 'npm install --omit=dev', installAll: 'npm install' };
 
 /** Where tools put the pages that their `build` script makes. */
-const siteFolders: Readonly<Record<string, string>> = {
+const siteDirectories: Readonly<Record<string, string>> = {
   vite: 'dist',
   astro: 'dist',
   parcel: 'dist',
@@ -75,25 +75,28 @@ interface Started {
 }
 
 /** The program in `folder`; undefined if there is none for Node. `file`: the one to run, relative to `folder`. */
-export function packageProgram(folder: string, file?: string): Program | undefined {
-  const found = packageIn(folder);
-  const title = typeof found['name'] === 'string' ? found['name'].replace(/^@[^/]*\//, '') : basename(folder);
+export function packageProgram(directory: string, file?: string): Program | undefined {
+  const found = packageIn(directory);
+  const title =
+    typeof found['name'] === 'string' ? found['name'].replace(/^@[^/]*\//, '') : basename(directory);
   const name = nameFrom(file === undefined || isGeneric(file) ? title : basename(file, extname(file)));
-  const isThere = (one: unknown): one is string => typeof one === 'string' && existsSync(join(folder, one));
+  const isThere = (one: unknown): one is string =>
+    typeof one === 'string' && existsSync(join(directory, one));
   const script = file === undefined ? scriptOf(found, 'start') : undefined;
   const started =
     file === undefined ? startedBy(script) : { runtime: 'node' as const, entry: file, args: [] };
   const build = scriptOf(found, 'build');
   const isBuilt = build !== undefined && started !== undefined && !isThere(started.entry);
   if (started !== undefined && (isThere(started.entry) || isBuilt)) {
-    return run(started, { folder, found, name, isBuilt });
+    return run(started, { directory, found, name, isBuilt });
   }
-  if (script !== undefined) return byManager(script, { folder, found, name, isBuilt: build !== undefined });
+  if (script !== undefined)
+    return byManager(script, { directory, found, name, isBuilt: build !== undefined });
   const site = build === undefined ? undefined : siteOf(found);
   if (site !== undefined) {
-    const { command, notes } = installing(folder, found, { isBuilt: true });
+    const { command, notes } = installing(directory, found, { isBuilt: true });
     const fields = {
-      source: folder,
+      source: directory,
       build: command,
       runtime: 'static',
       path: site,
@@ -103,7 +106,7 @@ export function packageProgram(folder: string, file?: string): Program | undefin
   }
   const entry = [found['main'], ...entries].find((one) => isThere(one) && scriptPattern.test(one));
   if (typeof entry !== 'string') return undefined;
-  return run({ runtime: 'node', entry, args: [] }, { folder, found, name, isBuilt: false });
+  return run({ runtime: 'node', entry, args: [] }, { directory, found, name, isBuilt: false });
 }
 
 /**
@@ -111,17 +114,17 @@ export function packageProgram(folder: string, file?: string): Program | undefin
  * Undefined without a package.json.
  */
 export function packagedCommand(
-  folder: string,
+  directory: string,
   command: readonly string[],
 ): { readonly build: string | undefined; readonly command: readonly string[] } | undefined {
-  if (!existsSync(join(folder, 'package.json'))) return undefined;
-  const found = packageIn(folder);
+  if (!existsSync(join(directory, 'package.json'))) return undefined;
+  const found = packageIn(directory);
   const [program = '', ...words] = command;
   const isManager = ['npm', 'yarn', 'pnpm', 'npx'].includes(program);
   const script = scriptOf(found, words.find((word) => word !== 'run' && !word.startsWith('-')) ?? '');
   const tool = isManager ? (script ?? words[0] ?? '').split(/\s/)[0] : program;
   const isBuilt = scriptOf(found, 'build') !== undefined && program !== 'node';
-  const { command: build } = installing(folder, found, { isBuilt, tool });
+  const { command: build } = installing(directory, found, { isBuilt, tool });
   const packages = { ...packagesIn(found, 'dependencies'), ...packagesIn(found, 'devDependencies') };
   return { build, command: Object.hasOwn(packages, program) ? ['npx', ...command] : command };
 }
@@ -130,23 +133,23 @@ export function packagedCommand(
 const isGeneric = (file: string): boolean => /^(?:server|app|main|index)\.\w+$/.test(basename(file));
 
 interface Running {
-  readonly folder: string;
+  readonly directory: string;
   readonly found: Package;
   readonly name: string;
   /** The `build` script makes what runs. */
   readonly isBuilt: boolean;
 }
 
-function run({ runtime, entry, args }: Started, { folder, found, name, isBuilt }: Running): Program {
+function run({ runtime, entry, args }: Started, { directory, found, name, isBuilt }: Running): Program {
   const file = entry.replace(/^\.\//, '');
-  const { command, notes } = installing(folder, found, { isBuilt });
-  const text = textOf(join(folder, file));
+  const { command, notes } = installing(directory, found, { isBuilt });
+  const text = textOf(join(directory, file));
   const listens =
     isBuilt || /\bPORT\b|\blisten\s*\(|\bserve\s*\(/.test(text) || usesAny(found, serverPackages);
   return {
     name,
     fields: {
-      source: folder,
+      source: directory,
       ...(command !== undefined && { build: command }),
       runtime,
       entry: file,
@@ -162,12 +165,12 @@ const built = (command: string | undefined): string =>
   command === undefined ? '' : `, after \`${command}\``;
 
 /** A start script that only its package manager can run. */
-function byManager(script: string, { folder, found, name, isBuilt }: Running): Program {
-  const { manager, command, notes } = installing(folder, found, { isBuilt, tool: script.split(/\s/)[0] });
+function byManager(script: string, { directory, found, name, isBuilt }: Running): Program {
+  const { manager, command, notes } = installing(directory, found, { isBuilt, tool: script.split(/\s/)[0] });
   return {
     name,
     fields: {
-      source: folder,
+      source: directory,
       ...(command !== undefined && { build: command }),
       runtime: 'command',
       command: [manager, 'start'],
@@ -180,11 +183,11 @@ function byManager(script: string, { folder, found, name, isBuilt }: Running): P
 
 /** The command that makes the packages of a project complete; none for one that needs none. */
 function installing(
-  folder: string,
+  directory: string,
   found: Package,
   { isBuilt, tool }: { readonly isBuilt: boolean; readonly tool?: string | undefined },
 ): { readonly manager: string; readonly command: string | undefined; readonly notes: readonly string[] } {
-  const lock = [...Object.keys(managers), 'bun.lockb'].find((file) => existsSync(join(folder, file)));
+  const lock = [...Object.keys(managers), 'bun.lockb'].find((file) => existsSync(join(directory, file)));
   const manager = lock === undefined ? unlocked : (managers[lock] ?? managers['bun.lock'] ?? unlocked);
   const needsAll = isBuilt || (tool !== undefined && tool in packagesIn(found, 'devDependencies'));
   const packages = {
@@ -208,8 +211,8 @@ function installing(
 }
 
 function siteOf(found: Package): string | undefined {
-  const tool = Object.keys(siteFolders).find((one) => usesAny(found, [one]));
-  return tool === undefined ? undefined : siteFolders[tool];
+  const tool = Object.keys(siteDirectories).find((one) => usesAny(found, [one]));
+  return tool === undefined ? undefined : siteDirectories[tool];
 }
 
 function usesAny(found: Package, names: readonly string[]): boolean {

@@ -30,13 +30,13 @@ export function programAt(path: string, wanted: Wanted, workingDirectory: string
   const place = resolve(workingDirectory, path);
   const stats = statOf(place);
   if (stats === undefined) return undefined;
-  const folder = stats.isDirectory() ? place : folderFor(place, workingDirectory);
-  if (folder === homedir() || dirname(folder) === folder) {
-    const message = `${path} lies in ${folder}, and all of that folder would be sent to the nodes: move it to a folder of its own`;
+  const directory = stats.isDirectory() ? place : directoryFor(place, workingDirectory);
+  if (directory === homedir() || dirname(directory) === directory) {
+    const message = `${path} lies in ${directory}, and all of that folder would be sent to the nodes: move it to a folder of its own`;
     throw new OrionError('USAGE', message);
   }
-  if (wanted.command !== undefined) return commandProgram(wanted.command, folder, wanted);
-  const found = stats.isDirectory() ? inFolder(folder, path) : ofFile(place, folder, path);
+  if (wanted.command !== undefined) return commandProgram(wanted.command, directory, wanted);
+  const found = stats.isDirectory() ? inDirectory(directory, path) : ofFile(place, directory, path);
   if (wanted.build === undefined) return found;
   return {
     ...found,
@@ -54,15 +54,15 @@ function statOf(place: string): Stats | undefined {
 }
 
 /** The project of a file: the nearest folder with a package.json, not above the working directory. */
-function folderFor(file: string, workingDirectory: string): string {
+function directoryFor(file: string, workingDirectory: string): string {
   const own = dirname(file);
-  for (let folder = own; ; folder = dirname(folder)) {
-    if (existsSync(join(folder, 'package.json'))) return folder;
-    if (folder === workingDirectory || dirname(folder) === folder) return own;
+  for (let directory = own; ; directory = dirname(directory)) {
+    if (existsSync(join(directory, 'package.json'))) return directory;
+    if (directory === workingDirectory || dirname(directory) === directory) return own;
   }
 }
 
-function commandProgram(command: string, folder: string, { build }: Wanted): Program {
+function commandProgram(command: string, directory: string, { build }: Wanted): Program {
   const split = splitShellWords(command);
   if (split.kind === 'unterminated' || split.words.length === 0) {
     throw new OrionError(
@@ -71,9 +71,9 @@ function commandProgram(command: string, folder: string, { build }: Wanted): Pro
     );
   }
   return {
-    name: nameFrom(basename(folder)),
+    name: nameFrom(basename(directory)),
     fields: {
-      source: folder,
+      source: directory,
       ...(build !== undefined && { build }),
       runtime: 'command',
       command: [...split.words],
@@ -84,26 +84,26 @@ function commandProgram(command: string, folder: string, { build }: Wanted): Pro
   };
 }
 
-function inFolder(folder: string, path: string): Program {
-  const program = packageProgram(folder);
+function inDirectory(directory: string, path: string): Program {
+  const program = packageProgram(directory);
   if (program !== undefined) return program;
-  if (existsSync(join(folder, 'index.html'))) return site(folder);
-  throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(folder, path)}`);
+  if (existsSync(join(directory, 'index.html'))) return site(directory);
+  throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(directory, path)}`);
 }
 
-const site = (folder: string): Program => ({
-  name: nameFrom(basename(folder)),
-  fields: { source: folder, runtime: 'static' },
+const site = (directory: string): Program => ({
+  name: nameFrom(basename(directory)),
+  fields: { source: directory, runtime: 'static' },
   said: 'a static site',
   port: 'PORT',
   notes: [],
 });
 
-function ofFile(file: string, folder: string, path: string): Program {
-  const entry = relative(folder, file);
+function ofFile(file: string, directory: string, path: string): Program {
+  const entry = relative(directory, file);
   const extension = extname(file);
   if (scriptPattern.test(file) && !basename(file).startsWith('ecosystem.config.')) {
-    const program = packageProgram(folder, entry);
+    const program = packageProgram(directory, entry);
     if (program !== undefined) return program;
   }
   const interpreter = interpreters[extension];
@@ -112,13 +112,13 @@ function ofFile(file: string, folder: string, path: string): Program {
     const command = [...(interpreter ?? []), interpreter === undefined ? `./${entry}` : entry];
     return {
       name: nameFrom(basename(file, extension)),
-      fields: { source: folder, runtime: 'command', command },
+      fields: { source: directory, runtime: 'command', command },
       said: command.join(' '),
       port: undefined,
       notes: [],
     };
   }
-  if (extension === '.html') return site(folder);
+  if (extension === '.html') return site(directory);
   const remedy = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
     ? `a manifest is applied (orion apply -f ${path}), and a file of Compose or PM2 imported (orion import ${path})`
     : `say what runs it: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;

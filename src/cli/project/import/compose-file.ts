@@ -23,7 +23,7 @@ export interface ComposeProject {
 export interface ComposeService {
   readonly value: Raw;
   /** Absolute: where its paths begin. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -36,8 +36,8 @@ export function readCompose(
   const reader = new Reader(env);
   const root = reader.read(resolve(file), 0);
   const { services, notes } = chosen(root.services, profiles);
-  const folder = dirname(resolve(file));
-  const name = typeof root.value['name'] === 'string' ? root.value['name'] : basename(folder);
+  const directory = dirname(resolve(file));
+  const name = typeof root.value['name'] === 'string' ? root.value['name'] : basename(directory);
   return {
     name,
     services,
@@ -80,30 +80,30 @@ class Reader {
     if (depth > depthMax) {
       throw new OrionError('USAGE', `${file}: more than ${depthMax} files include or extend each other`);
     }
-    const folder = dirname(file);
-    const value = this.#valueIn(file, folder);
+    const directory = dirname(file);
+    const value = this.#valueIn(file, directory);
     const services = new Map<string, ComposeService>();
     for (const included of listOf(value['include'])) {
       const paths = isRaw(included) ? listOf(included['path']) : [included];
       for (const path of paths) {
-        const other = this.read(resolve(folder, String(path)), depth + 1);
+        const other = this.read(resolve(directory, String(path)), depth + 1);
         for (const [name, service] of other.services) services.set(name, service);
       }
     }
     const own = mapOf(value['services']);
     for (const name of Object.keys(own)) {
-      services.set(name, { value: this.#extended(own, name, { file, depth }), folder });
+      services.set(name, { value: this.#extended(own, name, { file, depth }), directory });
     }
     return { value, services };
   }
 
-  #valueIn(file: string, folder: string): Raw {
+  #valueIn(file: string, directory: string): Raw {
     const { value } = parseDocument(textOfFile(file).text, 'yaml');
     const { services, include } = mapOf(value);
     if (!isRaw(services) && !isRaw(include) && !Array.isArray(include)) {
       throw new OrionError('USAGE', `${file} lists no services`);
     }
-    const dotEnv = join(folder, '.env');
+    const dotEnv = join(directory, '.env');
     const variables = { ...(existsSync(dotEnv) && variablesOfFile(dotEnv)), ...this.#env };
     return this.#filled(value, variables) as Raw;
   }

@@ -16,15 +16,15 @@ interface Mounting {
   readonly draft: ServiceDraft;
   readonly service: ComposeService;
   /** Undefined: it runs in a container. */
-  readonly folder: string | undefined;
+  readonly directory: string | undefined;
 }
 
-export function setMounts({ draft, service, folder }: Mounting, project: ComposeProject): void {
-  const { value, folder: home } = service;
+export function setMounts({ draft, service, directory }: Mounting, project: ComposeProject): void {
+  const { value, directory: home } = service;
   const volumes = (Array.isArray(value['volumes']) ? value['volumes'] : []).flatMap(
     (one) => volumeOf(one) ?? [],
   );
-  if (folder !== undefined) {
+  if (directory !== undefined) {
     // Its files come with the source.
     for (const { source, target } of volumes) {
       if (source === undefined || !isNamed(source)) continue;

@@ -113,7 +113,7 @@ function setStop(draft: ServiceDraft, value: Raw): void {
 }
 
 function setContainer(draft: ServiceDraft, value: Raw): void {
-  const { user, working_dir: folder, pull_policy: pull } = value;
+  const { user, working_dir: directory, pull_policy: pull } = value;
   const { disable, test } = mapOf(value['healthcheck']);
   const options = withoutAbsent({
     pull: pull === 'always' || pull === 'never' ? pull : undefined,
@@ -121,7 +121,7 @@ function setContainer(draft: ServiceDraft, value: Raw): void {
     healthcheck: disable === true || String(test) === 'NONE' ? false : undefined,
   });
   if (Object.keys(options).length > 0) draft.set('container', options);
-  if (typeof folder === 'string' && folder.startsWith('/')) draft.set('path', folder);
+  if (typeof directory === 'string' && directory.startsWith('/')) draft.set('path', directory);
 }
 
 const withoutAbsent = (fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> =>

@@ -14,7 +14,7 @@ import { composeHealth } from './compose-health.ts';
 import { setMounts } from './compose-mounts.ts';
 import { setOptions } from './compose-options.ts';
 import { type ComposePort, pairsOf, portsOf, wordsOf } from './compose-values.ts';
-import { pathFor, setFolderProgram } from './directory-program.ts';
+import { pathFor, setDirectoryProgram } from './directory-program.ts';
 import { recipeIn } from './dockerfile.ts';
 import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
 import { isHttpPort, portOfImage } from './image-ports.ts';
@@ -37,7 +37,7 @@ interface Entry {
   readonly command: readonly string[] | undefined;
   readonly entrypoint: readonly string[] | undefined;
   /** Runs from a folder, not from an image. */
-  readonly folder: string | undefined;
+  readonly directory: string | undefined;
   readonly ports: readonly ComposePort[];
 }
 
@@ -75,7 +75,7 @@ function entryOf(
   service: ComposeService,
   { env }: ImportOptions,
 ): Entry | undefined {
-  const { value, folder: home } = service;
+  const { value, directory: home } = service;
   const draft = new ServiceDraft(name);
   const entrypoint = wordsOf(value['entrypoint']);
   const command = wordsOf(value['command']);
@@ -88,7 +88,7 @@ function entryOf(
   if (typeof context !== 'string') {
     if (typeof value['image'] !== 'string') return undefined;
     draft.set('image', value['image']);
-    return { ...shared, folder: undefined, ports: [...ports, ...exposed(value, ports)] };
+    return { ...shared, directory: undefined, ports: [...ports, ...exposed(value, ports)] };
   }
   if (/^(?:https?:|git@|ssh:|git:)/.test(context)) {
     draft.set('source', context);
@@ -97,19 +97,19 @@ function entryOf(
       [...(entrypoint ?? []), ...(command ?? ['npm', 'start'])],
       'what runs in the repository',
     );
-    return { ...shared, folder: context, ports };
+    return { ...shared, directory: context, ports };
   }
-  const folder = resolve(home, context);
-  if (!existsSync(folder)) return undefined;
+  const directory = resolve(home, context);
+  if (!existsSync(directory)) return undefined;
   const recipe = recipeIn(
-    folder,
+    directory,
     isRaw(build) && typeof build['dockerfile'] === 'string' ? build['dockerfile'] : undefined,
   );
   const asked =
     entrypoint === undefined && command === undefined
       ? undefined
       : [...(entrypoint ?? []), ...(command ?? [])];
-  const program = setFolderProgram(draft, folder, asked ?? recipe?.command);
+  const program = setDirectoryProgram(draft, directory, asked ?? recipe?.command);
   if (program === undefined) return undefined;
   draft.say(
     `It runs from this folder, without an image. To run an image: push it, and write image in place of source${draft.get('build') === undefined ? '' : ' and build'}.`,
@@ -119,7 +119,7 @@ function entryOf(
   const own = ports.map((port) => Object.assign(port, { isFixed: port.inner === listening }));
   const all =
     own.length > 0 ? own : exposed(value, []).concat((recipe?.exposed ?? []).slice(0, 1).map(inner));
-  return { ...shared, variables: { ...recipe?.variables, ...variables }, folder, ports: all };
+  return { ...shared, variables: { ...recipe?.variables, ...variables }, directory, ports: all };
 }
 
 const inner = (port: number): ComposePort => ({
@@ -137,7 +137,7 @@ function exposed({ expose }: Raw, others: readonly ComposePort[]): ComposePort[]
 /** `environment` over `env_file`, as in Compose. */
 function variablesOf(
   draft: ServiceDraft,
-  { value, folder }: ComposeService,
+  { value, directory }: ComposeService,
   env: ImportOptions['env'],
 ): Pick<Entry, 'variables' | 'filed'> {
   const files = [value['env_file'] ?? []].flat().map((one) => (isRaw(one) ? one['path'] : one));
@@ -145,7 +145,7 @@ function variablesOf(
   const filed: Record<string, string> = {};
   const result: Record<string, string> = {};
   for (const file of files) {
-    const path = resolve(folder, String(file));
+    const path = resolve(directory, String(file));
     if (!existsSync(path)) {
       draft.say(`Missing, and left out: env_file ${String(file)}`);
       continue;
@@ -177,7 +177,7 @@ function referencesOf(
 
 /** Its ports, and those on which others expect it or its image is known to listen. */
 function knownPorts(
-  { title, ports, folder, draft }: Entry,
+  { title, ports, directory, draft }: Entry,
   entries: readonly Entry[],
   titles: readonly string[],
 ): readonly ComposePort[] {
@@ -185,7 +185,7 @@ function knownPorts(
     .filter((one) => one.title !== title)
     .flatMap((one) => referencesOf(one, titles))
     .flatMap(({ peer, port }) => (peer === title && port !== undefined ? [port] : []));
-  const image = folder === undefined ? portOfImage(String(draft.get('image'))) : undefined;
+  const image = directory === undefined ? portOfImage(String(draft.get('image'))) : undefined;
   const all = [...ports];
   for (const port of [
     ...expected,
@@ -198,9 +198,9 @@ function knownPorts(
 
 /** Sets `ports`, and answers on which other services find it. */
 function setPorts(entry: Entry, ports: readonly ComposePort[], titles: readonly string[]): Peer['ports'] {
-  const { draft, folder } = entry;
+  const { draft, directory } = entry;
   const leadsToOthers = referencesOf(entry, titles).length > 0;
-  const isShared = folder !== undefined || leadsToOthers; // C1
+  const isShared = directory !== undefined || leadsToOthers; // C1
   const names = new Set<string>();
   const peerPorts: { inner: number; publish: number | undefined }[] = [];
   const written = ports.map((port, at) => {
@@ -227,7 +227,7 @@ function setPorts(entry: Entry, ports: readonly ComposePort[], titles: readonly 
   });
   if (written.length === 0) return [];
   draft.set('ports', written);
-  if (isShared && folder === undefined) {
+  if (isShared && directory === undefined) {
     draft.say(
       `The program must listen on the port in PORT, not on ${ports[0]?.inner ?? ''}: to reach other services, the container uses the network of its node. If it cannot, add target, publish the ports of those services, and write the address of a node into env.`,
       'ports',
@@ -243,7 +243,7 @@ interface Completing {
 }
 
 function complete(entry: Entry, ports: readonly ComposePort[], { project, names, peers }: Completing): void {
-  const { draft, service, folder } = entry;
+  const { draft, service, directory } = entry;
   const { value } = service;
   const { variables, remarks } = withAddressedPeers(entry.variables, peers);
   const env = Object.fromEntries(
@@ -255,7 +255,7 @@ function complete(entry: Entry, ports: readonly ComposePort[], { project, names,
     draft.set('env', env);
     for (const [name, text] of remarks) if (Object.hasOwn(env, name)) draft.say(text, 'env', name);
   }
-  if (folder === undefined) {
+  if (directory === undefined) {
     const led = (words: readonly string[] | undefined): readonly string[] | undefined =>
       words?.map((word) => withAddresses(word, peers));
     draft.set('command', led(entry.entrypoint));
@@ -268,8 +268,8 @@ function complete(entry: Entry, ports: readonly ComposePort[], { project, names,
   if (known.length > 0) draft.set('dependsOn', known);
   draft.set(
     'health',
-    composeHealth(value['healthcheck'], { ports, isContainer: folder === undefined, draft }),
+    composeHealth(value['healthcheck'], { ports, isContainer: directory === undefined, draft }),
   );
   setMounts(entry, project);
-  setOptions(draft, value, folder === undefined);
+  setOptions(draft, value, directory === undefined);
 }

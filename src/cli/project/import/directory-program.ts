@@ -7,22 +7,22 @@ import type { Program } from '../detect/program.ts';
 import type { ServiceDraft } from './draft.ts';
 
 /** A folder or file as it stands in a manifest that is written to the working directory. */
-export const pathFor = (folder: string): string => {
-  const path = relative(process.cwd(), folder);
+export const pathFor = (directory: string): string => {
+  const path = relative(process.cwd(), directory);
   if (path === '') return '.';
-  return path.startsWith('..') ? folder : `./${path}`;
+  return path.startsWith('..') ? directory : `./${path}`;
 };
 
 /** Sets what runs: `command` in `folder`, or without one what the folder tells. Undefined: it tells nothing. */
-export function setFolderProgram(
+export function setDirectoryProgram(
   draft: ServiceDraft,
-  folder: string,
+  directory: string,
   command: readonly string[] | undefined,
 ): { readonly port: Program['port'] } | undefined {
-  const program = programOf(folder, command);
+  const program = programOf(directory, command);
   if (program === undefined) return undefined;
   const { source: _source, ...fields } = program.fields;
-  draft.set('source', pathFor(folder));
+  draft.set('source', pathFor(directory));
   for (const [field, value] of Object.entries(fields)) draft.set(field, value);
   for (const note of program.notes) draft.say(note, 'build');
   return { port: program.port };
@@ -30,15 +30,15 @@ export function setFolderProgram(
 
 type Found = Pick<Program, 'fields' | 'port' | 'notes'>;
 
-function programOf(folder: string, command: readonly string[] | undefined): Found | undefined {
-  if (command === undefined) return packageProgram(folder) ?? siteIn(folder);
+function programOf(directory: string, command: readonly string[] | undefined): Found | undefined {
+  if (command === undefined) return packageProgram(directory) ?? siteIn(directory);
   const [first, script = '', ...args] = command;
-  if (first === 'node' && scriptPattern.test(script) && existsSync(join(folder, script))) {
-    const program = packageProgram(folder, script);
+  if (first === 'node' && scriptPattern.test(script) && existsSync(join(directory, script))) {
+    const program = packageProgram(directory, script);
     if (program !== undefined)
       return { ...program, fields: { ...program.fields, ...(args.length > 0 && { args }) } };
   }
-  const packaged = packagedCommand(folder, command) ?? pythonCommand(folder, command);
+  const packaged = packagedCommand(directory, command) ?? pythonCommand(directory, command);
   const { build, command: words = command } = packaged ?? {};
   return {
     fields: { ...(build !== undefined && { build }), runtime: 'command', command: words },
@@ -47,17 +47,17 @@ function programOf(folder: string, command: readonly string[] | undefined): Foun
   };
 }
 
-const siteIn = (folder: string): Found | undefined =>
-  existsSync(join(folder, 'index.html'))
+const siteIn = (directory: string): Found | undefined =>
+  existsSync(join(directory, 'index.html'))
     ? { fields: { runtime: 'static' }, port: 'PORT', notes: [] }
     : undefined;
 
 /** Packages of Python go into a folder of their own, with the programs that they bring. */
 function pythonCommand(
-  folder: string,
+  directory: string,
   command: readonly string[],
 ): { readonly build: string; readonly command: readonly string[] } | undefined {
-  if (!existsSync(join(folder, 'requirements.txt'))) return undefined;
+  if (!existsSync(join(directory, 'requirements.txt'))) return undefined;
   const [program = '', ...args] = command;
   const isOwn = /^(?:python[\d.]*|flask|gunicorn|uvicorn|celery|hypercorn|streamlit|django-admin)$/.test(
     program,

@@ -13,8 +13,8 @@ export interface Recipe {
 }
 
 /** Undefined without such a file. */
-export function recipeIn(folder: string, file = 'Dockerfile'): Recipe | undefined {
-  const path = join(folder, file);
+export function recipeIn(directory: string, file = 'Dockerfile'): Recipe | undefined {
+  const path = join(directory, file);
   if (!existsSync(path)) return undefined;
   const lines = textOf(path)
     .replaceAll(/^\s*#.*$/gm, '')

@@ -8,7 +8,7 @@ import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { scriptPattern } from '../detect/packages.ts';
 import { nameFrom } from '../project.ts';
 import { pairsOf, sizeOf, wordOf, wordsOf } from './compose-values.ts';
-import { setFolderProgram } from './directory-program.ts';
+import { setDirectoryProgram } from './directory-program.ts';
 import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
 import { readEcosystem } from './ecosystem-file.ts';
 
@@ -60,8 +60,8 @@ function serviceOf(
   { home, environment }: { readonly home: string; readonly environment: string | undefined },
 ): ServiceDraft {
   const draft = new ServiceDraft(name);
-  const folder = resolve(home, typeof app['cwd'] === 'string' ? app['cwd'] : '.');
-  const program = setFolderProgram(draft, folder, commandOf(app, folder));
+  const directory = resolve(home, typeof app['cwd'] === 'string' ? app['cwd'] : '.');
+  const program = setDirectoryProgram(draft, directory, commandOf(app, directory));
   const env = {
     ...pairsOf(app['env']),
     ...(environment !== undefined && pairsOf(app[`env_${environment}`])),
@@ -82,13 +82,15 @@ function serviceOf(
 }
 
 /** The words that PM2 runs in `folder`. */
-function commandOf(app: Raw, folder: string): readonly string[] {
+function commandOf(app: Raw, directory: string): readonly string[] {
   const script = String(app['script']);
   const given = app['interpreter'] ?? app['exec_interpreter'];
   const args = wordsOf(app['args']) ?? [];
   const options =
     wordsOf(app['interpreter_args'] ?? app['interpreterArgs'] ?? app['node_args'] ?? app['nodeArgs']) ?? [];
-  const file = script.startsWith(folder) ? script.slice(folder.length + 1) : script.replace(/^\.\//, '');
+  const file = script.startsWith(directory)
+    ? script.slice(directory.length + 1)
+    : script.replace(/^\.\//, '');
   const interpreters: Readonly<Record<string, string>> = {
     '.py': 'python3',
     '.sh': 'sh',

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { OrionError } from '../../../lib/errors.ts';
 import { textOfFile } from '../input-text.ts';
 import { nameFrom } from '../project.ts';
-import { pathFor, setFolderProgram } from './directory-program.ts';
+import { pathFor, setDirectoryProgram } from './directory-program.ts';
 import { shellCommand } from './dockerfile.ts';
 import { type ManifestDraft, namesFor, ServiceDraft } from './draft.ts';
 import { isToldByAgents, variablesOfFile } from './variables.ts';
@@ -28,15 +28,15 @@ export function importProcfile(file: string): ManifestDraft {
   }
   const release = processes.get('release');
   processes.delete('release');
-  const folder = dirname(resolve(file));
-  const dotEnv = join(folder, '.env');
+  const directory = dirname(resolve(file));
+  const dotEnv = join(directory, '.env');
   const variables = Object.entries(existsSync(dotEnv) ? variablesOfFile(dotEnv) : {});
   const isNamed = variables.length > 0 && !variables.some(([name]) => isToldByAgents(name));
   const env = Object.fromEntries(variables.filter(([name]) => !isToldByAgents(name)));
   const names = namesFor([...processes.keys()]);
   const services = [...processes].map(([title, command]) => {
     const draft = new ServiceDraft(names.get(title) ?? title);
-    setFolderProgram(draft, folder, shellCommand(command));
+    setDirectoryProgram(draft, directory, shellCommand(command));
     if (title === 'web')
       draft.set(
         'ports',
@@ -56,5 +56,5 @@ export function importProcfile(file: string): ManifestDraft {
     );
   }
   if (services.length === 0) throw new OrionError('USAGE', `${file} lists no process`);
-  return { name: nameFrom(basename(folder)), services, notes: [] };
+  return { name: nameFrom(basename(directory)), services, notes: [] };
 }

@@ -23,18 +23,18 @@ const types: Readonly<Record<string, string>> = {
 };
 
 export class DashboardFiles {
-  readonly #folder: string;
+  readonly #directory: string;
   /** By URL path. A request only selects from this list, so it cannot name a file outside the folder. */
   #files: Promise<ReadonlyMap<string, () => Promise<DashboardFile>>> | undefined;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** Undefined for a path that the build does not have. */
   async get(path: string): Promise<DashboardFile | undefined> {
     try {
-      this.#files ??= list(this.#folder);
+      this.#files ??= list(this.#directory);
       return await (await this.#files).get(path)?.();
     } catch (error) {
       this.#files = undefined; // An upgrade may have replaced the folder.
@@ -44,14 +44,14 @@ export class DashboardFiles {
   }
 }
 
-async function list(folder: string): Promise<ReadonlyMap<string, () => Promise<DashboardFile>>> {
+async function list(directory: string): Promise<ReadonlyMap<string, () => Promise<DashboardFile>>> {
   const files = new Map<string, () => Promise<DashboardFile>>();
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
     const type = types[extname(entry.name)];
     if (!entry.isFile() || type === undefined) continue;
     const path = join(entry.parentPath, entry.name);
     let file: Promise<DashboardFile> | undefined;
-    files.set(`/${relative(folder, path)}`, () => (file ??= load(path, type)));
+    files.set(`/${relative(directory, path)}`, () => (file ??= load(path, type)));
   }
   return files;
 }

@@ -15,8 +15,8 @@ const assets = '/assets/';
 /** Resolves with whether it has answered. */
 export type ServePage = (request: FastifyRequest, reply: FastifyReply) => Promise<boolean>;
 
-export function dashboardPages(folder: string, origins: PageOrigins): ServePage {
-  const files = new DashboardFiles(folder);
+export function dashboardPages(directory: string, origins: PageOrigins): ServePage {
+  const files = new DashboardFiles(directory);
   return async (request, reply) => {
     const [path = ''] = request.url.split('?', 1);
     if ((request.method !== 'GET' && request.method !== 'HEAD') || apiPaths.test(path)) return false;

@@ -22,7 +22,7 @@ export interface DirectServer {
 export class DirectConnection {
   readonly socket: Socket;
   readonly #server: DirectServer;
-  /** `idle`: the client has taken its reply, and has been silent for `answerStallMs` since. */
+  /** `idle`: the client has taken its reply, and has been silent for `responseStallMs` since. */
   #phase: 'new' | 'serving' | 'answered' | 'idle' = 'new';
   /** A request whose body has not arrived in full. */
   #unfinished: Buffer | undefined;
@@ -65,17 +65,17 @@ export class DirectConnection {
       return;
     }
     this.#phase = 'serving';
-    this.#setTimeout(bounds.answerStallMs);
+    this.#setTimeout(bounds.responseStallMs);
     if (typeof request !== 'object' || !this.#server.serve(this, request, bytes)) this.#handOver(bytes);
   };
 
   readonly #onTimeout = (): void => {
     if (this.#phase === 'new' || this.#unfinished !== undefined) return this.#handOver(this.#unfinished);
     if (this.#phase !== 'answered' || this.socket.writableLength > 0) return cut(this.socket);
-    const { keepAliveMs, answerStallMs } = this.#server.bounds;
+    const { keepAliveMs, responseStallMs } = this.#server.bounds;
     this.#phase = 'idle';
     this.#timeoutMs = 0; // the timer has run out
-    this.#setTimeout(Math.max(1, keepAliveMs - answerStallMs));
+    this.#setTimeout(Math.max(1, keepAliveMs - responseStallMs));
   };
 
   /** A client that has closed its side still gets the reply to a complete request. */

@@ -62,9 +62,9 @@ export class DirectPath implements DirectServer {
       void new DirectConnection(socket, this); // D1
     });
     app.addHook('onRoute', ({ url, method }) => {
-      const folder = url.slice(0, url.lastIndexOf('/') + 1);
+      const directory = url.slice(0, url.lastIndexOf('/') + 1);
       const isHidden = Object.entries(this.#routes).some(
-        ([of, routes]) => of === method && routes.has(folder),
+        ([of, routes]) => of === method && routes.has(directory),
       );
       assert(!isHidden, 'no other route shares the folder of a direct route');
     });
@@ -84,7 +84,7 @@ export class DirectPath implements DirectServer {
   serve(connection: DirectConnection, plain: PlainRequest, bytes: Buffer): boolean {
     const { method, url, headers, name } = plain;
     const { socket } = connection;
-    const route = this.#routes[method].get(plain.folder);
+    const route = this.#routes[method].get(plain.directory);
     const raw = { method, url, headers, socket };
     if (route === undefined || !this.#options.guards.isServed(raw)) return false;
     const body = method === 'GET' ? undefined : bodyOf(bytes.subarray(plain.bodyAt), 'json');

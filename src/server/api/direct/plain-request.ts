@@ -12,7 +12,7 @@ export interface PlainRequest {
   /** With its query. */
   readonly url: string;
   /** The path up to its last slash, and the rest of it. */
-  readonly folder: string;
+  readonly directory: string;
   readonly name: string;
   /** By their names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -52,12 +52,12 @@ export function plainRequestIn(bytes: Buffer, headBytesMax: number): PlainReques
   const head = bytes.toString('latin1', 0, bodyAt - 2);
   const line = firstLine.exec(head);
   if (line === null) return undefined;
-  const { 0: all, 2: url = '', 3: folder = '', 4: name = '' } = line;
+  const { 0: all, 2: url = '', 3: directory = '', 4: name = '' } = line;
   const method = line[1] === 'GET' ? 'GET' : 'PUT';
   const headers = headersIn(head, all.length);
   const bodyBytes = headers === undefined ? undefined : bodyBytesOf(method, headers);
   if (headers === undefined || bodyBytes === undefined || bytes.length > bodyAt + bodyBytes) return undefined;
-  return bytes.length < bodyAt + bodyBytes ? 'unfinished' : { method, url, folder, name, headers, bodyAt };
+  return bytes.length < bodyAt + bodyBytes ? 'unfinished' : { method, url, directory, name, headers, bodyAt };
 }
 
 function headersIn(head: string, from: number): Record<string, string> | undefined {

@@ -8,7 +8,7 @@ import type { CommandBody, CommandResult, Origin } from '../../../model/command.
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { withoutStopMarks } from '../../../model/services/stop-signal.ts';
-import type { ApplyAnswer } from '../../../protocol/api/api.ts';
+import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import type { Applied } from '../../peer/control-plane.ts';
 import type { Bodies } from '../bodies.ts';
@@ -35,7 +35,7 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
     const { index, result } = await submit(context, request, command);
     const located = await withLines(context.bodies, body, result);
-    const answer = answerOf('accepted', { index, result: located });
+    const answer = responseOf('accepted', { index, result: located });
     const warnings = [...stopped(context, answer), ...idleRoutes(context, answer), ...mistakesOf(command)];
     return sendJson(reply, 202, warnings.length === 0 ? answer : { ...answer, warnings });
   });
@@ -67,10 +67,10 @@ async function tried(
   command: ApplyCommand,
   body: BodyText,
   role: Origin['role'],
-): Promise<ApplyAnswer> {
+): Promise<ApplyResponse> {
   const { result, changes } = await controlPlane.dryRun(command, leftMs(body), role);
   const located = await withLines(bodies, body, result);
-  const answer = answerOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
+  const answer = responseOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));
   return {
     ...answer,
@@ -88,7 +88,7 @@ async function tried(
 /** Services that stay stopped: an apply starts none. */
 const stopped = (
   { controlPlane }: Pick<ApiContext, 'controlPlane'>,
-  { changes }: ApplyAnswer,
+  { changes }: ApplyResponse,
 ): readonly string[] =>
   changes.flatMap(({ kind, name, action }) =>
     kind === 'Service' && action !== 'deleted' && controlPlane.view.services.get(name)?.spec.stopped === true
@@ -99,7 +99,7 @@ const stopped = (
 /** Routes that lose their service: those of other owners, which stay. */
 function idleRoutes(
   { controlPlane }: Pick<ApiContext, 'controlPlane'>,
-  { changes }: ApplyAnswer,
+  { changes }: ApplyResponse,
 ): readonly string[] {
   const gone = changes.filter(({ action }) => action === 'deleted');
   const isGone = (kind: 'Service' | 'Route', name: string | undefined): boolean =>
@@ -115,7 +115,7 @@ function idleRoutes(
 const mistakesOf = ({ manifests }: ApplyCommand): readonly string[] =>
   manifests.flatMap(mistakesIn).slice(0, limits.issuesMax).map(mistakeText);
 
-function answerOf(status: ApplyAnswer['status'], applied: Applied): ApplyAnswer {
+function responseOf(status: ApplyResponse['status'], applied: Applied): ApplyResponse {
   const result = accepted(applied.result);
   assert(result.kind === 'applied', 'a manifest is applied or refused');
   return { status, resourceVersion: String(applied.index), changes: result.changes };

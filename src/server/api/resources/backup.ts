@@ -1,7 +1,7 @@
 // `GET /api/backup`: the whole state at one index with the files of services, as one file. Any peer serves it, while it goes on with its work.
 //
 // A1. One at a time on a peer; the next is BUSY.
-// A2. Whoever goes away early ends it: nothing is read for nobody. So does one that takes nothing for `answerStallMs`.
+// A2. Whoever goes away early ends it: nothing is read for nobody. So does one that takes nothing for `responseStallMs`.
 
 import type { FastifyInstance } from 'fastify';
 import { Readable } from 'node:stream';

@@ -4,7 +4,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
-import type { MembersAnswer, ReadyAnswer } from '../../../protocol/api/api.ts';
+import type { MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
 import type { Bodies } from '../bodies.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, invalid, optionalBodyOf, queryOf } from '../request.ts';
@@ -36,7 +36,7 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
     queryOf(request, []);
     const { id } = request.params;
     await assertAdminRemains(context, id);
-    const remove = (): Promise<MembersAnswer> => controlPlane.changeMembers({ kind: 'remove', id }, origin);
+    const remove = (): Promise<MembersResponse> => controlPlane.changeMembers({ kind: 'remove', id }, origin);
     return sendJson(reply, 200, await sparing(request.raw.socket, remove));
   });
 
@@ -62,7 +62,7 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const path of ['/ready', '/readyz']) {
     app.get(path, async (_request, reply) => {
       const reasons = controlPlane.notReady();
-      const answer: ReadyAnswer = { status: reasons.length === 0 ? 'ok' : 'unavailable', reasons };
+      const answer: ReadyResponse = { status: reasons.length === 0 ? 'ok' : 'unavailable', reasons };
       return sendJson(reply, reasons.length === 0 ? 200 : 503, answer);
     });
   }

@@ -3,7 +3,7 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
-import type { LossAnswer } from '../../../protocol/api/api.ts';
+import type { LossResponse } from '../../../protocol/api/api.ts';
 import { drainBodySchema, labelsBodySchema } from '../../../protocol/api/maintenance.ts';
 import { type ApiContext, sendJson, sendWritten } from '../context.ts';
 import { bodyTextOf, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
@@ -19,7 +19,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     const view = await viewFor(request, reply, controlPlane);
     const { name } = request.params;
     if (view.nodes.get(name) === undefined) throw absent('nodes', name);
-    const answer: LossAnswer = { placement: await turns.run(planner.loss(name)) };
+    const answer: LossResponse = { placement: await turns.run(planner.loss(name)) };
     return sendJson(reply, 200, answer);
   });
 

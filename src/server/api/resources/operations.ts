@@ -5,7 +5,7 @@ import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { OperationRow } from '../../../model/records.ts';
-import type { AuditAnswer, OperationView } from '../../../protocol/api/operations.ts';
+import type { AuditResponse, OperationView } from '../../../protocol/api/operations.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { count, queryOf } from '../request.ts';
 import { sendItems } from './list-text.ts';
@@ -30,7 +30,7 @@ export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: A
     const items = view.operationsBefore(below, limit).map(operationView);
     const last = items.at(-1);
     const remaining = last === undefined ? 0 : view.operationCountBefore(last.index);
-    const page: Omit<AuditAnswer, 'items'> = {
+    const page: Omit<AuditResponse, 'items'> = {
       resourceVersion: String(view.appliedIndex),
       ...(last !== undefined && remaining > 0 && { continue: String(last.index), remaining }),
     };

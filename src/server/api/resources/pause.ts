@@ -5,7 +5,7 @@
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { PauseAnswer } from '../../../protocol/api/api.ts';
+import type { PauseResponse } from '../../../protocol/api/api.ts';
 import { requireSpareVoter } from '../../../protocol/api/rehearsal.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { invalid, optionalBodyOf, queryOf } from '../request.ts';
@@ -41,6 +41,6 @@ export function pauseRoutes(app: FastifyInstance, { controlPlane, bodies, log }:
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
       isPausing = false;
     });
-    return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseAnswer);
+    return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseResponse);
   });
 }

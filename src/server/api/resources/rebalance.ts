@@ -2,7 +2,7 @@
 
 import type { FastifyInstance } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
-import { moveBodySchema, type RebalanceAnswer } from '../../../protocol/api/rebalance.ts';
+import { moveBodySchema, type RebalanceResponse } from '../../../protocol/api/rebalance.ts';
 import { type ApiContext, sendJson, sendWritten } from '../context.ts';
 import { bodyTextOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
@@ -13,7 +13,7 @@ export function rebalanceRoutes(app: FastifyInstance, context: ApiContext): void
 
   app.get('/api/rebalance', async (request, reply) => {
     await viewFor(request, reply, controlPlane);
-    const answer: RebalanceAnswer = { moves: await turns.run(planner.rebalance()) };
+    const answer: RebalanceResponse = { moves: await turns.run(planner.rebalance()) };
     return sendJson(reply, 200, answer);
   });
 

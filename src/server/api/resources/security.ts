@@ -8,34 +8,34 @@ import type { MachineRole, SealedSecret } from '../../../model/security/security
 import type { CertificateBody } from '../../../protocol/api/certificate-body.ts';
 import {
   inviteBodySchema,
-  type InviteAnswer,
-  type JoinAnswer,
+  type InviteResponse,
+  type JoinResponse,
   type JoinBody,
   joinBodySchema,
-  type RenewAnswer,
+  type RenewResponse,
   renewBodySchema,
   rotateBodySchema,
-  type SecurityAnswer,
+  type SecurityResponse,
 } from '../../../protocol/api/machines.ts';
 import { callerOf } from '../callers.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, optionalBodyOf, queryOf } from '../request.ts';
-import { allowAnswer } from '../serving.ts';
+import { allowResponse } from '../serving.ts';
 import { keylessOrigin } from '../submit.ts';
 import { sparing } from '../token-connections.ts';
 
 /** Who admits machines (security/registrar.ts). */
 export interface Registrar {
-  status(): SecurityAnswer;
-  invite(role: MachineRole, origin: Origin): Promise<InviteAnswer>;
-  join(body: JoinBody, origin: Origin): Promise<JoinAnswer>;
+  status(): SecurityResponse;
+  invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
+  join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
   /** For the machine at the other end of `socket`. */
-  renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewAnswer>;
+  renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse>;
   /** For the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
   /** For the state. Throws CONFLICT unless the cluster is locked, and INVALID for files that do not serve. */
   readCertificate(name: string, files: CertificateBody): Extract<CommandBody, { kind: 'certificate.put' }>;
-  rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityAnswer>;
+  rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
 }
 
 export function securityRoutes(
@@ -60,7 +60,7 @@ export function securityRoutes(
     queryOf(request, []);
     const names = { required: ['secret', 'machines'], optional: [] };
     const body = parseFields(joinBodySchema, await bodies.fields(bodyTextOf(request), names));
-    allowAnswer(request, limits.joinMs);
+    allowResponse(request, limits.joinMs);
     return sendJson(reply, 200, await registrar.join(body, origin));
   });
 
@@ -69,7 +69,7 @@ export function securityRoutes(
     queryOf(request, []);
     const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: [] });
     const { addresses } = parseFields(renewBodySchema, fields);
-    allowAnswer(request, limits.joinMs);
+    allowResponse(request, limits.joinMs);
     return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin));
   });
 
@@ -78,7 +78,7 @@ export function securityRoutes(
     queryOf(request, []);
     const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['finish'] });
     const asked = parseFields(rotateBodySchema, fields);
-    allowAnswer(request, limits.rotateMs);
+    allowResponse(request, limits.rotateMs);
     return sparing(request.raw.socket, async () => {
       const answer = await registrar.rotate(asked, origin);
       const own = controlPlane.view.table('token').get(callerOf(request.raw).name);

@@ -1,6 +1,6 @@
 // The routes of archives with the files of services.
 
-import { jsonAnswer, type Parameter, type Route } from './route.ts';
+import { jsonResponse, type Parameter, type Route } from './route.ts';
 
 const size = (name: string, description: string): Parameter => ({
   name,
@@ -21,7 +21,7 @@ export const routesOfArchives: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'Which files of services this peer holds',
-    answers: { 200: jsonAnswer('ArchiveList', 'complete ones, and those that are on their way') },
+    answers: { 200: jsonResponse('ArchiveList', 'complete ones, and those that are on their way') },
     errors: [],
   },
   {
@@ -30,7 +30,7 @@ export const routesOfArchives: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'What this peer has of an archive',
-    answers: { 200: jsonAnswer('ArchiveStatus', 'whether it is complete, and where an upload goes on') },
+    answers: { 200: jsonResponse('ArchiveStatus', 'whether it is complete, and where an upload goes on') },
     errors: [],
   },
   {
@@ -56,7 +56,7 @@ export const routesOfArchives: readonly Route[] = [
     ].join(' '),
     query: [size('offset', 'of the first byte of the body, at most what was received; absent: 0'), total],
     binaryBody: 'application/octet-stream',
-    answers: { 200: jsonAnswer('ArchiveStatus', 'what this peer has now') },
+    answers: { 200: jsonResponse('ArchiveStatus', 'what this peer has now') },
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],
   },
   {
@@ -67,7 +67,7 @@ export const routesOfArchives: readonly Route[] = [
     summary: 'Have a majority of the peers copy an archive',
     description: 'A manifest may name it once `copies` is at least `needed`. Ask again until then.',
     query: [total],
-    answers: { 200: jsonAnswer('ArchiveCopies', 'how far that is, after at most 2 s') },
+    answers: { 200: jsonResponse('ArchiveCopies', 'how far that is, after at most 2 s') },
     errors: [],
   },
   {
@@ -77,7 +77,7 @@ export const routesOfArchives: readonly Route[] = [
     tag: 'archives',
     summary: 'Have this peer copy an archive from another one',
     query: [total],
-    answers: { 200: jsonAnswer('ArchiveStatus', 'what it has now') },
+    answers: { 200: jsonResponse('ArchiveStatus', 'what it has now') },
     errors: [],
   },
 ];

@@ -1,6 +1,6 @@
 // The routes of the cluster itself: members, health, figures, backups, and what describes the API.
 
-import { consistency, fresh, jsonAnswer, type Route, unavailable, writing } from './route.ts';
+import { consistency, fresh, jsonResponse, type Route, unavailable, writing } from './route.ts';
 
 const members: readonly Route[] = [
   {
@@ -10,7 +10,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'What this peer knows of the cluster',
     description: 'Answered without asking anyone, also without a leader.',
-    answers: { 200: jsonAnswer('ClusterView', 'as this peer sees it') },
+    answers: { 200: jsonResponse('ClusterView', 'as this peer sees it') },
     errors: [],
   },
   {
@@ -20,7 +20,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'What the leader knows of peers and nodes',
     description: 'Disks, lag, load and builds: what a watch with stats=true tells each second.',
-    answers: { 200: jsonAnswer('LeaderStats', 'as the leader sees it') },
+    answers: { 200: jsonResponse('LeaderStats', 'as the leader sees it') },
     errors: unavailable,
   },
   {
@@ -31,7 +31,7 @@ const members: readonly Route[] = [
     summary: 'Add a peer',
     description: 'It joins as a learner, and is promoted once it has caught up unless it shall stay one.',
     body: { schema: 'AddPeerBody', required: true },
-    answers: { 202: jsonAnswer('MembersAnswer', 'it is a learner') },
+    answers: { 202: jsonResponse('MembersAnswer', 'it is a learner') },
     errors: ['INVALID', 'ALREADY_MEMBER', 'REMOVED', 'CHANGE_IN_PROGRESS', 'CONFLICT', ...writing],
   },
   {
@@ -41,7 +41,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Remove a peer, for good',
     description: 'Revokes the tokens of its machine. Refused if no admin token would remain.',
-    answers: { 200: jsonAnswer('MembersAnswer', 'it is removed') },
+    answers: { 200: jsonResponse('MembersAnswer', 'it is removed') },
     errors: ['NOT_FOUND', 'CONFLICT', 'LAST_VOTER', 'QUORUM_AT_RISK', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -51,7 +51,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Make a voter of a learner',
     body: { schema: 'PromoteBody', required: false },
-    answers: { 200: jsonAnswer('MembersAnswer', 'it votes') },
+    answers: { 200: jsonResponse('MembersAnswer', 'it votes') },
     errors: ['NOT_FOUND', 'INVALID', 'ALREADY_MEMBER', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -61,7 +61,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Hand leadership over',
     body: { schema: 'TransferBody', required: false },
-    answers: { 200: jsonAnswer('TransferAnswer', 'another peer leads') },
+    answers: { 200: jsonResponse('TransferAnswer', 'another peer leads') },
     errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -71,7 +71,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Pause the leader for a rehearsal; other peers refuse',
     body: { schema: 'PauseBody', required: true },
-    answers: { 202: jsonAnswer('PauseAnswer', 'the pause begins, and ends by itself') },
+    answers: { 202: jsonResponse('PauseAnswer', 'the pause begins, and ends by itself') },
     errors: ['INVALID', 'QUORUM_AT_RISK', 'NO_LEADER'],
   },
 ];
@@ -82,7 +82,7 @@ const live = (path: string): Route => ({
   access: 'public',
   tag: 'health',
   summary: 'Whether this process lives',
-  answers: { 200: jsonAnswer('LiveAnswer', 'it does') },
+  answers: { 200: jsonResponse('LiveAnswer', 'it does') },
   errors: [],
   anyQuery: true,
 });
@@ -93,7 +93,10 @@ const ready = (path: string): Route => ({
   access: 'public',
   tag: 'health',
   summary: 'Whether this peer can serve',
-  answers: { 200: jsonAnswer('ReadyAnswer', 'it can'), 503: jsonAnswer('ReadyAnswer', 'not yet, and why') },
+  answers: {
+    200: jsonResponse('ReadyAnswer', 'it can'),
+    503: jsonResponse('ReadyAnswer', 'not yet, and why'),
+  },
   errors: [],
   anyQuery: true,
 });

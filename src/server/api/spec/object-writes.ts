@@ -7,7 +7,7 @@ import {
   ifMatch,
   ifNoneMatch,
   nothing,
-  objectAnswer,
+  objectResponse,
   type Route,
   submitting,
 } from './route.ts';
@@ -48,8 +48,8 @@ export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, wor
   headers: [ifMatch, ifNoneMatch, idempotencyKey],
   body: { schema: body, required: true },
   answers: {
-    200: objectAnswer(kind, 'it was there, and is another one now'),
-    201: objectAnswer(kind, 'it is new'),
+    200: objectResponse(kind, 'it was there, and is another one now'),
+    201: objectResponse(kind, 'it is new'),
   },
   errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
 });

@@ -15,20 +15,20 @@ import {
   idempotencyKey,
   ifMatch,
   ifNoneMatch,
-  jsonAnswer,
+  jsonResponse,
   knownTag,
   labelSelector,
-  listAnswer,
-  objectAnswer,
+  listResponse,
+  objectResponse,
   paging,
   type Parameter,
   type Route,
   submitting,
   unavailable,
-  unchangedAnswer,
+  unchangedResponse,
 } from './route.ts';
 
-export const logAnswers: Route['answers'] = {
+export const logResponses: Route['answers'] = {
   200: {
     description: 'lines, as they come',
     content: { type: 'text/plain', schema: { type: 'string' } },
@@ -73,8 +73,8 @@ function reads(kind: ObjectKind): readonly Route[] {
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
       headers: [knownTag],
       answers: {
-        200: fresh(listAnswer(list, `${collection} in the order of their names, as of one index`)),
-        304: fresh(unchangedAnswer),
+        200: fresh(listResponse(list, `${collection} in the order of their names, as of one index`)),
+        304: fresh(unchangedResponse),
       },
       errors: ['EXPIRED', ...unavailable],
     },
@@ -87,8 +87,8 @@ function reads(kind: ObjectKind): readonly Route[] {
       query: [consistency, at],
       headers: [knownTag],
       answers: {
-        200: fresh(objectAnswer(kind, 'the object')),
-        304: fresh(unchangedAnswer),
+        200: fresh(objectResponse(kind, 'the object')),
+        304: fresh(unchangedResponse),
       },
       errors: ['NOT_FOUND', 'EXPIRED', ...unavailable],
     },
@@ -108,7 +108,7 @@ const services: readonly Route[] = [
     summary: 'Set the number of replicas',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'ScaleBody', required: true },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -120,7 +120,7 @@ const services: readonly Route[] = [
     description: 'Its replacement starts first. The replica stops once that is healthy.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'MoveBody', required: true },
-    answers: { 200: objectAnswer('Service', 'the service') },
+    answers: { 200: objectResponse('Service', 'the service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -132,7 +132,7 @@ const services: readonly Route[] = [
     description: 'No data is copied or deleted.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
-    answers: { 200: objectAnswer('Service', 'the service, with its bindings') },
+    answers: { 200: objectResponse('Service', 'the service, with its bindings') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -143,7 +143,7 @@ const services: readonly Route[] = [
     summary: 'List the revisions of a service',
     description: `The last ${limits.revisionsMax}, newest first.`,
     query: [consistency],
-    answers: { 200: fresh(jsonAnswer('RevisionList', 'what each asked for, and what became of it')) },
+    answers: { 200: fresh(jsonResponse('RevisionList', 'what each asked for, and what became of it')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -155,7 +155,7 @@ const services: readonly Route[] = [
     description: 'It is run again as a new revision; how many replicas there are stays as it is.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UndoBody', required: false },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -167,7 +167,7 @@ const services: readonly Route[] = [
     description: 'The same spec as a new revision, rolled out as any other.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RestartBody', required: false },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -179,7 +179,7 @@ const services: readonly Route[] = [
     description: 'How many there are stays as it is, also through an apply, until the service is started.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StopBody', required: false },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -190,7 +190,7 @@ const services: readonly Route[] = [
     summary: 'Run the replicas of a stopped service again',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StartBody', required: false },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -202,7 +202,7 @@ const services: readonly Route[] = [
     description: 'Refused with CONFLICT while no rollout is under way.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RolloutBody', required: true },
-    answers: { 200: objectAnswer('Service', 'the service, as it is now wanted') },
+    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -228,7 +228,7 @@ const services: readonly Route[] = [
       countParameter('replica', 'only the replica of that index', limits.replicasMax),
       ...selectingLines,
     ],
-    answers: logAnswers,
+    answers: logResponses,
     errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
   },
   {
@@ -266,8 +266,8 @@ const settings: readonly Route[] = [
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
     body: { schema: 'SettingBody', required: true },
     answers: {
-      200: objectAnswer('Setting', 'the setting, changed'),
-      201: objectAnswer('Setting', 'the setting, made'),
+      200: objectResponse('Setting', 'the setting, changed'),
+      201: objectResponse('Setting', 'the setting, made'),
     },
     // NOT_FOUND: a repeat of a request whose setting is gone since.
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
@@ -286,7 +286,7 @@ const nodes: readonly Route[] = [
     description: 'Where its replicas would be placed without it. Nothing is changed.',
     query: [consistency],
     answers: {
-      200: fresh(jsonAnswer('LossAnswer', 'each replica, with its new node or the reason why none fits')),
+      200: fresh(jsonResponse('LossAnswer', 'each replica, with its new node or the reason why none fits')),
     },
     errors: ['NOT_FOUND', ...unavailable],
   },
@@ -298,7 +298,7 @@ const nodes: readonly Route[] = [
     summary: 'Plan moves of replicas that make nodes even',
     description: 'Nothing is changed. Make the first move, wait for its end, and plan anew.',
     query: [consistency],
-    answers: { 200: fresh(jsonAnswer('RebalanceAnswer', 'the moves, in order')) },
+    answers: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
   },
   maintaining('cordon', {
@@ -331,7 +331,7 @@ function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' 
     tag: 'nodes',
     ...about,
     headers: [ifMatch, idempotencyKey],
-    answers: { 200: objectAnswer('Node', 'the node, as it is now wanted') },
+    answers: { 200: objectResponse('Node', 'the node, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   };
 }
@@ -352,8 +352,8 @@ const manifests: readonly Route[] = [
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
     body: { schema: 'Manifests', required: true },
     answers: {
-      200: jsonAnswer('ApplyAnswer', 'what it would do (dryRun)'),
-      202: jsonAnswer('ApplyAnswer', 'it is committed; what runs follows'),
+      200: jsonResponse('ApplyAnswer', 'what it would do (dryRun)'),
+      202: jsonResponse('ApplyAnswer', 'it is committed; what runs follows'),
     },
     errors: ['INVALID', 'PRECONDITION_FAILED', 'MISSING_ARCHIVE', ...submitting],
   },
@@ -368,7 +368,7 @@ const operations: readonly Route[] = [
     summary: 'Ask how a write ended',
     description: 'After a 504 of it; the last 100,000 writes are remembered.',
     query: [consistency],
-    answers: { 200: fresh(jsonAnswer('Operation', 'it was applied, or refused')) },
+    answers: { 200: fresh(jsonResponse('Operation', 'it was applied, or refused')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -387,7 +387,7 @@ const operations: readonly Route[] = [
         schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
       },
     ],
-    answers: { 200: fresh(jsonAnswer('AuditAnswer', 'a page of them')) },
+    answers: { 200: fresh(jsonResponse('AuditAnswer', 'a page of them')) },
     errors: unavailable,
   },
 ];

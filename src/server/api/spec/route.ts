@@ -62,23 +62,23 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
 
 // ── Answers ──────────────────────────────────────────────────────────────────────────────────────────────
 
-export const jsonAnswer = (schema: SchemaName, description: string): Answer => ({
+export const jsonResponse = (schema: SchemaName, description: string): Answer => ({
   description,
   content: { type: 'application/json', schema },
 });
 
-export const objectAnswer = (schema: SchemaName, description: string): Answer => ({
-  ...jsonAnswer(schema, description),
+export const objectResponse = (schema: SchemaName, description: string): Answer => ({
+  ...jsonResponse(schema, description),
   headers: [{ name: 'ETag', description: 'the resourceVersion, in quotes', schema: { type: 'string' } }],
 });
 
-export const listAnswer = (schema: SchemaName, description: string): Answer => ({
-  ...jsonAnswer(schema, description),
+export const listResponse = (schema: SchemaName, description: string): Answer => ({
+  ...jsonResponse(schema, description),
   headers: [{ name: 'ETag', description: 'weak: of the objects on this page', schema: { type: 'string' } }],
 });
 
 /** To a read whose If-None-Match names what there is. */
-export const unchangedAnswer: Answer = {
+export const unchangedResponse: Answer = {
   description: 'it is still what the ETag in If-None-Match stands for',
   headers: [{ name: 'ETag', description: 'the same', schema: { type: 'string' } }],
 };

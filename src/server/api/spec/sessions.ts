@@ -1,6 +1,6 @@
 // The routes of dashboard sessions.
 
-import { jsonAnswer, nothing, type Route, writing } from './route.ts';
+import { jsonResponse, nothing, type Route, writing } from './route.ts';
 
 const common = { access: 'readonly', tag: 'tokens' } as const;
 
@@ -12,7 +12,7 @@ export const routesOfSessions: readonly Route[] = [
     summary: 'Start or renew a session of the dashboard',
     description:
       'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The answer sets the cookie.',
-    answers: { 200: jsonAnswer('SessionAnswer', 'the session') },
+    answers: { 200: jsonResponse('SessionAnswer', 'the session') },
     errors: writing,
   },
   {
@@ -28,7 +28,7 @@ export const routesOfSessions: readonly Route[] = [
     method: 'post',
     path: '/api/session/links',
     summary: 'Make a single-use login link for the token of the caller',
-    answers: { 200: jsonAnswer('LoginLink', 'the link') },
+    answers: { 200: jsonResponse('LoginLink', 'the link') },
     errors: [],
   },
 ];

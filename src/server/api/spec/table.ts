@@ -44,7 +44,7 @@ export const accessTo = (method: string, path: string): Access =>
   byPath.get(`${method} ${path}`)?.access ?? 'admin';
 
 /** Whether each answer of a route is one JSON document, or empty. */
-export function answersJson(method: string, path: string): boolean {
+export function returnsJson(method: string, path: string): boolean {
   const answers = byPath.get(`${method} ${path}`)?.answers;
   if (answers === undefined) return false;
   return Object.values(answers).every(

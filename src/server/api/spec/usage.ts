@@ -1,6 +1,6 @@
 // The routes of what replicas and nodes use.
 
-import { jsonAnswer, type Route, unavailable } from './route.ts';
+import { jsonResponse, type Route, unavailable } from './route.ts';
 
 /** NOT_FOUND also where the leader is of an earlier version. */
 const errors = ['NOT_FOUND', ...unavailable] as const;
@@ -13,7 +13,7 @@ export const routesOfUsage: readonly Route[] = [
     tag: 'usage',
     summary: 'What replicas and nodes use now',
     description: 'Agents tell it every 5 seconds.',
-    answers: { 200: jsonAnswer('Usage', 'as the leader heard it last') },
+    answers: { 200: jsonResponse('Usage', 'as the leader heard it last') },
     errors,
   },
   {
@@ -22,7 +22,7 @@ export const routesOfUsage: readonly Route[] = [
     access: 'readonly',
     tag: 'usage',
     summary: 'What the replicas of a service used in the last 15 minutes',
-    answers: { 200: jsonAnswer('ServiceUsage', 'as the agents keep it') },
+    answers: { 200: jsonResponse('ServiceUsage', 'as the agents keep it') },
     errors,
   },
   {
@@ -31,7 +31,7 @@ export const routesOfUsage: readonly Route[] = [
     access: 'readonly',
     tag: 'usage',
     summary: 'What a node used in the last 15 minutes',
-    answers: { 200: jsonAnswer('NodeHistory', 'as its agent keeps it') },
+    answers: { 200: jsonResponse('NodeHistory', 'as its agent keeps it') },
     errors,
   },
 ];

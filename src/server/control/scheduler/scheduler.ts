@@ -25,7 +25,7 @@ import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
 import {
   commonFilters,
   fitKey,
-  isWantOfRoom,
+  isDiskFull,
   misfit,
   ownFilters,
   type Room,
@@ -164,7 +164,7 @@ export class SchedulingPass {
   fullNodes(service: Service, index: number): readonly FullNode[] {
     return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
-      if (reason === undefined || !isWantOfRoom(reason)) return [];
+      if (reason === undefined || !isDiskFull(reason)) return [];
       const { name } = candidate.standing;
       return { node: name, room: candidate.room, assignments: this.#options.view.assignmentsOfNode(name) };
     });
@@ -360,7 +360,7 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
   return {
     kind: 'unplaced',
     explanation: lines.join(', ') || 'there is no node',
-    lacksRoom: [...reasons.keys()].some(isWantOfRoom),
+    lacksRoom: [...reasons.keys()].some(isDiskFull),
     isProvisional: reasons.has(hasSession),
   };
 }

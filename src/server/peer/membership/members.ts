@@ -22,7 +22,7 @@ import type {
   ConfigurationView,
   MemberAsked,
   MemberRequest,
-  MembersAnswer,
+  MembersResponse,
 } from '../../../protocol/api/api.ts';
 import type { Core } from '../core.ts';
 import type { LeadershipTracker } from '../leadership-tracker.ts';
@@ -44,7 +44,7 @@ export async function changeMembers(
   core: Core,
   request: MemberAsked,
   options: MembersOptions,
-): Promise<MembersAnswer> {
+): Promise<MembersResponse> {
   const deadlineMs = options.clock.monotonicMs() + limits.requestMs;
   const { configuration } = core.status;
   const found =
@@ -59,7 +59,7 @@ export async function changeMembers(
     });
     switch (settlement.kind) {
       case 'done':
-        return answerOf(configuration, change, settlement.configuration);
+        return responseOf(configuration, change, settlement.configuration);
       case 'refused':
         throw refusal(settlement.reason, request.id);
       case 'unknown':
@@ -128,7 +128,7 @@ async function findDisk(
   }
 }
 
-function answerOf(before: Configuration, change: MemberChange, after: Configuration): MembersAnswer {
+function responseOf(before: Configuration, change: MemberChange, after: Configuration): MembersResponse {
   const voters = { before: before.voters.length, after: votersAfter(before, change) };
   return {
     configuration: configurationView(after),
@@ -138,7 +138,7 @@ function answerOf(before: Configuration, change: MemberChange, after: Configurat
 }
 
 /** The answer if the members stay the same. */
-export function unchanged(configuration: Configuration): MembersAnswer {
+export function unchanged(configuration: Configuration): MembersResponse {
   const voters = { before: configuration.voters.length, after: configuration.voters.length };
   const lost = tolerance(configuration.voters.length);
   return {

@@ -21,11 +21,7 @@ import { refused } from './validate.ts';
 type Find = (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
 
 /** What the command of `origin` hears without being run; undefined when it is to be run. */
-export function answerWithoutRun(
-  operations: Operations,
-  origin: Origin,
-  find: Find,
-): EntryResult | undefined {
+export function replyWithoutRun(operations: Operations, origin: Origin, find: Find): EntryResult | undefined {
   const row = operations.get(origin.operation);
   if (row === undefined) {
     const { since } = origin;

@@ -39,14 +39,14 @@ import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts'
 import {
   admitMachine,
   createInvite,
-  forgetAuthorities,
+  forgetCas,
   foundSecurity,
   joinMachines,
   lockCluster,
   progressPeer,
   removeMachine,
   renewMachine,
-  replaceAuthority,
+  replaceCa,
   restorePeer,
 } from './security.ts';
 import { deleteService, restartService, scaleService, setServiceConditions, undoService } from './service.ts';
@@ -186,9 +186,9 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
     case 'security.lock':
       return lockCluster(overlay);
     case 'security.rotate':
-      return replaceAuthority(overlay, command);
+      return replaceCa(overlay, command);
     case 'security.forget':
-      return forgetAuthorities(overlay);
+      return forgetCas(overlay);
     case 'invite.create':
       return createInvite(overlay, command);
     case 'machine.join':

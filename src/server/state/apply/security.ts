@@ -218,7 +218,7 @@ export function expelMachine(overlay: Overlay, role: MachineRole, name: string):
   return true;
 }
 
-export function replaceAuthority(overlay: Overlay, command: CommandOf<'security.rotate'>): CommandResult {
+export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'>): CommandResult {
   const { security } = overlay;
   const { cluster } = security;
   if (cluster === undefined) return isOpen();
@@ -257,7 +257,7 @@ function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): Comman
 }
 
 /** Y3, Y4, Y7. */
-export function forgetAuthorities(overlay: Overlay): CommandResult {
+export function forgetCas(overlay: Overlay): CommandResult {
   const { security } = overlay;
   if (security.cluster === undefined) return isOpen();
   const { formerAuthorities: _former, ...cluster } = security.cluster;

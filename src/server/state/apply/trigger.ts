@@ -4,7 +4,7 @@ import { present } from '../../../lib/assert.ts';
 import { queueLimits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { dataText } from '../../../model/jobs/queue-records.ts';
-import { findHook, hasRoomForMessage, queuesOf } from '../../../model/jobs/triggers.ts';
+import { findHook, hasCapacityForMessage, queuesOf } from '../../../model/jobs/triggers.ts';
 import type { Overlay } from '../overlay.ts';
 import { deliveryOrder } from '../queues.ts';
 import { createRun } from './job-run.ts';
@@ -36,7 +36,7 @@ function consumeOne(overlay: Overlay, name: string): boolean {
   const [row] = queuesOf(job)
     .flatMap((queue) => overlay.queues.first(queue) ?? [])
     .sort(deliveryOrder);
-  if (row === undefined || !hasRoomForMessage(job)) return false;
+  if (row === undefined || !hasCapacityForMessage(job)) return false;
   const attempts = row.attempts + 1;
   const created = createRun(overlay, name, {
     startedBy: { kind: 'queue', name: row.queue, id: row.id },

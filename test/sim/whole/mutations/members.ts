@@ -29,11 +29,11 @@ export const memberMutations: readonly Mutation[] = [
     file: 'raft/membership.ts',
     edits: [
       {
-        find: 'return judgeVoters({ ...membershipOf(from), voters, outgoing: from.voters, learners }, facts);',
+        find: 'return validateVoters({ ...membershipOf(from), voters, outgoing: from.voters, learners }, facts);',
         replace: 'return allowed({ ...membershipOf(from), voters, outgoing: [], learners });',
       },
       {
-        find: 'return judgeVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);',
+        find: 'return validateVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);',
         replace: 'return allowed({ ...membershipOf(from), voters, outgoing: [] });',
       },
     ],
@@ -50,7 +50,7 @@ export const memberMutations: readonly Mutation[] = [
     file: 'raft/membership.ts',
     edits: [
       {
-        find: "return judgeAdd(withoutLearners(from, earlier), { ...member, wants: 'voter', replaces: old });",
+        find: "return validateAdd(withoutLearners(from, earlier), { ...member, wants: 'voter', replaces: old });",
         replace:
           'return allowed({ ...membershipOf(withoutLearners(from, earlier)), voters: [...from.voters.filter((one) => one.storeId !== old), member].sort(byStoreId) });',
       },
