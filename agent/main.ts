@@ -7,7 +7,6 @@ import { ArchiveClient } from '../src/client/archives.ts';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { OrionError } from '../src/lib/errors.ts';
-import { limits } from '../src/lib/limits.ts';
 import type { Log } from '../src/lib/log.ts';
 import { Prng } from '../src/lib/prng.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
@@ -26,6 +25,7 @@ import { Inventory } from './fingerprint/inventory.ts';
 import { Machine } from './fingerprint/machine.ts';
 import { addressOf, capacityOf, createLoadMeter } from './fingerprint/node-facts.ts';
 import { Hooks } from './hooks/hooks.ts';
+import { agentLimits } from './limits.ts';
 import { Logs } from './logs/logs.ts';
 import { LogStreams } from './logs/streams.ts';
 import { AccessLogs } from './network/access-logs.ts';
@@ -81,7 +81,7 @@ export interface AgentOptions {
   /** Where the proxy of this machine serves routes and names; default 80, 443 and 53, or higher ones for a user who may not open these. */
   readonly proxyPorts?: Partial<ProxyPorts>;
   readonly timing?: Partial<AgentTiming>;
-  /** Bound of one log file in bytes; default `limits.logFileBytesMax`. */
+  /** Bound of one log file in bytes; default `agentLimits.logFileBytesMax`. */
   readonly logFileBytesMax?: number;
   readonly log: Log;
 }
@@ -129,7 +129,7 @@ async function compose(options: AgentOptions, directory: AgentDirectory, users: 
     log,
   });
   const desired = new DesiredSet(directory.path, options.acceptCluster);
-  const fileBytesMax = options.logFileBytesMax ?? limits.logFileBytesMax;
+  const fileBytesMax = options.logFileBytesMax ?? agentLimits.logFileBytesMax;
   const logs = new Logs({ directory: directory.path, fileBytesMax, pollMs: timing.logPollMs, log });
   const records = new Records(directory.path, log);
   const user = users.workloads && withEnvironment(users.workloads, directory.path);

@@ -2,6 +2,7 @@
 
 import type { BackoffOptions } from '../src/lib/backoff.ts';
 import { limits } from '../src/lib/limits.ts';
+import { agentLimits } from './limits.ts';
 import type { ReplicaTiming } from './replicas/replica.ts';
 
 export interface AgentTiming extends ReplicaTiming {
@@ -45,9 +46,9 @@ export const defaultTiming: AgentTiming = {
   launchHoldMs: 15_000,
   reportWaitMs: 2_000,
   stallMs: 5_000,
-  lease: { overMs: limits.leaseMs, killMs: limits.leaseKillMs },
+  lease: { overMs: agentLimits.leaseMs, killMs: agentLimits.leaseKillMs },
   saveRetryMs: 1_000,
   logPollMs: 200,
   usageSampleMs: limits.usageSampleMs,
-  lookMs: limits.agentLookMs,
+  lookMs: agentLimits.agentLookMs,
 };

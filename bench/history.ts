@@ -12,6 +12,7 @@ import {
 } from '../raft/types.ts';
 import { hash128 } from '../src/lib/hash.ts';
 import { limits } from '../src/lib/limits.ts';
+import { peerLimits } from '../src/server/peer/limits.ts';
 import type { CommandCodec } from '../src/server/peer/ports.ts';
 import { emptyStateHash } from '../src/server/state/state-hash.ts';
 import { State } from '../src/server/state/state.ts';
@@ -77,7 +78,7 @@ export async function writeHistory(directory: string, { entries, unflushed, isCu
       bytes += dataBytes;
       state.apply(applicable(entry, codec));
     }
-    if (bytes >= limits.flushBytesMax) await flush();
+    if (bytes >= peerLimits.flushBytesMax) await flush();
   }
   if (unflushed < entries) await flush();
   await storage.close();

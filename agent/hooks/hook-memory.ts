@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { HookEnd } from '../../src/model/services/hooks.ts';
 import { hookMemorySchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import { agentLimits } from '../limits.ts';
 
 const cutOff: HookEnd = {
   kind: 'unknown',
@@ -50,7 +50,7 @@ export class HookMemory {
   end(id: string, end: HookEnd): void {
     this.#runs.set(id, end);
     for (const [old, known] of this.#runs) {
-      if (this.#runs.size <= limits.hookEndsMax) break;
+      if (this.#runs.size <= agentLimits.hookEndsMax) break;
       if (known !== undefined) this.#runs.delete(old);
     }
     try {

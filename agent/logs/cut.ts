@@ -9,7 +9,7 @@
 //     samples: an agent has other things to do.
 
 import * as fs from 'node:fs';
-import { limits } from '../../src/lib/limits.ts';
+import { agentLimits } from '../limits.ts';
 
 /** Ends a line of which the rest is gone. */
 export const cutMark = ' [...] (too long, cut)';
@@ -83,29 +83,29 @@ function planFlood(
 
 /** C4. Lines in the first `end` bytes: exact up to `countedBytesMax`. */
 function estimateLines(file: number, end: number): number {
-  const samples = Math.ceil(countedBytesMax / limits.logReadBytes);
-  const every = Math.max(1, Math.ceil(end / limits.logReadBytes / samples)) * limits.logReadBytes;
+  const samples = Math.ceil(countedBytesMax / agentLimits.logReadBytes);
+  const every = Math.max(1, Math.ceil(end / agentLimits.logReadBytes / samples)) * agentLimits.logReadBytes;
   let lines = 0;
   let looked = 0;
   for (let from = 0; from < end; from += every) {
-    const to = Math.min(from + limits.logReadBytes, end);
+    const to = Math.min(from + agentLimits.logReadBytes, end);
     for (const _newline of newlinesIn(file, [[from, to]])) lines += 1;
     looked += to - from;
   }
-  return every === limits.logReadBytes ? lines : Math.round((lines * end) / looked);
+  return every === agentLimits.logReadBytes ? lines : Math.round((lines * end) / looked);
 }
 
 /** C3. */
 function spansOf(size: number, bytesMax: number): readonly (readonly [number, number])[] {
-  if (size <= limits.logScanBytesMax) return [[0, size]];
+  if (size <= agentLimits.logScanBytesMax) return [[0, size]];
   return [
     [0, bytesMax],
-    [size - limits.logScanBytesMax + bytesMax, size],
+    [size - agentLimits.logScanBytesMax + bytesMax, size],
   ];
 }
 
 function* newlinesIn(file: number, spans: readonly (readonly [number, number])[]): Generator<number> {
-  const block = Buffer.allocUnsafe(limits.logReadBytes);
+  const block = Buffer.allocUnsafe(agentLimits.logReadBytes);
   for (const [from, to] of spans) {
     for (let position = from; position < to;) {
       const length = fs.readSync(file, block, 0, Math.min(block.length, to - position), position);
@@ -129,7 +129,7 @@ class Groups {
   constructor(file: number, bytesMax: number) {
     this.#file = file;
     this.#groupBytes = bytesMax / groupsPerBound;
-    this.#lineBytesMax = Math.max(cutMark.length * 2, Math.min(limits.logLineBytesMax, bytesMax / 4));
+    this.#lineBytesMax = Math.max(cutMark.length * 2, Math.min(agentLimits.logLineBytesMax, bytesMax / 4));
   }
 
   get bytes(): number {
@@ -198,7 +198,7 @@ function characterStart(file: number, offset: number): number {
  * then. The caller cuts the file there.
  */
 export function moveToFront(file: number, { kept, size }: CutPlan, bytesMax: number): number {
-  const block = Buffer.allocUnsafe(limits.logReadBytes);
+  const block = Buffer.allocUnsafe(agentLimits.logReadBytes);
   let end = 0;
   const move = (from: number, to: number): number => {
     let moved = 0;

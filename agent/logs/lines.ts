@@ -1,7 +1,7 @@
 // Lines out of a growing file, forwards and from its end, in pieces of bounded size.
 
 import * as fs from 'node:fs';
-import { limits } from '../../src/lib/limits.ts';
+import { agentLimits } from '../limits.ts';
 import { cutMark } from './cut.ts';
 
 const newline = 0x0a;
@@ -20,7 +20,7 @@ export function* linesOf(
   file: number,
   range: { readonly from: number; readonly to: number; readonly withRest: boolean },
 ): Generator<FileLine> {
-  const block = Buffer.allocUnsafe(limits.logReadBytes);
+  const block = Buffer.allocUnsafe(agentLimits.logReadBytes);
   let line = new CutLine();
   let position = range.from;
   while (position < range.to) {
@@ -42,7 +42,7 @@ export function* linesOf(
 
 /** Complete lines in the first `end` bytes. */
 export function countLines(file: number, end: number): number {
-  const block = Buffer.allocUnsafe(limits.logReadBytes);
+  const block = Buffer.allocUnsafe(agentLimits.logReadBytes);
   let lines = 0;
   for (let position = 0; position < end;) {
     const length = fs.readSync(file, block, 0, Math.min(block.length, end - position), position);
@@ -56,7 +56,7 @@ export function countLines(file: number, end: number): number {
 
 /** Where the last `lines` complete lines before `end` begin; an incomplete one after them is not counted. */
 export function offsetOfLast(file: number, lines: number, end: number): number {
-  const block = Buffer.allocUnsafe(limits.logReadBytes);
+  const block = Buffer.allocUnsafe(agentLimits.logReadBytes);
   let found = 0;
   let upTo = end;
   while (upTo > 0) {
@@ -79,7 +79,7 @@ class CutLine {
   #isCut = false;
 
   add(part: Buffer): void {
-    const kept = part.subarray(0, limits.logLineBytesMax - this.length);
+    const kept = part.subarray(0, agentLimits.logLineBytesMax - this.length);
     if (kept.length < part.length) this.#isCut = true;
     if (kept.length === 0) return;
     this.#parts.push(Buffer.from(kept));
@@ -89,7 +89,7 @@ class CutLine {
   text(): string {
     const bytes = Buffer.concat(this.#parts);
     if (!this.#isCut) return bytes.toString('utf8');
-    const begun = bytes.subarray(0, limits.logLineBytesMax - cutMark.length);
+    const begun = bytes.subarray(0, agentLimits.logLineBytesMax - cutMark.length);
     return new TextDecoder().decode(begun, { stream: true }) + cutMark; // without half a character
   }
 }

@@ -2,10 +2,10 @@
 // file grows past its bound.
 
 import { join } from 'node:path';
-import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { jobNameOf } from '../../src/model/jobs/jobs.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../limits.ts';
 import { LogFile } from './file.ts';
 import { PreviousLogs } from './previous.ts';
 import { RunLogs } from './runs.ts';
@@ -13,7 +13,7 @@ import { RunLogs } from './runs.ts';
 export interface LogsOptions {
   /** The agent's directory. */
   readonly directory: string;
-  /** Bound of one file; the default is `limits.logFileBytesMax`. */
+  /** Bound of one file; the default is `agentLimits.logFileBytesMax`. */
   readonly fileBytesMax: number;
   /** Between two looks at every file, in milliseconds; a line reaches its readers in about this time. */
   readonly pollMs: number;
@@ -42,7 +42,7 @@ export class Logs {
     this.#prune();
     this.#timers = [
       setInterval(look, this.#options.pollMs),
-      setInterval(() => this.#prune(), limits.logPruneMs),
+      setInterval(() => this.#prune(), agentLimits.logPruneMs),
     ];
   }
 

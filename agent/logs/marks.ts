@@ -2,7 +2,7 @@
 // A line's time is the moment at which its end was first seen. Kept beside the file, so that it outlives the agent.
 
 import * as fs from 'node:fs';
-import { limits } from '../../src/lib/limits.ts';
+import { agentLimits } from '../limits.ts';
 
 interface Mark {
   /** Offset in the file, exclusive. */
@@ -28,7 +28,7 @@ export class LogMarks {
 
   add(mark: Mark): void {
     this.#marks.push(mark);
-    if (this.#marks.length <= limits.logMarksMax) {
+    if (this.#marks.length <= agentLimits.logMarksMax) {
       fs.appendFileSync(this.#path, `${mark.end} ${mark.timeMs}\n`, { mode: 0o600 });
       return;
     }

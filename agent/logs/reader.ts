@@ -3,8 +3,8 @@
 // R1. While lines are selected, one call looks at `logScanLines` of them at most, however few are wanted, and at no further one after
 //     `logTurnMs`: the caller decides when to go on.
 
-import { limits } from '../../src/lib/limits.ts';
 import { lineTestOf, type LogSelection } from '../../src/protocol/agent/log-selection.ts';
+import { agentLimits } from '../limits.ts';
 import type { LogFile, TimedLine } from './file.ts';
 
 export interface ReadLines {
@@ -57,9 +57,9 @@ export class LogReader {
     }
     const skipped = this.#skip();
     const from = this.#position;
-    const looksAt = this.#isWanted === undefined ? linesMax : limits.logScanLines;
+    const looksAt = this.#isWanted === undefined ? linesMax : agentLimits.logScanLines;
     const lines: TimedLine[] = [];
-    const endMs = performance.now() + limits.logTurnMs;
+    const endMs = performance.now() + agentLimits.logTurnMs;
     for (const line of this.#file.read({ from, linesMax: looksAt, withRest })) {
       if (line.end > this.#until || lines.length === linesMax) break;
       this.#position = line.end;
@@ -90,11 +90,11 @@ export class LogReader {
 
   // R1
   #searchBack({ end, left }: { readonly end: number; readonly left: number }): void {
-    const from = Math.max(this.#since, this.#file.positionOfLast(limits.logScanLines, end));
+    const from = Math.max(this.#since, this.#file.positionOfLast(agentLimits.logScanLines, end));
     const lines = this.#file
-      .read({ from, linesMax: limits.logScanLines, withRest: false })
+      .read({ from, linesMax: agentLimits.logScanLines, withRest: false })
       .filter((line) => line.end <= end);
-    const endMs = performance.now() + limits.logTurnMs;
+    const endMs = performance.now() + agentLimits.logTurnMs;
     let missing = left;
     for (let at = lines.length - 1; at >= 0; at -= 1) {
       if (this.#isWanted?.(lines[at]?.text ?? '') === true) missing -= 1;

@@ -11,6 +11,7 @@ import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../limits.ts';
 import type { AssignedRun } from '../replicas/supervisor.ts';
 import type { LogFile } from './file.ts';
 import type { Logs } from './logs.ts';
@@ -34,7 +35,10 @@ interface Stream {
 
 /** Lines in one chunk: with each at its longest, and each byte of it escaped as six, a chunk is within one message. */
 const chunkLinesMax = 32;
-assert(chunkLinesMax * limits.logLineBytesMax * 6 < limits.agentMessageBytesMax, 'a chunk is one message');
+assert(
+  chunkLinesMax * agentLimits.logLineBytesMax * 6 < limits.agentMessageBytesMax,
+  'a chunk is one message',
+);
 
 export interface LogStreamsOptions {
   readonly logs: Logs;
@@ -196,4 +200,4 @@ export class LogStreams {
   }
 }
 
-const turnEndMs = (): number => performance.now() + limits.logTurnMs;
+const turnEndMs = (): number => performance.now() + agentLimits.logTurnMs;

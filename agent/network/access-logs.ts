@@ -6,6 +6,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { accessLogDirectory, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
+import { agentLimits } from '../limits.ts';
 import { LogFile } from '../logs/file.ts';
 
 /** Between two looks at all files, in milliseconds. */
@@ -35,7 +36,8 @@ export class AccessLogs {
   /** With the newest lines; it may not be there yet. */
   of(service: string): LogFile {
     const file =
-      this.#files.get(service) ?? new LogFile(accessLogOf(this.#directory, service), limits.logFileBytesMax);
+      this.#files.get(service) ??
+      new LogFile(accessLogOf(this.#directory, service), agentLimits.logFileBytesMax);
     this.#files.set(service, file);
     file.poll(Date.now());
     return file;

@@ -19,6 +19,7 @@ import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
+import { agentLimits } from '../limits.ts';
 import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
@@ -264,10 +265,10 @@ export class Network {
     if (this.#clusterId === undefined || !this.#link.isOpen) return;
     try {
       const socket = this.#socket(); // This also restores its directory.
-      boundLog(proxyLogOf(socket), limits.logFileBytesMax);
+      boundLog(proxyLogOf(socket), agentLimits.logFileBytesMax);
       // The successor of a proxy of release 0.2.0 writes to the log of that one.
       const released = releasedSocketOf(socket);
-      if (isOwnDirectory(dirname(released))) boundLog(proxyLogOf(released), limits.logFileBytesMax);
+      if (isOwnDirectory(dirname(released))) boundLog(proxyLogOf(released), agentLimits.logFileBytesMax);
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the log of the proxy cannot be kept small');
     }

@@ -2,11 +2,11 @@
 // Sequences rise over the starts of an agent: the number of the start is their upper part.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { HealthReport } from '../checks/replica-health.ts';
+import { agentLimits } from '../limits.ts';
 import type { WaitReport } from './waits.ts';
 
 export type Status = Extract<AgentUp, { type: 'status' }>;
@@ -97,7 +97,7 @@ const shortened = (message: string | undefined): Pick<Status, 'message'> =>
 
 /** Keeps how it ended, and of what it wrote the end. */
 function shorten(message: string): string {
-  if (message.length <= limits.agentReportChars) return message;
-  const head = message.slice(0, message.indexOf('\n') + 1).slice(0, limits.agentReportChars / 2);
-  return `${head}…${message.slice(head.length + 1 - limits.agentReportChars)}`;
+  if (message.length <= agentLimits.agentReportChars) return message;
+  const head = message.slice(0, message.indexOf('\n') + 1).slice(0, agentLimits.agentReportChars / 2);
+  return `${head}…${message.slice(head.length + 1 - agentLimits.agentReportChars)}`;
 }

@@ -15,6 +15,7 @@ import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Ended } from '../hooks/actions.ts';
+import { agentLimits } from '../limits.ts';
 import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
 
@@ -84,9 +85,10 @@ export class Masking {
   async #message(message: string, assigned: Assigned): Promise<string> {
     const last = this.#last.get(assigned.assignmentId);
     if (last?.message === message) return last.masked;
-    const texts = await this.#mask([message], assigned, limits.agentReportChars);
+    const texts = await this.#mask([message], assigned, agentLimits.agentReportChars);
     // K3. Without its secrets, no replica starts and no engine gets them: the first line is then the agent's own, and says so.
-    if (texts === null) return message.replace(/\n[^]*/, `\n${withheld}`).slice(0, limits.agentReportChars);
+    if (texts === null)
+      return message.replace(/\n[^]*/, `\n${withheld}`).slice(0, agentLimits.agentReportChars);
     const [masked] = texts ?? [];
     if (masked === undefined) return withheld;
     if (this.#last.size >= rememberedMax) this.#last.clear();

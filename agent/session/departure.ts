@@ -3,7 +3,7 @@
 // P1. It is told again over every new connection: the first leader may shut down with this machine.
 // P2. A shutdown never waits for longer than `agentShutdownMs` for that. The cluster then finds out by the silence of the node.
 
-import { limits } from '../../src/lib/limits.ts';
+import { agentLimits } from '../limits.ts';
 import type { Session } from './session.ts';
 
 export class Departure {
@@ -18,7 +18,7 @@ export class Departure {
   /** Resolves when a leader knows it, or none has answered in time. */
   begin(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, limits.agentShutdownMs); // P2
+      const timer = setTimeout(resolve, agentLimits.agentShutdownMs); // P2
       this.#settle = () => {
         clearTimeout(timer);
         resolve();

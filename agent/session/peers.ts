@@ -13,11 +13,11 @@ import { join } from 'node:path';
 import { addressOfUrl, isLoopback } from '../../src/lib/address.ts';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { OrionError, messageOf } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import { rememberedPeersSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import { agentLimits } from '../limits.ts';
 
 export interface PeerBookOptions {
   /** URLs of peers' APIs; these are never forgotten. */
@@ -116,7 +116,7 @@ export class PeerBook {
     if (!this.#isLost || !this.#isAllowed(url)) return;
     const [known, origin] = [this.#inOrder, normalise(url)];
     if (known.includes(origin)) return;
-    this.#found = [origin, ...this.#found].slice(0, limits.agentPeersFoundMax);
+    this.#found = [origin, ...this.#found].slice(0, agentLimits.agentPeersFoundMax);
   }
 
   get #inOrder(): readonly string[] {
@@ -138,7 +138,7 @@ export class PeerBook {
     this.#answered = true;
     this.#isLost = false;
     this.learn([...peers, ...this.#urls]); // B6
-    const isTiresome = this.#refused || this.#redirects >= limits.agentRedirectsMax;
+    const isTiresome = this.#refused || this.#redirects >= agentLimits.agentRedirectsMax;
     if (leader === null || !this.#isAllowed(leader) || isTiresome) {
       return this.#wait();
     }
@@ -197,9 +197,9 @@ export class PeerBook {
     if (isOver || this.#tried >= lostAfterDials) this.#isLost = !this.#answered && !this.#refused;
     if (!isOver) return 0;
     const isSoonOver = this.#answered && !this.#refused;
-    const maxMs = isSoonOver ? limits.agentRetryAnsweredMaxMs : limits.agentRetryMaxMs;
+    const maxMs = isSoonOver ? agentLimits.agentRetryAnsweredMaxMs : agentLimits.agentRetryMaxMs;
     const delayMs = backoffMs(this.#rounds, this.#prng.fraction(), {
-      baseMs: limits.agentRetryBaseMs,
+      baseMs: agentLimits.agentRetryBaseMs,
       maxMs,
     });
     this.#rounds += 1;
@@ -216,7 +216,7 @@ export class PeerBook {
 
   #known(peers: readonly string[]): string[] {
     const told = peers.filter((url) => this.#isAllowed(url)).map(normalise);
-    return [...new Set([...told, ...this.#configured])].slice(0, limits.agentPeersMax);
+    return [...new Set([...told, ...this.#configured])].slice(0, agentLimits.agentPeersMax);
   }
 
   #isAllowed(url: string): boolean {

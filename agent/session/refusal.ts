@@ -1,8 +1,8 @@
 // What a peer says that refuses a request of an agent: its problem in words, else the status of its answer.
 
 import type { StreamResponse } from '../../src/lib/http.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
+import { agentLimits } from '../limits.ts';
 
 /** Reads the answer to its end, or to its bound. It never rejects. */
 export async function tellRefusal({ status: code, body }: StreamResponse): Promise<string> {
@@ -12,7 +12,7 @@ export async function tellRefusal({ status: code, body }: StreamResponse): Promi
     let text = '';
     for await (const chunk of body) {
       text += decoder.decode(chunk, { stream: true });
-      if (text.length > limits.agentReportChars) return status;
+      if (text.length > agentLimits.agentReportChars) return status;
     }
     const { detail, help } = problemSchema.parse(JSON.parse(text));
     return `${status}: ${detail} ${help}`;

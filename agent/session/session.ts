@@ -28,6 +28,7 @@ import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { openWebSocket } from '../../src/platform/net/sockets.ts';
 import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import type { PeerBook } from './peers.ts';
 import { tellRefusal } from './refusal.ts';
@@ -184,7 +185,7 @@ export class Session {
   ): void {
     const timer = setTimeout(
       () => this.#leave('no welcome in time', this.#options.peers.failed()),
-      limits.agentWelcomeMs,
+      agentLimits.agentWelcomeMs,
     );
     this.#enter({ kind: 'greeting', socket, url, timer });
     this.#greetedSeconds = bootSeconds();
@@ -260,7 +261,7 @@ export class Session {
     const nowMs = performance.now();
     if (nowMs - this.#beatMs > limits.agentHeartbeatMs * 2) this.#heardMs = nowMs;
     this.#beatMs = nowMs;
-    if (nowMs - this.#heardMs > limits.agentSilenceMs) {
+    if (nowMs - this.#heardMs > agentLimits.agentSilenceMs) {
       return this.#leave('the leader is silent', this.#options.peers.failed());
     }
     this.#options.peers.served();
@@ -285,7 +286,7 @@ export class Session {
     const nowMs = performance.now();
     const told = this.#told.get(url);
     if (told?.reason === reason && nowMs - told.atMs < tellAgainMs) return;
-    if (this.#told.size >= limits.agentPeersMax) this.#told.clear();
+    if (this.#told.size >= agentLimits.agentPeersMax) this.#told.clear();
     this.#told.set(url, { reason, atMs: nowMs });
     this.#options.log({ url, reason, delayMs }, 'session ended');
   }

@@ -5,7 +5,6 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { sourceLimits } from '../../src/lib/limits.ts';
 import { installText, runtimeText } from '../../src/model/services/runtime-versions.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isWritable } from '../files.ts';
@@ -16,6 +15,7 @@ import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import { environmentOf } from '../runtimes/process/process.ts';
 import { invocationAs } from '../users/unprivileged.ts';
 import { isShared } from './build-variables.ts';
+import { sourceLimits } from './limits.ts';
 
 export interface BuildOptions {
   /** The agent's directory. */

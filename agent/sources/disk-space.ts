@@ -2,8 +2,8 @@
 
 import { statfs } from 'node:fs/promises';
 import { OrionError } from '../../src/lib/errors.ts';
-import { sourceLimits } from '../../src/lib/limits.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
+import { sourceLimits } from './limits.ts';
 
 /** Bytes that may be used; below 0 once the reserve is touched. */
 export async function roomIn(directory: string): Promise<number> {

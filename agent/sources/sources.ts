@@ -9,7 +9,6 @@ import { createReadStream, mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import { sourceLimits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
@@ -22,6 +21,7 @@ import { runBuild } from './building.ts';
 import { noRoom, roomIn, withinRoom } from './disk-space.ts';
 import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
+import { sourceLimits } from './limits.ts';
 import { type Version, Versions } from './versions.ts';
 
 export interface SourcesOptions {

@@ -6,8 +6,8 @@
 import { createRequire } from 'node:module';
 import { ReadStream } from 'node:tty';
 import { messageOf } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
+import { agentLimits } from '../limits.ts';
 import type { ProgramOptions } from './program.ts';
 
 export type ToTerminal =
@@ -98,8 +98,8 @@ function start({
   const end = async (code: number): Promise<void> => {
     signal = () => {};
     // Its processes in the background may have the terminal open for ever.
-    while (!terminal.destroyed && performance.now() - readMs < limits.tunnelRestMs) {
-      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, limits.tunnelRestMs))]);
+    while (!terminal.destroyed && performance.now() - readMs < agentLimits.tunnelRestMs) {
+      await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, agentLimits.tunnelRestMs))]);
     }
     process.send?.({ kind: 'ended', code } satisfies FromTerminal, () => process.exit());
   };

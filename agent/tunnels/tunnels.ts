@@ -22,6 +22,7 @@ import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
+import { agentLimits } from '../limits.ts';
 import type { LiveReplica } from '../replicas/supervisor.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
@@ -163,7 +164,7 @@ async function run(
     errorOutput === undefined ? undefined : frames.sendAll('errorOutput', errorOutput),
   ]);
   void program.ended.then(async (end) => {
-    await Promise.race([written, frames.quiet(limits.tunnelRestMs)]);
+    await Promise.race([written, frames.quiet(agentLimits.tunnelRestMs)]);
     for (const stream of [output, errorOutput]) stream?.destroy();
     if (isGone) {
       return frames.end(

@@ -3,9 +3,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { agentLimits } from '../../agent/limits.ts';
 import { Cgroups, memoryKillsIn, moveReplicaGroups } from '../../agent/runtimes/process/cgroups.ts';
 import { present } from '../../src/lib/assert.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
 
 const most = { cpu: 0.5, memory: 64 * 2 ** 20 };
@@ -111,7 +111,7 @@ test('groups that a dead agent left behind are removed, those of a living one st
   const name = (ageMs: number): string => `a.${(nowMs - ageMs).toString(36)}`;
   for (const group of [
     `orion-replicas-me/${name(1)}`,
-    `orion-replicas-dead/${name(limits.abandonedGroupMs + 1)}`,
+    `orion-replicas-dead/${name(agentLimits.abandonedGroupMs + 1)}`,
     `orion-replicas-other/${name(1)}`,
     'others/a',
   ]) {

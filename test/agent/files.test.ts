@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writeFiles } from '../../agent/replicas/workload-files.ts';
-import { limits } from '../../src/lib/limits.ts';
+import { modelLimits } from '../../src/model/limits.ts';
 import { until } from '../e2e/until.ts';
 import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
 
@@ -92,10 +92,10 @@ test('what cannot be written is told with its place and never with what it holds
 test('as much as a node may take arrives in one message', async () => {
   const leader = await gateway();
   await agentFor(leader);
-  const data = 'x'.repeat(limits.workloadBytesMax - 4_096);
+  const data = 'x'.repeat(modelLimits.workloadBytesMax - 4_096);
   const workload = script(forever, { files: [file('app', data)] });
   const ids = Array.from(
-    { length: Math.floor(limits.agentSetBytesMax / limits.workloadBytesMax) },
+    { length: Math.floor(modelLimits.agentSetBytesMax / modelLimits.workloadBytesMax) },
     (_, i) => `a${i}`,
   );
   leader.desire(...ids.map((id) => ({ ...assigned(id, workload), desired: 'stopped' as const })));

@@ -12,10 +12,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { agentLimits } from '../../agent/limits.ts';
 import { cutMark } from '../../agent/logs/cut.ts';
 import { LogFile } from '../../agent/logs/file.ts';
 import { LogReader } from '../../agent/logs/reader.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { temporaryDirectory } from './rig.ts';
 
 const all = { from: 0, linesMax: 1_000_000, withRest: false };
@@ -69,10 +69,10 @@ test('the last n lines are found from the end', () => {
 
 test('a longer line is cut at its bound, and the next one is whole', () => {
   const { path, file } = create();
-  appendFileSync(path, `${'x'.repeat(limits.logReadBytes * 2)}\nnext\n`);
+  appendFileSync(path, `${'x'.repeat(agentLimits.logReadBytes * 2)}\nnext\n`);
   file.poll(1);
   const [long, next] = texts(file);
-  expect(long?.length).toBe(limits.logLineBytesMax);
+  expect(long?.length).toBe(agentLimits.logLineBytesMax);
   expect(next).toBe('next');
 });
 
@@ -122,8 +122,8 @@ test('a file that somebody else cut is read anew', () => {
 
 test('moments of reading are bounded; lines keep a time not before they were read', () => {
   const { path, file } = create();
-  for (let i = 0; i < limits.logMarksMax + 10; i += 1) {
-    if (i % 2_000 === 0 || i > limits.logMarksMax) appendFileSync(path, `${i}\n`);
+  for (let i = 0; i < agentLimits.logMarksMax + 10; i += 1) {
+    if (i % 2_000 === 0 || i > agentLimits.logMarksMax) appendFileSync(path, `${i}\n`);
     file.poll(i);
   }
   for (const { text, timeMs } of file.read(all)) expect(timeMs).toBeGreaterThanOrEqual(Number(text));
@@ -220,9 +220,12 @@ test('of a flood the newest lines stay, and a reader hears about how many went',
 
 test('the mark of a line that was cut is written once', () => {
   const { path, file } = create();
-  appendFileSync(path, `${'x'.repeat(limits.logLineBytesMax + 1)}\n${'y'.repeat(limits.logLineBytesMax)}\n`);
+  appendFileSync(
+    path,
+    `${'x'.repeat(agentLimits.logLineBytesMax + 1)}\n${'y'.repeat(agentLimits.logLineBytesMax)}\n`,
+  );
   file.poll(1);
   const [long, whole] = texts(file);
-  expect(long).toBe('x'.repeat(limits.logLineBytesMax - cutMark.length) + cutMark);
-  expect(whole).toBe('y'.repeat(limits.logLineBytesMax));
+  expect(long).toBe('x'.repeat(agentLimits.logLineBytesMax - cutMark.length) + cutMark);
+  expect(whole).toBe('y'.repeat(agentLimits.logLineBytesMax));
 });

@@ -1,8 +1,8 @@
 // When an agent tries which peer next: the waits, without waiting.
 
 import { expect, test } from 'vitest';
+import { agentLimits } from '../../agent/limits.ts';
 import { PeerBook } from '../../agent/session/peers.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { temporaryDirectory } from './rig.ts';
 
@@ -29,7 +29,7 @@ function waits(book: PeerBook, count: number): number[] {
 
 test('an agent that the leader refuses comes back less and less often, whatever followers say', () => {
   const all = waits(bookOf(follower, leader), 60).filter((delayMs) => delayMs > 0);
-  expect(all.at(-1)).toBeGreaterThanOrEqual(limits.agentRetryMaxMs / 2);
+  expect(all.at(-1)).toBeGreaterThanOrEqual(agentLimits.agentRetryMaxMs / 2);
 });
 
 test('an agent that is welcomed and cannot stay comes back less and less often, wherever its leader stands in turn', () => {
@@ -39,7 +39,7 @@ test('an agent that is welcomed and cannot stay comes back less and less often, 
       book.welcomed([]);
       return book.failed();
     }).filter((delayMs) => delayMs > 0);
-    expect(all.at(-1)).toBeGreaterThanOrEqual(limits.agentRetryMaxMs / 2);
+    expect(all.at(-1)).toBeGreaterThanOrEqual(agentLimits.agentRetryMaxMs / 2);
   }
 });
 
@@ -80,7 +80,7 @@ test('while nobody leads, an agent whose peers answer stays near', () => {
     book.take();
     return book.redirected(null, []);
   });
-  expect(Math.max(...all)).toBeLessThanOrEqual(limits.agentRetryAnsweredMaxMs);
+  expect(Math.max(...all)).toBeLessThanOrEqual(agentLimits.agentRetryAnsweredMaxMs);
   expect(all.at(-1)).toBeGreaterThan(0);
 });
 

@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import type { WebSocket } from 'ws';
+import { agentLimits } from '../../agent/limits.ts';
 import { startAgent } from '../../agent/main.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { until } from '../e2e/until.ts';
 import { FakeGateway } from './fake-gateway.ts';
 import { agentFor, assigned, forever, gateway, isPidAlive, script, temporaryDirectory } from './rig.ts';
@@ -232,7 +232,7 @@ test('an agent that stood still does not give its leader up for that', async () 
   await agentFor(leader);
   const beats = (): number => leader.messages.filter(({ type }) => type === 'heartbeat').length;
   await until('a heartbeat', () => beats() > 0);
-  const awakeMs = performance.now() + limits.agentSilenceMs + 500;
+  const awakeMs = performance.now() + agentLimits.agentSilenceMs + 500;
   while (performance.now() < awakeMs);
   const before = beats();
   await until('more heartbeats', () => beats() > before + 2);

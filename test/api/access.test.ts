@@ -5,12 +5,12 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
 import { buildApi } from '../../src/server/api/api.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
+import { apiLimits } from '../../src/server/api/limits.ts';
 import { routes } from '../../src/server/api/spec/table.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
@@ -236,10 +236,10 @@ test.each([
   ];
   const ended = new Promise((resolve) => watch.on('error', resolve));
   watch.resume();
-  clock.advance(limits.tokenLookMs);
+  clock.advance(apiLimits.tokenLookMs);
   expect(watch.destroyed).toBe(false);
   end();
-  clock.advance(limits.tokenLookMs);
+  clock.advance(apiLimits.tokenLookMs);
   expect(await ended).toMatchObject({ code: 'ECONNRESET' });
 });
 

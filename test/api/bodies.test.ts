@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
+import { apiLimits } from '../../src/server/api/limits.ts';
 
 /** As long as a test may take: none of them is about time. */
 const patienceMs = (): number => 30_000;
@@ -21,7 +22,7 @@ afterEach(() => elsewhere.close());
 
 const manifest = (services: string): string =>
   `apiVersion: orion/v1\nkind: Config\nmetadata: {name: home}\nspec:\n  services:\n${services}`;
-const padding = `# ${'x'.repeat(limits.inlineBodyChars)}\n`;
+const padding = `# ${'x'.repeat(apiLimits.inlineBodyChars)}\n`;
 const good = manifest('    - {name: web, path: /srv, runtime: node, entry: a.js}\n');
 
 const failure = async (reading: Promise<unknown>): Promise<unknown> =>
@@ -44,8 +45,8 @@ test('what is wrong in a large body is told with its lines', async () => {
 });
 
 test('a field and a new member are read there, too', async () => {
-  const text = `data: ${'x'.repeat(limits.inlineBodyChars)}`;
-  expect(await elsewhere.field({ text, format: 'yaml' }, 'data')).toHaveLength(limits.inlineBodyChars);
+  const text = `data: ${'x'.repeat(apiLimits.inlineBodyChars)}`;
+  expect(await elsewhere.field({ text, format: 'yaml' }, 'data')).toHaveLength(apiLimits.inlineBodyChars);
   const member = `${padding}{id: pi-4, api: "http://127.0.0.1:6063", raft: "127.0.0.1:7063"}`;
   expect(await elsewhere.newMember({ text: member, format: 'yaml' })).toEqual(
     await here.newMember({ text: member, format: 'yaml' }),
@@ -54,7 +55,7 @@ test('a field and a new member are read there, too', async () => {
 
 test('while a hostile body is read the loop turns, and beyond the bound the next is BUSY', async () => {
   const body = { text: `[${'[],'.repeat(60_000)}]`, format: 'yaml' } as const;
-  const readings = Array.from({ length: limits.bodiesMax + 3 }, () => failure(elsewhere.manifests(body)));
+  const readings = Array.from({ length: apiLimits.bodiesMax + 3 }, () => failure(elsewhere.manifests(body)));
   let turns = 0;
   const turn = setInterval(() => (turns += 1), 1);
   expect(await Promise.race(readings)).toMatchObject({ code: 'BUSY' });
@@ -137,11 +138,11 @@ test('a large text in JSON is read at once, and JSON of many parts, or none at a
   const bodies = createBodies(pathToFileURL(worker), patienceMs);
   const read = (text: string): Promise<unknown> => bodies.field({ text, format: 'json' }, 'data');
   try {
-    const data = 'a "quoted" line \\\n'.repeat(limits.inlineBodyChars);
+    const data = 'a "quoted" line \\\n'.repeat(apiLimits.inlineBodyChars);
     expect(await read(JSON.stringify({ data }))).toBe(data);
     expect(await read(JSON.stringify({ data: data.split(' ') }))).toBe('by the thread');
     expect(await read(`${JSON.stringify({ data })}x`)).toBe('by the thread');
-    expect(await read(`{"data":"${'x'.repeat(limits.inlineBodyChars)}`)).toBe('by the thread');
+    expect(await read(`{"data":"${'x'.repeat(apiLimits.inlineBodyChars)}`)).toBe('by the thread');
   } finally {
     await bodies.close();
     rmSync(directory, { recursive: true });

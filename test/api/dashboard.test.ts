@@ -12,6 +12,7 @@ import { loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { buildApi } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
+import { apiLimits } from '../../src/server/api/limits.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
 import { setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -144,7 +145,7 @@ describe('sessions', () => {
     const first = await logIn();
     let { cookie } = first;
     const stepMs = limits.sessionIdleMs / 2;
-    for (let ageMs = stepMs; ageMs < limits.sessionLifeMs; ageMs += stepMs) {
+    for (let ageMs = stepMs; ageMs < apiLimits.sessionLifeMs; ageMs += stepMs) {
       clock.skip(stepMs);
       ({ cookie } = await logIn(cookie));
     }
@@ -183,7 +184,7 @@ describe('sessions', () => {
     peer.answer = () => ({ kind: 'refused', code: 'CONFLICT', message: '', issues: [] });
     expect((await post('/api/session', link)).statusCode).toBe(401);
     peer.answer = () => ({ kind: 'done' });
-    clock.skip(limits.loginLinkMs);
+    clock.skip(apiLimits.loginLinkMs);
     expect((await post('/api/session', link)).statusCode).toBe(401);
   });
 

@@ -6,6 +6,7 @@ import { limits } from '../../src/lib/limits.ts';
 import type { Origin } from '../../src/model/command.ts';
 import type { OperationRow } from '../../src/model/records.ts';
 import type { AuditResponse } from '../../src/protocol/api/operations.ts';
+import { apiLimits } from '../../src/server/api/limits.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, put, useApi } from './harness.ts';
 
@@ -218,7 +219,7 @@ test('the audit pages from the newest to the oldest, and says how many are left'
     next = page.continue;
   } while (next !== undefined);
   expect(seen).toEqual([7, 6, 5, 4, 3, 2, 1]);
-  for (const query of ['limit=0', `limit=${limits.auditPageMax + 1}`, 'continue=x', 'from=1']) {
+  for (const query of ['limit=0', `limit=${apiLimits.auditPageMax + 1}`, 'continue=x', 'from=1']) {
     expect(problemIn(await app.inject({ url: `/api/audit?${query}` }))).toEqual([400, 'MALFORMED']);
   }
 });

@@ -5,10 +5,10 @@ import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { archiveLimits } from '../../src/features/archives/limits.ts';
 import { ArchiveStore } from '../../src/features/archives/store.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { isOrionError, OrionError } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { type BackupPart, readBackup } from '../../src/protocol/backup.ts';
 import { ArchiveCluster, type ArchivePeer, archiveOf, contentOf } from './rig.ts';
 
@@ -126,7 +126,7 @@ test('a body may be compressed', async () => {
 
 test('peers without room refuse uploads, and others take them', async () => {
   const archive = archiveOf(randomBytes(10_000));
-  first.freeBytes = limits.archiveFreeBytesMin;
+  first.freeBytes = archiveLimits.archiveFreeBytesMin;
   await cluster.client().upload(archive);
   expect(statesOf(archive.digest)).toEqual(['absent', 'complete', 'complete']);
   for (const peer of cluster.peers) peer.freeBytes = 0;
@@ -205,7 +205,7 @@ test('an archive that is used again while others are removed stays', async () =>
   const old = archiveOf(randomBytes(10));
   const used = archiveOf(randomBytes(10));
   for (const archive of [old, used]) await store.append(archive, 0, archive.read(0));
-  nowMs = limits.archiveUnusedMs;
+  nowMs = archiveLimits.archiveUnusedMs;
   const removing = store.removeUnused();
   store.use(used.digest);
   await removing;

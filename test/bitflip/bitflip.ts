@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert } from '../../src/lib/assert.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { writeFixture } from './fixture.ts';
 import { drawFlips, type Flip } from './flips.ts';
 import type { StartAnswer, StartRequest } from './starter.ts';
@@ -92,7 +92,10 @@ class Starter {
 
   async start(request: StartRequest): Promise<Outcome> {
     for (let ended = 0; ; ended += 1) {
-      assert(ended <= limits.stateReadsMax, `a state ends ${limits.stateReadsMax} processes at most`);
+      assert(
+        ended <= storageLimits.stateReadsMax,
+        `a state ends ${storageLimits.stateReadsMax} processes at most`,
+      );
       const child = (this.#child ??= startChild());
       const done = new AbortController();
       const { signal } = done;

@@ -6,13 +6,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { hash128 } from '../../src/lib/hash.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { Command, Origin } from '../../src/model/command.ts';
 import { type BackupChunk, backupFormatAt, writeBackup } from '../../src/protocol/backup.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { keyOf } from '../../src/server/state/row.ts';
 import { emptyStateHash } from '../../src/server/state/state-hash.ts';
 import { State } from '../../src/server/state/state.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { ChunkBuilder } from '../../src/server/storage/snapshot-chunk.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { mainFile } from '../e2e/program.ts';
@@ -122,14 +122,14 @@ async function backupOf(state: State): Promise<Buffer> {
 }
 
 async function* chunksOf(state: State): AsyncGenerator<BackupChunk, void, undefined> {
-  let builder = new ChunkBuilder(limits.snapshotChunkBytes);
+  let builder = new ChunkBuilder(storageLimits.snapshotChunkBytes);
   let number = 0;
   for (const row of state.rows()) {
     builder.add({ key: keyOf(row), text: Buffer.from(encodeRow(row)) });
     if (!builder.isFull) continue;
     yield builder.build(number);
     number += 1;
-    builder = new ChunkBuilder(limits.snapshotChunkBytes);
+    builder = new ChunkBuilder(storageLimits.snapshotChunkBytes);
   }
   yield builder.build(number);
 }

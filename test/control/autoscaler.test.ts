@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { Autoscaler } from '../../src/features/autoscaling/autoscaler.ts';
+import { scalingLimits } from '../../src/features/autoscaling/limits.ts';
 import type { Load } from '../../src/features/autoscaling/replica-need.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { type Scale, scaleIssues } from '../../src/model/services/scaling.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
@@ -33,8 +33,8 @@ async function scaled(scale: Scale, cpu = 1) {
   scaler.start(1);
   /** Lets it look for so many seconds. */
   const pass = async (seconds: number): Promise<number> => {
-    for (let left = seconds * 1_000; left > 0; left -= limits.scaleEveryMs) {
-      nowMs += limits.scaleEveryMs;
+    for (let left = seconds * 1_000; left > 0; left -= scalingLimits.scaleEveryMs) {
+      nowMs += scalingLimits.scaleEveryMs;
       scaler.tick();
       await world.settle();
     }

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
+import { controlLimits } from '../../src/server/control/limits.ts';
 import { batched, creation, rolloutKey } from '../../src/server/control/plan.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
@@ -65,7 +65,7 @@ test('a deposed leader’s commands change nothing, whoever lets them through', 
 test('a service is not planned again until the commands of its last plan have settled', async () => {
   const world = await worldWithService(2);
   expect(kinds(world)).toEqual(['assignment.create', 'assignment.create', 'service.conditions']);
-  for (let ms = 0; ms < 3 * limits.controlResyncMs; ms += 100) await world.tick();
+  for (let ms = 0; ms < 3 * controlLimits.controlResyncMs; ms += 100) await world.tick();
   expect(world.proposals).toHaveLength(3);
   await world.commit();
   await world.tick();
@@ -89,10 +89,10 @@ test('two services planned at once share what is free, though neither is applied
 });
 
 test('commands in flight are bounded, and the rest follows', async () => {
-  const world = await worldWithService(limits.controlCommandsMax + 50);
-  expect(world.proposals).toHaveLength(limits.controlCommandsMax);
+  const world = await worldWithService(controlLimits.controlCommandsMax + 50);
+  expect(world.proposals).toHaveLength(controlLimits.controlCommandsMax);
   await world.settle();
-  expect(world.replicas('web')).toHaveLength(limits.controlCommandsMax + 50);
+  expect(world.replicas('web')).toHaveLength(controlLimits.controlCommandsMax + 50);
   expect(world.errors).toEqual([]);
 });
 
@@ -101,14 +101,14 @@ test('from level 2 on, new replicas share entries of a bounded size', async () =
   world.lab.raiseLevel(2);
   world.control.start(1);
   world.connect('node1');
-  world.run(applying('shop', { web: { replicas: limits.controlBatchMax + 3 } }));
+  world.run(applying('shop', { web: { replicas: controlLimits.controlBatchMax + 3 } }));
   await drained();
   const sizes = world.proposals.map(({ body }) =>
     body.kind === 'assignment.createSome' ? body.replicas.length : body.kind,
   );
-  expect(sizes).toEqual([limits.controlBatchMax, 3, 'service.conditions']);
+  expect(sizes).toEqual([controlLimits.controlBatchMax, 3, 'service.conditions']);
   await world.settle();
-  expect(world.replicas('web')).toHaveLength(limits.controlBatchMax + 3);
+  expect(world.replicas('web')).toHaveLength(controlLimits.controlBatchMax + 3);
 });
 
 test('a creation never overtakes another command of its plan', async () => {
@@ -148,12 +148,12 @@ test('waits grow with refusals in a row alone', async () => {
   };
   await refuseAll();
   world.run({ kind: 'service.delete', name: 'web' });
-  await world.tick(limits.controlRetryMs);
+  await world.tick(controlLimits.controlRetryMs);
   world.run(applying('shop', { web: {} }));
   await drained();
   await refuseAll();
   expect(world.proposals).toEqual([]);
-  await world.tick(limits.controlRetryMs);
+  await world.tick(controlLimits.controlRetryMs);
   expect(kinds(world)).toContain('assignment.create');
 });
 
@@ -186,7 +186,7 @@ test('an idle cluster writes nothing, however long it is looked at', async () =>
   const world = await worldWithService(3);
   await world.settle();
   const index = world.lab.state.appliedIndex;
-  for (let ms = 0; ms < 10 * limits.controlResyncMs; ms += 100) await world.tick();
+  for (let ms = 0; ms < 10 * controlLimits.controlResyncMs; ms += 100) await world.tick();
   expect(world.proposals).toEqual([]);
   expect(world.lab.state.appliedIndex).toBe(index);
 });
@@ -198,7 +198,7 @@ test('a change that control was not told of is found by the next look at everyth
   await world.tick();
   expect(world.proposals).toEqual([]);
   await world.settle();
-  for (let ms = 0; ms < limits.controlResyncMs; ms += 100) await world.tick();
+  for (let ms = 0; ms < controlLimits.controlResyncMs; ms += 100) await world.tick();
   await world.settle();
   expect(world.replicas('web')).toEqual(['0@node1', '1@node1']);
 });
@@ -233,7 +233,7 @@ test('planning that takes long lets everything else have its turn between two se
   const { services: table } = world.lab.state;
   const get = table.get.bind(table);
   table.get = (name) => {
-    world.now += limits.controlTurnMs; // each look at a service takes as long as a turn may
+    world.now += controlLimits.controlTurnMs; // each look at a service takes as long as a turn may
     return get(name);
   };
   world.run(applying('shop', services));

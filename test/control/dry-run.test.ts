@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { DryRunPlan } from '../../src/protocol/api/dry-run.ts';
+import { controlLimits } from '../../src/server/control/limits.ts';
 import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { applying, Lab } from '../state/lab.ts';
 
@@ -95,7 +96,7 @@ test('a request for more replicas than one dry run plans says so', () => {
   lab.register('pi-1');
   const replicas = limits.replicasMax;
   const { placement, warnings } = plan(lab, applying('shop', { a: { replicas }, b: { replicas: 2 } }));
-  expect(placement).toHaveLength(limits.dryRunReplicasMax);
+  expect(placement).toHaveLength(controlLimits.dryRunReplicasMax);
   expect(warnings).toEqual(['service "b": 2 more replica(s) were not planned']);
 });
 

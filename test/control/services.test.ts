@@ -1,9 +1,9 @@
 // What becomes of services, told as stories: the real state, the real controllers, agents that obey.
 
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
+import { controlLimits } from '../../src/server/control/limits.ts';
 import { applying } from '../state/lab.ts';
 import { drained, World } from './world.ts';
 
@@ -59,7 +59,7 @@ test('scaling up starts the missing replicas alone, scaling down stops the highe
   expect(world.lab.state.assignments.size).toBe(0);
 });
 
-test.each([3, limits.controlCommandsMax + 10])(
+test.each([3, controlLimits.controlCommandsMax + 10])(
   'after scaling to %i replicas, no entry shows the rollout as complete before all are ready',
   async (replicas) => {
     const world = await worldWith({ replicas: 2 });

@@ -1,13 +1,13 @@
 // Discovery without a network: who speaks when, and what is ignored.
 
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import {
   type AnnouncedPeer,
   encodeAnnouncement,
   parseAnnouncement,
 } from '../../src/platform/discovery/announcement.ts';
 import { Discovery } from '../../src/platform/discovery/discovery.ts';
+import { discoveryLimits } from '../../src/platform/discovery/limits.ts';
 import type { ChannelEvents, OpenChannel } from '../../src/platform/discovery/multicast.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -68,10 +68,10 @@ test('connected peers are silent, and answer an agent that misses them', () => {
   clock.advance(600_000);
   expect([air.said.length, air.listeners]).toEqual([0, 3]); // nor does the agent listen
   agent.isSearching = true;
-  clock.advance(limits.discoveryPauseMs);
+  clock.advance(discoveryLimits.discoveryPauseMs);
   expect(agent.found.map(({ api }) => api).toSorted()).toEqual(['http://a:6060', 'http://b:6060']);
   agent.isSearching = false;
-  clock.advance(limits.discoveryPauseMaxMs);
+  clock.advance(discoveryLimits.discoveryPauseMaxMs);
   expect(air.listeners).toBe(3);
 });
 
@@ -79,12 +79,12 @@ test('two peers that miss each other find each other, and ask less and less ofte
   const [air, clock] = [new Air(), new FakeClock()];
   const [a, b] = ['a', 'b'].map((id) => run(air, clock, peerOf(id))) as [Program, Program];
   a.isSearching = b.isSearching = true;
-  clock.advance(limits.discoveryPauseMs);
+  clock.advance(discoveryLimits.discoveryPauseMs);
   expect([a.found[0], b.found[0]]).toEqual([peerOf('b'), peerOf('a')]);
   clock.advance(3_600_000);
   const before = air.said.length;
   clock.advance(3_600_000);
-  expect(air.said.length - before).toBeLessThanOrEqual((4 * 3_600_000) / limits.discoveryPauseMaxMs);
+  expect(air.said.length - before).toBeLessThanOrEqual((4 * 3_600_000) / discoveryLimits.discoveryPauseMaxMs);
 });
 
 test('a flood of questions gets few answers, and rubbish none', () => {
@@ -93,7 +93,7 @@ test('a flood of questions gets few answers, and rubbish none', () => {
   const ask = encodeAnnouncement({ cluster: 'home', asks: true }) ?? new Uint8Array();
   for (let i = 0; i < 5_000; i += 1) air.say(ask);
   expect(air.said.length).toBe(5_001);
-  clock.advance(limits.discoveryPauseMs);
+  clock.advance(discoveryLimits.discoveryPauseMs);
   for (const rubbish of [
     '',
     'null',

@@ -1,7 +1,7 @@
 // The addresses of a peer whose machine lost those that cluster.toml names. 192.0.2.0/24 belongs to no machine (RFC 5737).
 
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
+import { discoveryLimits } from '../../src/platform/discovery/limits.ts';
 import { machineAddresses } from '../../src/platform/discovery/machine-addresses.ts';
 import { findOwnPlace, followOwnPlace, type OwnPlace } from '../../src/platform/discovery/own-place.ts';
 
@@ -53,7 +53,7 @@ test.skipIf(own === '')(
         { mayMove: () => true, report: () => undefined },
         onMoved,
       );
-      vi.advanceTimersByTime(limits.ownAddressLookMs);
+      vi.advanceTimersByTime(discoveryLimits.ownAddressLookMs);
       return stop;
     };
     await follow(async () => void events.push('moved'))(); // while it looks

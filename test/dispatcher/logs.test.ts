@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/agent/logs.ts';
+import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { clock, gateway, joined, liveness, peer, until, useGateway } from './harness.ts';
 
@@ -88,7 +89,7 @@ describe('logs', () => {
     first.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } });
     await until(() => liveness.includes('heartbeat n1'));
     expect(reader.lines).toEqual([]);
-    clock.advance(limits.logMergeWaitMs);
+    clock.advance(dispatcherLimits.logMergeWaitMs);
     await until(() => reader.lines.length === 1);
     second.say(chunk(streamId, ['b']));
     await until(() => reader.lines.length === 2);

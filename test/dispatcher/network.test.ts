@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import { Pacer } from '../../src/lib/pacer.ts';
 import type { Assignment, Route, Service } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
+import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { NetworkFeed } from '../../src/server/dispatcher/network-feed.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
@@ -14,7 +14,7 @@ useGateway();
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' }>;
 
-const collected = limits.networkCollectMs;
+const collected = dispatcherLimits.networkCollectMs;
 
 function serviceWith(name: string, fields: Partial<Service['spec']>): Service {
   const row = serviceRow(name);
@@ -44,7 +44,11 @@ class Told {
 function feed(): { peer: FakeControlPlane; clock: FakeClock; feed: NetworkFeed } {
   const peer = new FakeControlPlane();
   const clock = new FakeClock();
-  const made = new NetworkFeed({ controlPlane: peer, clock, pacer: new Pacer(clock, limits.agentTurnMs) });
+  const made = new NetworkFeed({
+    controlPlane: peer,
+    clock,
+    pacer: new Pacer(clock, dispatcherLimits.agentTurnMs),
+  });
   peer.onChanges((_index, changes) => made.onChanges(changes));
   return { peer, clock, feed: made };
 }
@@ -135,7 +139,7 @@ test('what an agent tells of its proxy is written once, and the newest after a p
   agent.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 77, memory: 1 } });
   await expect.poll(() => Object.values(gatewayPeer.leaderStats.nodes()).at(0)?.cpu).toBe(77);
   expect(proposed()).toEqual([{ port: 7_001 }]);
-  gatewayClock.advance(limits.proxyReportMs);
+  gatewayClock.advance(dispatcherLimits.proxyReportMs);
   expect(proposed()).toEqual([{ port: 7_001 }, { port: 7_003 }]);
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
+import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow } from '../api/fake-rows.ts';
 import {
   clock,
@@ -103,7 +103,7 @@ describe('reports', () => {
   );
 
   test('many reports go in batches that a command holds', async () => {
-    const rows = Array.from({ length: limits.agentReportsMax + 1 }, (_, index) => `a-${index}`);
+    const rows = Array.from({ length: dispatcherLimits.agentReportsMax + 1 }, (_, index) => `a-${index}`);
     peer.write(...rows.map((name) => ({ after: assignmentRow(name, { node: 'n1' }) })));
     const agent = await joined('n1');
     const apply = held();
@@ -113,7 +113,7 @@ describe('reports', () => {
     apply();
     await until(() => reports().reduce((sum, body) => sum + body.reports.length, 0) === rows.length);
     expect(Math.max(...reports().map((body) => body.reports.length))).toBeLessThanOrEqual(
-      limits.agentReportsMax,
+      dispatcherLimits.agentReportsMax,
     );
   });
 });

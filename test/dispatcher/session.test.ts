@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { limits } from '../../src/lib/limits.ts';
 import { agentProtocolVersion } from '../../src/protocol/agent/agent.ts';
+import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { refused } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
 import {
@@ -137,7 +138,7 @@ describe('opening a session', () => {
     const [second, third] = [await new FakeAgent().open(), await new FakeAgent().open()];
     for (const agent of [second, third]) agent.say(hello('n1'));
     await until(() => clock.timers >= 3); // the sweep, and a wait for each
-    clock.advance(limits.agentPongMs);
+    clock.advance(dispatcherLimits.agentPongMs);
     await second.next('welcome');
     await third.next('refused'); // the second one answers
     first.socket.resume();

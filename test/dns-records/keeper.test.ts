@@ -3,10 +3,10 @@ import {
   DnsRecordController,
   type DnsRecordControllerOptions,
 } from '../../src/features/dns-records/controller.ts';
+import { dnsRecordLimits } from '../../src/features/dns-records/limits.ts';
 import { ProviderError } from '../../src/features/dns-records/provider.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { dnsSetting } from '../../src/model/network/dns-zones.ts';
 import type { Event } from '../../src/model/objects.ts';
 import type { RowChange } from '../../src/server/state/view.ts';
@@ -79,14 +79,14 @@ test('records follow nodes and routes, and the next leader writes nothing again'
   const { provider, hosts, nodes, events, state, peer, pass } = cluster();
   const first = peer();
   first.start(1);
-  await pass(first, limits.dnsTakeOverMs);
+  await pass(first, dnsRecordLimits.dnsTakeOverMs);
   expect(provider.writes).toBe(0);
   await pass(first, 1_000);
   expect(addressesOf(provider)).toEqual(['10.0.0.1', '10.0.0.2']);
   expect(events).toEqual(['set record A of shop.example.org at cloudflare to 10.0.0.1, 10.0.0.2']);
   nodes.delete('a');
   first.onChanges(routeChanged);
-  await pass(first, limits.dnsSettleMs * 2);
+  await pass(first, dnsRecordLimits.dnsSettleMs * 2);
   expect(addressesOf(provider)).toEqual(['10.0.0.2']);
 
   state.term = 2;
@@ -94,14 +94,14 @@ test('records follow nodes and routes, and the next leader writes nothing again'
   const second = peer();
   second.start(2);
   const { writes } = provider;
-  await pass(second, limits.dnsTakeOverMs * 2);
+  await pass(second, dnsRecordLimits.dnsTakeOverMs * 2);
   expect(provider.writes).toBe(writes);
   provider.put({ name: 'shop.example.org', type: 'A', values: ['192.0.2.66'], ttlSeconds: 60 });
-  await pass(second, limits.dnsLookMs);
+  await pass(second, dnsRecordLimits.dnsLookMs);
   expect(addressesOf(provider)).toEqual(['10.0.0.2']);
   hosts.clear();
   second.onChanges(routeChanged);
-  await pass(second, limits.dnsSettleMs * 2);
+  await pass(second, dnsRecordLimits.dnsSettleMs * 2);
   expect(provider.sets.size).toBe(0);
 });
 
@@ -110,7 +110,7 @@ test('a peer that does not lead any more writes nothing', async () => {
   const keeper = peer();
   keeper.start(1);
   state.term = 2; // It has not heard of it.
-  await pass(keeper, limits.dnsTakeOverMs * 3);
+  await pass(keeper, dnsRecordLimits.dnsTakeOverMs * 3);
   expect([provider.writes, events]).toEqual([0, []]);
 });
 
@@ -125,7 +125,7 @@ test('a failure is told once, and tried again when the provider permits, or at o
     return list();
   };
   keeper.start(1);
-  await pass(keeper, limits.dnsTakeOverMs + 290_000);
+  await pass(keeper, dnsRecordLimits.dnsTakeOverMs + 290_000);
   expect(lists).toBe(1);
   await pass(keeper, 20_000);
   expect(lists).toBe(2);
@@ -147,11 +147,11 @@ test('a host that the provider refuses delays no other one', async () => {
   };
   const keeper = peer();
   keeper.start(1);
-  await pass(keeper, limits.dnsTakeOverMs + 1_000);
+  await pass(keeper, dnsRecordLimits.dnsTakeOverMs + 1_000);
   expect([...provider.sets.keys()]).toEqual(['TXT _orion.shop.example.org', 'A shop.example.org']);
   expect(events.at(-1)).toBe('the records of a.example.org cannot be kept: no such name');
   nodes.delete('a');
   keeper.onChanges(routeChanged);
-  await pass(keeper, limits.dnsSettleMs * 2);
+  await pass(keeper, dnsRecordLimits.dnsSettleMs * 2);
   expect(addressesOf(provider)).toEqual(['10.0.0.2']);
 });

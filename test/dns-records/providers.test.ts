@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
+import { dnsRecordLimits } from '../../src/features/dns-records/limits.ts';
 import type { DnsProvider, RecordSet } from '../../src/features/dns-records/provider.ts';
 import { quoted, unquoted } from '../../src/features/dns-records/text-values.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { DnsZone } from '../../src/model/network/dns-zones.ts';
 import { parseDnsZones } from '../../src/model/network/dns-zones.ts';
 import { cloudflare } from './cloudflare-server.ts';
@@ -198,7 +198,9 @@ describe.each(Object.entries(cases))(
       const { provider, server } = await start();
       const beganMs = waitedMs;
       while (server.requests.length < 20) await provider.read('shop.example.org', 'A');
-      expect(waitedMs - beganMs).toBe((server.requests.length - limits.dnsBurst) * limits.dnsRequestMs);
+      expect(waitedMs - beganMs).toBe(
+        (server.requests.length - dnsRecordLimits.dnsBurst) * dnsRecordLimits.dnsRequestMs,
+      );
     });
 
     test('writes nothing once another peer leads', async () => {

@@ -2,9 +2,9 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { afterEach, expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Setting } from '../../src/model/objects.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { canMountTmpfs, fillUp, mountTmpfs } from './mounts.ts';
@@ -92,7 +92,7 @@ async function startOnSmallDisks(count: number): Promise<readonly Peer[]> {
 
 const smallDiskMegabytes = 160;
 /** Half of the room that a peer keeps for what it must write; or nothing of it: others do not know of it. */
-const someLeft = limits.diskFullBytes / 2;
+const someLeft = storageLimits.diskFullBytes / 2;
 const nothingLeft = 0;
 
 async function alarmsOf(peer: Peer): Promise<readonly string[]> {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Node } from '../../src/model/objects.ts';
+import { controlLimits } from '../../src/server/control/limits.ts';
 import { jobsText } from '../protocol/job-manifests.ts';
 import { Cluster } from './cluster.ts';
 import { SyncCounter, writtenBytes } from './disk-use.ts';
@@ -16,7 +17,7 @@ let cluster: Cluster;
 afterEach(() => cluster.stop());
 
 /** Longer than every period in which something could come back to life by itself. */
-const idleMs = 2 * limits.controlResyncMs;
+const idleMs = 2 * controlLimits.controlResyncMs;
 /** Bounds a failure: so long may elections follow one another on a busy machine. */
 const calmMsMax = 300_000;
 

@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import type { PeerView } from '../../src/protocol/api/api.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { WriteLoad } from './load.ts';
@@ -16,7 +17,7 @@ afterEach(() => cluster.stop());
 
 /** Settings that fill more than what a log keeps, and take some seconds to be sent. */
 const bulk = {
-  count: Math.ceil(((limits.logKeepBytes + limits.segmentBytesMax) * 1.5) / 200_000),
+  count: Math.ceil(((peerLimits.logKeepBytes + limits.segmentBytesMax) * 1.5) / 200_000),
   data: 'x'.repeat(200_000),
 };
 
@@ -86,7 +87,7 @@ test('under load a new peer takes over the state of a log that was cut, and goes
   expect(first?.parts).toBe(0);
   expect(second?.index).toBe(first?.index);
   // Those that were on their way to its disk came for nothing.
-  expect(second?.parts).toBeGreaterThanOrEqual(10 - limits.snapshotWindowChunks);
+  expect(second?.parts).toBeGreaterThanOrEqual(10 - peerLimits.snapshotWindowChunks);
   expect(more).toEqual([]);
   expect((await cluster.clusterView(joiner)).log.base).toBeGreaterThan(0);
   const { acknowledged, longestGapMs } = await load.stop();

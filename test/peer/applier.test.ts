@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { asIndex, asPeerId, asStoreId, asTerm } from '../../raft/types.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { encodeNote } from '../../src/server/peer/membership/member-note.ts';
 import { codec, setUp, turn } from './applier-rig.ts';
 
@@ -12,7 +13,7 @@ test('one flush is in flight, also while the applier stops: its end is the end o
   const { applier, clock, flushes, apply } = setUp();
   apply();
   clock.advance(limits.flushMs);
-  for (let bytes = 0; bytes < limits.flushBytesMax; bytes += limits.settingBytesMax) {
+  for (let bytes = 0; bytes < peerLimits.flushBytesMax; bytes += limits.settingBytesMax) {
     apply(limits.settingBytesMax);
   }
   const { appliedIndex } = applier.state;
@@ -47,7 +48,7 @@ test('once a flush has failed no later entry begins another', async () => {
   clock.advance(limits.flushMs);
   flushes[0]?.fail(new Error('an error of the disk'));
   await turn();
-  for (let bytes = 0; bytes <= limits.flushBytesMax; bytes += limits.settingBytesMax) {
+  for (let bytes = 0; bytes <= peerLimits.flushBytesMax; bytes += limits.settingBytesMax) {
     apply(limits.settingBytesMax);
   }
   clock.advance(limits.flushMs * 2);
@@ -59,7 +60,7 @@ test('a flush that takes too long makes new commands wait, until it ends', async
   const { applier, clock, flushes, apply } = setUp();
   apply();
   clock.advance(limits.flushMs);
-  clock.advance(limits.unflushedMs);
+  clock.advance(peerLimits.unflushedMs);
   expect(applier.lagging).toBe(false);
   clock.advance(1);
   expect(applier.lagging).toBe(true);
@@ -72,7 +73,7 @@ test('a disk that stays full makes new commands wait, although each try ends', a
   const { applier, clock, flushes, fatal, apply } = setUp();
   apply();
   clock.advance(limits.flushMs);
-  for (let waitedMs = 0; waitedMs <= limits.unflushedMs; waitedMs += limits.flushRetryMs) {
+  for (let waitedMs = 0; waitedMs <= peerLimits.unflushedMs; waitedMs += limits.flushRetryMs) {
     flushes.at(-1)?.fail(new OrionError('DISK_FULL', 'no room'));
     await turn();
     clock.advance(limits.flushRetryMs);
@@ -88,7 +89,7 @@ test('bytes that wait for a flush are bounded, also those that came while it was
   const { applier, clock, flushes, apply } = setUp();
   apply(limits.settingBytesMax);
   clock.advance(limits.flushMs);
-  const count = limits.unflushedBytesMax / limits.settingBytesMax;
+  const count = peerLimits.unflushedBytesMax / limits.settingBytesMax;
   for (let i = 1; i < count; i += 1) apply(limits.settingBytesMax);
   expect(applier.lagging).toBe(true); // a command is a little more than its data
   flushes[0]?.end();
@@ -163,7 +164,7 @@ test('so much of a log that changed no row is flushed all the same: it could not
   const data = codec.encode({
     kind: 'setting.delete',
     schema: 1,
-    requestId: 'x'.repeat(limits.flushBytesMax),
+    requestId: 'x'.repeat(peerLimits.flushBytesMax),
     name: 'absent',
   });
   applier.apply({ index: asIndex(2), term: asTerm(1), time: 0, payload: { kind: 'command', data } });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { asIndex, type RequestId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { type BarrierOutcome, Barriers } from '../../src/server/peer/barriers.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
 function setUp(): {
@@ -72,7 +73,7 @@ test('a refused read says why, and a read that nobody answers ends in time', asy
 
 test('one read more than may wait is refused as busy', async () => {
   const { outcomes, pass } = setUp();
-  for (let i = 0; i <= limits.readsMax; i += 1) pass();
+  for (let i = 0; i <= peerLimits.readsMax; i += 1) pass();
   await turn();
   expect(outcomes).toEqual(['BUSY']);
 });

@@ -7,6 +7,7 @@ import { Raft } from '../../raft/raft.ts';
 import { asIndex, asPeerId, asStoreId, asTerm, type Entry, noBase } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Driver } from '../../src/server/peer/driver.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -103,7 +104,7 @@ test('a backlog is applied in portions, in order: heartbeats are answered in bet
     await Promise.resolve();
   }
   expect(applied).toEqual(Array.from({ length: last }, (_, i) => i + 2));
-  expect(clock.longest).toBeLessThan(2 * limits.applyTurnEntries);
+  expect(clock.longest).toBeLessThan(2 * peerLimits.applyTurnEntries);
   driver.stop();
 });
 
@@ -117,6 +118,6 @@ test('large entries are applied in portions of fewer', async () => {
     await Promise.resolve();
   }
   expect(applied).toHaveLength(last);
-  expect(clock.longest * 2).toBeLessThan(3 * limits.applyTurnMs);
+  expect(clock.longest * 2).toBeLessThan(3 * peerLimits.applyTurnMs);
   driver.stop();
 });

@@ -5,6 +5,7 @@ import type { Raft } from '../../raft/raft.ts';
 import { asIndex, asOperation, asTerm, type PersistOperation, type Snapshot } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Driver } from '../../src/server/peer/driver.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { TestNode } from '../raft/node.ts';
@@ -88,14 +89,14 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 test('the log is written only when the state was switched, and that may take its time (R10)', async () => {
   const { clock, done, ends, steps, fatal } = setUp();
   expect(done).toEqual(['state']);
-  clock.advance(limits.diskGiveUpMs * 2);
+  clock.advance(peerLimits.diskGiveUpMs * 2);
   expect(done).toEqual(['state']);
   ends.get('state')?.end();
   await turn();
   expect(done).toEqual(['state', 'log']);
   ends.get('log')?.end();
   await turn();
-  clock.advance(limits.installGiveUpMs);
+  clock.advance(peerLimits.installGiveUpMs);
   expect(steps).toContain('persisted');
   expect(fatal).toEqual([]);
 });
@@ -129,7 +130,7 @@ test('a state that cannot be switched ends the peer', async () => {
 
 test('a switch that hangs ends the peer, as a write does, though later', () => {
   const { clock, done, fatal } = setUp();
-  clock.advance(limits.installGiveUpMs - 2 * limits.tickMs);
+  clock.advance(peerLimits.installGiveUpMs - 2 * limits.tickMs);
   expect(fatal).toEqual([]);
   clock.advance(4 * limits.tickMs);
   expect([done, fatal]).toMatchObject([['state'], [{ code: 'DISK_FAILED' }]]);
@@ -137,7 +138,7 @@ test('a switch that hangs ends the peer, as a write does, though later', () => {
 
 test('what a peer tells its own core is taken, however much waits', () => {
   const { driver, clock, steps } = setUp();
-  for (let i = 0; i < limits.inputsMax; i += 1) driver.tryPush({ kind: 'tick', now: 0 });
+  for (let i = 0; i < peerLimits.inputsMax; i += 1) driver.tryPush({ kind: 'tick', now: 0 });
   expect(driver.tryPush({ kind: 'tick', now: 0 })).toBe(false);
   driver.tell({ kind: 'diskFull', full: true });
   driver.tell({ kind: 'snapshotReceived', term: asTerm(3), snapshot });

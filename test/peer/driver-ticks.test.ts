@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { asRequestId, asStoreId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Driver } from '../../src/server/peer/driver.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { config, TestNode } from '../raft/node.ts';
@@ -54,9 +55,9 @@ test('a process that stood still says for how long, once', () => {
   driver.start();
   clock.advance(1_000);
   expect(stalls).toEqual([]);
-  clock.sleptMs = limits.stallMs + 50;
+  clock.sleptMs = peerLimits.stallMs + 50;
   clock.advance(1_000);
-  expect(stalls).toEqual([limits.stallMs + 50]);
+  expect(stalls).toEqual([peerLimits.stallMs + 50]);
   driver.stop();
 });
 
@@ -104,7 +105,7 @@ test('an idle follower ticks once for each heartbeat, and at the usual pace when
     }
   };
   driver.start();
-  beat(limits.restAfterMs / config.heartbeatMs + 2);
+  beat(peerLimits.restAfterMs / config.heartbeatMs + 2);
   expect(ticksOf(raft, () => beat(10))).toBe(10);
   clock.advance(config.heartbeatMs + limits.tickMs + 1);
   expect(ticksOf(raft, () => clock.advance(10 * limits.tickMs))).toBe(10);
@@ -115,7 +116,7 @@ test('an idle follower ticks once for each heartbeat, and at the usual pace when
 test('an idle leader ticks once for each heartbeat, and at the usual pace from the next request on', async () => {
   const { clock, raft, driver } = makeDriver(undefined, ['a']);
   driver.start();
-  for (let ms = 0; ms < config.electionMaxMs + 2 * limits.restAfterMs; ms += limits.tickMs) {
+  for (let ms = 0; ms < config.electionMaxMs + 2 * peerLimits.restAfterMs; ms += limits.tickMs) {
     clock.advance(limits.tickMs);
     await Promise.resolve(); // its writes end
   }

@@ -8,6 +8,7 @@ import { asIndex, asPeerId, asStoreId, asTerm, noBase, type Entry } from '../../
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { Driver } from '../../src/server/peer/driver.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -68,12 +69,12 @@ test('a write that takes too long is told to the core and to people once, and lo
   const { driver, clock, writes, seen } = alone();
   driver.start();
   while (writes.length === 0) clock.advance(limits.tickMs);
-  clock.advance(limits.diskStallMs - 2 * limits.tickMs);
+  clock.advance(peerLimits.diskStallMs - 2 * limits.tickMs);
   expect(seen.stalls).toBe(0);
   clock.advance(4 * limits.tickMs);
   expect(seen.stalls).toBe(1);
   expect(driver.status().role).toBe('follower');
-  clock.advance(limits.diskGiveUpMs - limits.diskStallMs - 10 * limits.tickMs);
+  clock.advance(peerLimits.diskGiveUpMs - peerLimits.diskStallMs - 10 * limits.tickMs);
   expect(seen).toEqual({ stalls: 1, errors: [] });
   clock.advance(20 * limits.tickMs);
   expect(seen.errors).toHaveLength(1);
@@ -84,7 +85,7 @@ test('a write that ends late is forgiven: the peer campaigns again', async () =>
   const { driver, clock, writes, seen } = alone();
   driver.start();
   while (writes.length === 0) clock.advance(limits.tickMs);
-  clock.advance(limits.diskStallMs * 2);
+  clock.advance(peerLimits.diskStallMs * 2);
   expect(driver.status().role).toBe('follower');
   while (driver.status().role !== 'leader') {
     writes.shift()?.();
@@ -108,9 +109,9 @@ test('a write that waits for room on a full disk does not count as hanging, unti
   driver.start();
   while (writes.length === 0) clock.advance(limits.tickMs);
   driver.tell({ kind: 'diskFull', full: true });
-  clock.advance(limits.diskGiveUpMs * 3);
+  clock.advance(peerLimits.diskGiveUpMs * 3);
   expect(seen).toEqual({ stalls: 0, errors: [] });
   driver.tell({ kind: 'diskFull', full: false });
-  clock.advance(limits.diskGiveUpMs + 10 * limits.tickMs);
+  clock.advance(peerLimits.diskGiveUpMs + 10 * limits.tickMs);
   expect(seen.errors).toHaveLength(1);
 });

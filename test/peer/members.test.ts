@@ -15,6 +15,7 @@ import {
 } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { AddressBook } from '../../src/server/peer/membership/address-book.ts';
 import {
   type ChangeSettlement,
@@ -141,7 +142,7 @@ describe('a pending change', () => {
 
   test('beyond the bound is refused, never queued', async () => {
     const { settled, submit } = setUp();
-    for (let i = 0; i <= limits.memberChangesMax; i += 1) submit();
+    for (let i = 0; i <= peerLimits.memberChangesMax; i += 1) submit();
     await turn();
     expect(settled).toEqual([{ kind: 'refused', reason: 'BUSY' }]);
   });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { asIndex, asTerm, type Entry, type RequestId, type Snapshot } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandResult } from '../../src/model/command.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { Proposals, type Settlement } from '../../src/server/peer/proposals.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 
@@ -95,9 +96,9 @@ test('what the core refuses is refused for certain', async () => {
 
 test('one proposal more than may be pending is refused as busy, and so is one that the driver cannot queue', async () => {
   const { pushed, settled, submit } = setUp();
-  for (let i = 0; i <= limits.proposalsMax; i += 1) submit();
+  for (let i = 0; i <= peerLimits.proposalsMax; i += 1) submit();
   await turn();
-  expect(pushed).toHaveLength(limits.proposalsMax);
+  expect(pushed).toHaveLength(peerLimits.proposalsMax);
   expect(settled).toEqual([{ kind: 'refused', reason: 'BUSY' }]);
   const full = setUp(false);
   full.submit();

@@ -3,10 +3,11 @@
 import { expect, test } from 'vitest';
 import { asIndex, asTerm } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { chunkBytes, fill, SnapshotRig, statusOf, term, turns } from './snapshot-rig.ts';
 
 /** More than one window. */
-const parts = limits.snapshotWindowChunks * 3;
+const parts = peerLimits.snapshotWindowChunks * 3;
 
 async function rigWith(index = 9): Promise<SnapshotRig> {
   const rig = new SnapshotRig();
@@ -34,11 +35,11 @@ test('no more than a window of parts is sent and not taken', async () => {
   const rig = await rigWith();
   const follower = await rig.stuckFollower();
   const { length } = rig.saidOf('snapshotChunk');
-  expect(length).toBeLessThanOrEqual(limits.snapshotWindowChunks);
-  expect(follower.inbox.length).toBe(limits.snapshotWindowChunks);
+  expect(length).toBeLessThanOrEqual(peerLimits.snapshotWindowChunks);
+  expect(follower.inbox.length).toBe(peerLimits.snapshotWindowChunks);
   follower.deliver(1);
   await rig.run();
-  expect(rig.saidOf('snapshotChunk')).toHaveLength(limits.snapshotWindowChunks + 1);
+  expect(rig.saidOf('snapshotChunk')).toHaveLength(peerLimits.snapshotWindowChunks + 1);
 });
 
 test('parts leave at a steady pace, however many receivers there are', async () => {
@@ -50,7 +51,9 @@ test('parts leave at a steady pace, however many receivers there are', async () 
   expect(rig.sent).toHaveLength(2);
   const bytes = rig.saidOf('snapshotChunk').reduce((sum, chunk) => sum + chunk.bytes.length, 0);
   expect(bytes).toBeGreaterThan(2 * parts * chunkBytes);
-  expect(rig.clock.monotonicMs() - startMs).toBeGreaterThan((bytes / limits.snapshotBytesPerSecond) * 1_000);
+  expect(rig.clock.monotonicMs() - startMs).toBeGreaterThan(
+    (bytes / peerLimits.snapshotBytesPerSecond) * 1_000,
+  );
 });
 
 test('a receiver whose process died goes on where it was: nothing comes twice', async () => {

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { asIndex, asStoreId } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { peerLimits } from '../../src/server/peer/limits.ts';
 import { every, memberOf, Peers } from './state-check-rig.ts';
 
 test('states are compared at every thousandth entry alone, and equal ones raise nothing', () => {
@@ -96,11 +97,11 @@ test('while an alarm stands states are compared at every entry: whoever was repa
   const peers = new Peers(['a', 'b', 'c']);
   peers.apply(every, { a: 'x', b: 'x', c: 'y' });
   peers.start('c'); // with the state of the others, or without
-  for (let index = every + 1; index <= every + 2 * limits.stateHashesKept; index += 1) {
+  for (let index = every + 1; index <= every + 2 * peerLimits.stateHashesKept; index += 1) {
     peers.apply(index, { a: `x${index}`, b: `x${index}` }); // it is far behind
   }
   expect(peers.alarmed()).toMatchObject({ a: ['c'], b: ['c'] });
-  const index = every + 2 * limits.stateHashesKept;
+  const index = every + 2 * peerLimits.stateHashesKept;
   peers.apply(index, { c: `x${index}` });
   expect(peers.alarmed()).toEqual({ a: [], b: [], c: [] });
   peers.apply(index + 1, { a: 'z', b: 'z', c: 'other' });
@@ -158,10 +159,10 @@ test('an alarm about a peer that is a member no more is over, and what strangers
 
 test('what is remembered is bounded, and a peer that stops leaves no timer', () => {
   const peers = new Peers(['a', 'b']);
-  for (let round = 1; round <= 5 * limits.stateHashesKept; round += 1) {
+  for (let round = 1; round <= 5 * peerLimits.stateHashesKept; round += 1) {
     peers.apply(round * every, { a: `x${round}`, b: `y${round}` });
   }
-  expect(peers.clock.timers).toBeLessThanOrEqual(2 * limits.stateHashesKept);
+  expect(peers.clock.timers).toBeLessThanOrEqual(2 * peerLimits.stateHashesKept);
   for (const name of ['a', 'b']) peers.of(name).stop();
   expect(peers.clock.timers).toBe(0);
 });

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { modelLimits } from '../../src/model/limits.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 
@@ -297,7 +298,7 @@ test('as many services as a request holds may share one anchor; aliases that mul
       .fill(`*a${at - 1}`)
       .join(', ')}]\n`;
   const laughs = `a0: &a0 [ha]\n${Array.from({ length: 30 }, (_, at) => tenfold(at + 1)).join('')}`;
-  expect(() => parseManifests(laughs, 'yaml')).toThrow(`more than ${limits.documentPartsMax} parts`);
+  expect(() => parseManifests(laughs, 'yaml')).toThrow(`more than ${modelLimits.documentPartsMax} parts`);
   expect(() => parseManifests('a: &a [*a]', 'yaml')).toThrow('nested too deeply');
   expect(problemsOf('a: *.js')).toEqual([
     '1: no &.js stands above it; a text that begins with * needs quotes',

@@ -4,6 +4,7 @@ import { isOrionError, type OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import type { DocumentFormat } from '../../src/model/documents/document.ts';
+import { modelLimits } from '../../src/model/limits.ts';
 import { type ParseOptions, parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { runtimeSchema } from '../../src/model/objects.ts';
 
@@ -282,7 +283,7 @@ test.each(['[]', 'null', '# nothing', '---\n---\n'])('a text without a manifest 
 
 test('documents and services of one request are bounded', () => {
   const documents = Array.from(
-    { length: limits.manifestDocumentsMax + 1 },
+    { length: modelLimits.manifestDocumentsMax + 1 },
     () => `${header}spec: {services: []}`,
   );
   expect(failure(documents.join('\n---\n')).code).toBe('TOO_LARGE');

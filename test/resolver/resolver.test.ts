@@ -2,7 +2,7 @@
 
 import type { LookupAddress } from 'node:dns';
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
+import { resolverLimits } from '../../src/platform/resolver/limits.ts';
 import { ownAddress } from '../../src/platform/resolver/own-address.ts';
 import { lookupError, Resolver } from '../../src/platform/resolver/resolver.ts';
 import { ManualClock } from '../transport/manual-clock.ts';
@@ -45,13 +45,13 @@ test('addresses are kept over failures, and replaced by what a later lookup find
   await found;
   expect(await first(resolver.addressesOf('pi-3'))).toBe('10.0.0.3');
   expect(asked).toHaveLength(1);
-  clock.advance(limits.addressFreshMs);
+  clock.advance(resolverLimits.addressFreshMs);
   expect(await first(resolver.addressesOf('pi-3'))).toBe('10.0.0.3'); // at once: the lookup has no answer yet
   expect(asked).toHaveLength(2);
   asked[1]?.fail('ENOTFOUND');
   await new Promise(setImmediate);
   expect(await first(resolver.addressesOf('pi-3'))).toBe('10.0.0.3');
-  clock.advance(limits.addressFreshMs);
+  clock.advance(resolverLimits.addressFreshMs);
   await resolver.addressesOf('pi-3');
   asked[2]?.answer('10.0.0.33');
   await new Promise(setImmediate);

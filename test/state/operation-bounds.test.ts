@@ -7,6 +7,7 @@ import type { EntryResult, Origin } from '../../src/model/command.ts';
 import type { OperationRow } from '../../src/model/records.ts';
 import { replyWithoutRun } from '../../src/server/state/apply/operation.ts';
 import { atOnce } from '../../src/server/state/contents.ts';
+import { stateLimits } from '../../src/server/state/limits.ts';
 import { operationsIn } from '../../src/server/state/operation-codec.ts';
 import { type OperationBounds, Operations } from '../../src/server/state/operations.ts';
 import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
@@ -140,7 +141,7 @@ test('operations refuse a key that may have been used before them, and no other'
 });
 
 test('operations count what a record takes: large ones leave room for fewer', () => {
-  const changes = Array.from({ length: limits.operationChangesMax }, (_, i) => change(`s${i}`));
+  const changes = Array.from({ length: stateLimits.operationChangesMax }, (_, i) => change(`s${i}`));
   const operations = operationsOf([], { ...bounds, operationsMax: 1_000, operationsBytesMax: 800_000 });
   for (let index = 1; index <= 50; index += 1) {
     operations.push(row(index, { changes }));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { contentsOf } from '../../src/server/state/contents.ts';
+import { stateLimits } from '../../src/server/state/limits.ts';
 import { Lab, rowsOf } from './lab.ts';
 
 const end = (n: number, endsMs = Number.MAX_SAFE_INTEGER): CommandBody => ({
@@ -29,7 +29,8 @@ test('a session ends once, and its record is stored until its token is revoked',
 
 test('the record is bounded, and a session that falls out of it stays ended', () => {
   const lab = withToken();
-  for (let n = 1; n <= limits.endedSessionsMax + 2; n += 1) expect(lab.run(end(n))).toEqual({ kind: 'done' });
-  expect(lab.state.security.endedSessions('ann')?.sessions).toHaveLength(limits.endedSessionsMax);
+  for (let n = 1; n <= stateLimits.endedSessionsMax + 2; n += 1)
+    expect(lab.run(end(n))).toEqual({ kind: 'done' });
+  expect(lab.state.security.endedSessions('ann')?.sessions).toHaveLength(stateLimits.endedSessionsMax);
   expect([lab.refusal(end(1)), lab.refusal(end(2))]).toEqual(['CONFLICT', 'CONFLICT']);
 });

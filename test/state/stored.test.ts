@@ -2,8 +2,8 @@
 
 import { beforeEach, expect, test, vi } from 'vitest';
 import type * as hashes from '../../src/lib/hash.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { supportedLevel } from '../../src/model/level.ts';
+import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import { State } from '../../src/server/state/state.ts';
 import { applying, hashOfRows, Lab, rowsOf } from './lab.ts';
@@ -52,8 +52,8 @@ test('a status report costs the status, however large the files of its replica a
   digested.chars = 0;
   for (const state of ['starting', 'running'] as const) for (const id of ids) lab.report(id, state);
   lab.state.hash();
-  expect(digested.chars / (2 * ids.length)).toBeLessThan(limits.agentStatusBytesMax / 4);
-  expect(flushed(lab) / ids.length).toBeLessThan(limits.agentStatusBytesMax / 4);
+  expect(digested.chars / (2 * ids.length)).toBeLessThan(dispatcherLimits.agentStatusBytesMax / 4);
+  expect(flushed(lab) / ids.length).toBeLessThan(dispatcherLimits.agentStatusBytesMax / 4);
 });
 
 test('a state that was raised from level 1, and one that is restored, hold the same objects', () => {

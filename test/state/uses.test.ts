@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
+import { modelLimits } from '../../src/model/limits.ts';
 import { applying, Lab } from './lab.ts';
 
 const put = (name: string, data: string): CommandBody => ({ kind: 'setting.put', name, data });
@@ -105,5 +106,5 @@ test('a node takes no more than its agent can be told of in one message', () => 
   const rows = lab.state.assignmentsOfNode('node1');
   expect(rows).toHaveLength(placed);
   expect(placed).toBe(19);
-  expect(JSON.stringify(rows.map(({ spec }) => spec)).length).toBeLessThan(limits.agentSetBytesMax);
+  expect(JSON.stringify(rows.map(({ spec }) => spec)).length).toBeLessThan(modelLimits.agentSetBytesMax);
 });

@@ -1,7 +1,7 @@
 // Files of a log that go while it is open: what would be written into them no restart would find.
 
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { newestSegment } from './damage.ts';
 import { command, commands, persistOf } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';
@@ -13,10 +13,10 @@ test('a log whose newest file was removed under it takes nothing any more, soon'
   const clock = { monotonicMs: () => nowMs, after: () => () => undefined };
   const log = await openOn(disk, 1, { clock });
   await log.persist(persistOf({ entries: commands(1, 3) }));
-  nowMs += limits.logInPlaceMs;
+  nowMs += storageLimits.logInPlaceMs;
   await log.persist(persistOf({ entries: [command(3)] }));
   await disk.unlink(newestSegment(disk));
-  nowMs += limits.logInPlaceMs;
+  nowMs += storageLimits.logInPlaceMs;
   const gone = {
     code: 'DISK_FAILED',
     message: expect.stringContaining('was removed while it was in use') as unknown,

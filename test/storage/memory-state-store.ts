@@ -4,12 +4,12 @@
 import type { Snapshot } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { LoadedState, StateFlush, StateStore } from '../../src/server/peer/ports.ts';
 import type { SnapshotChunk, SnapshotSink, SnapshotSource } from '../../src/server/peer/snapshots/ports.ts';
 import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
 import type { Row, RowKey } from '../../src/server/state/row.ts';
 import { addDigests, hashOf, rowDigest } from '../../src/server/state/state-hash.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { badChunk, ChunkBuilder, readChunk } from '../../src/server/storage/snapshot-chunk.ts';
 
 /** Rows as text, so that nobody changes a stored row through the object that was stored. */
@@ -43,7 +43,7 @@ export class MemoryStateStore implements StateStore {
 
   constructor(image: MemoryStateImage = emptyStateImage(), options: { readonly chunkBytes?: number } = {}) {
     this.#image = image;
-    this.#chunkBytes = options.chunkBytes ?? limits.snapshotChunkBytes;
+    this.#chunkBytes = options.chunkBytes ?? storageLimits.snapshotChunkBytes;
   }
 
   get snapshot(): Snapshot | undefined {

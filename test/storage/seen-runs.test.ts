@@ -3,9 +3,9 @@
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { asStoreId } from '../../raft/types.ts';
-import { limits } from '../../src/lib/limits.ts';
 import type { SeenRun } from '../../src/server/peer/membership/seen-runs.ts';
 import { frame } from '../../src/server/storage/frame.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { openSeenRuns } from '../../src/server/storage/seen-runs.ts';
 import { type Fate, SimDisk } from './sim-disk.ts';
 
@@ -148,7 +148,7 @@ test('stores beyond the bound are forgotten, those that were noted longest ago f
   await runs.note(a, run(3));
   await runs.note(b, run(3));
   await runs.note(a, run(3));
-  const others = Array.from({ length: limits.seenRunsMax - 1 }, (_, i) => asStoreId(`other-${i}`));
+  const others = Array.from({ length: storageLimits.seenRunsMax - 1 }, (_, i) => asStoreId(`other-${i}`));
   for (const other of others) await runs.note(other, run(1));
   expect([runs.last(a), runs.last(b)]).toEqual([run(3), undefined]);
 });

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { asIndex } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { LogStore } from '../../src/server/peer/ports.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { command, persistOf } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';
@@ -29,9 +30,9 @@ async function watched(capacity: number): Promise<{
 }
 
 test('a log says that the disk is full before a write fails, and once', async () => {
-  const { log, said, clock } = await watched(limits.diskFullBytes + 4 * MiB);
+  const { log, said, clock } = await watched(storageLimits.diskFullBytes + 4 * MiB);
   expect(said).toEqual([]);
-  expect(log.stats().free).toBeGreaterThan(limits.diskFullBytes);
+  expect(log.stats().free).toBeGreaterThan(storageLimits.diskFullBytes);
   for (let index = 1; index <= 6; index += 1) {
     await log.persist(persistOf({ entries: [command(index, { bytes: MiB })] }));
     await settled();
@@ -52,24 +53,24 @@ test('what others write counts, too, and room is told of once there is plenty', 
     clock.advance(limits.diskLookMs);
     await settled();
   };
-  await look(limits.diskFullBytes - 1);
+  await look(storageLimits.diskFullBytes - 1);
   expect(said).toEqual([true]);
-  await look(limits.diskRoomBytes - 1);
+  await look(storageLimits.diskRoomBytes - 1);
   expect(said).toEqual([true]);
-  await look(limits.diskRoomBytes);
+  await look(storageLimits.diskRoomBytes);
   expect(said).toEqual([true, false]);
-  expect(log.stats().free).toBe(limits.diskRoomBytes);
+  expect(log.stats().free).toBe(storageLimits.diskRoomBytes);
   await log.close();
 });
 
 test('a disk that is full from the start is told of at once', async () => {
-  const { log, said } = await watched(limits.diskFullBytes / 2);
+  const { log, said } = await watched(storageLimits.diskFullBytes / 2);
   expect(said).toEqual([true]);
   await log.close();
 });
 
 test('who listens anew hears that the disk is full, and the one before hears nothing more', async () => {
-  const { disk, log, said, clock } = await watched(limits.diskFullBytes / 2);
+  const { disk, log, said, clock } = await watched(storageLimits.diskFullBytes / 2);
   const heard: boolean[] = [];
   log.onSpace((full) => heard.push(full));
   expect(heard).toEqual([true]);

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { encodeRow } from '../../src/server/state/row-codec.ts';
 import type { Row, RowKey } from '../../src/server/state/row.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { classicLevelAt, type LevelAt } from '../../src/server/storage/state-database.ts';
 import { openStateStore } from '../../src/server/storage/state-store.ts';
 import { builtFile } from '../lib/built.ts';
@@ -260,14 +260,14 @@ test('a state that ends whoever reads it is given up after some tries', async ()
   bytes.fill(0, bytes.length - 48, bytes.length - 8);
   Buffer.from([0, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01]).copy(bytes, bytes.length - 48);
   await writeFile(table, bytes);
-  const outcomes = Array.from({ length: limits.stateReadsMax + 1 }, () => readElsewhere(directory));
-  expect(outcomes).toEqual([...Array.from({ length: limits.stateReadsMax }, () => ''), 'set aside']);
+  const outcomes = Array.from({ length: storageLimits.stateReadsMax + 1 }, () => readElsewhere(directory));
+  expect(outcomes).toEqual([...Array.from({ length: storageLimits.stateReadsMax }, () => ''), 'set aside']);
   await expectUsable(directory);
 });
 
 test('a sound state is kept, however many processes were killed while they read it', async () => {
   const { directory } = await soundState();
-  for (const ends of [limits.stateReadsMax, 100]) {
+  for (const ends of [storageLimits.stateReadsMax, 100]) {
     await writeFile(join(directory, 'opening'), `${inUse} ${ends} `);
     expect(readElsewhere(directory)).toBe('sound');
     expect(await readdir(directory)).not.toContain('opening');

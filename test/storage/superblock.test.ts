@@ -3,7 +3,7 @@
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { asClusterId, asIndex, asPeerId } from '../../raft/types.ts';
-import { limits } from '../../src/lib/limits.ts';
+import { storageLimits } from '../../src/server/storage/limits.ts';
 import { filled, flip, isSegment } from './damage.ts';
 import { commands, genesis, genesisEntry, persistOf, readAll } from './log-fixtures.ts';
 import { openOn } from './log-model.ts';
@@ -27,7 +27,7 @@ test('either copy of the superblock alone knows all that was told: loss, damage 
         const { identity } = await openOn(disk, round + 2);
         const { incarnation, runs } = identity;
         expect(incarnation).toBe(told.incarnation + 1);
-        expect(runs.slice(1)).toEqual(told.runs.slice(0, limits.diskRunsMax - 1));
+        expect(runs.slice(1)).toEqual(told.runs.slice(0, storageLimits.diskRunsMax - 1));
         expect({ ...identity, incarnation: 0, runs: [] }).toEqual({ ...told, incarnation: 0, runs: [] });
         told = identity;
       }
@@ -57,14 +57,14 @@ test.each(['first', 'second'])(
 test('each start has an id of its own, and the disk keeps those of the last ones under their numbers', async () => {
   const disk = new SimDisk();
   const told = new Map<number, string>();
-  for (let start = 0; start < 2 * limits.diskRunsMax; start += 1) {
-    if (start === limits.diskRunsMax) flip(disk, disk.paths().find(isSuperblock) ?? '', 200);
+  for (let start = 0; start < 2 * storageLimits.diskRunsMax; start += 1) {
+    if (start === storageLimits.diskRunsMax) flip(disk, disk.paths().find(isSuperblock) ?? '', 200);
     const { identity } = await openOn(disk, start);
     const { incarnation, runs } = identity;
     expect(runs[0]).toMatch(/^[0-9a-f]{16}$/);
     expect([...told.values()]).not.toContain(runs[0]);
     told.set(incarnation, runs[0] ?? '');
-    const last = [...told].slice(-limits.diskRunsMax).toReversed();
+    const last = [...told].slice(-storageLimits.diskRunsMax).toReversed();
     expect(runs).toEqual(last.map(([, id]) => id));
     expect(incarnation).toBe(told.size);
   }
@@ -79,10 +79,11 @@ test('the superblock of a peer with the longest name and high numbers fits its s
   await log.close();
   const most = 2 ** 40;
   rewrite(disk, (record) => ({ ...record, sequence: most, incarnation: most, epoch: most }));
-  for (let start = 0; start < limits.diskRunsMax; start += 1) await openOn(disk, start, { peerId: longest });
+  for (let start = 0; start < storageLimits.diskRunsMax; start += 1)
+    await openOn(disk, start, { peerId: longest });
   const { identity } = await openOn(disk, 99, { peerId: longest });
-  expect(identity.incarnation).toBe(most + limits.diskRunsMax + 1);
-  expect(identity.runs).toHaveLength(limits.diskRunsMax);
+  expect(identity.incarnation).toBe(most + storageLimits.diskRunsMax + 1);
+  expect(identity.runs).toHaveLength(storageLimits.diskRunsMax);
 });
 
 test('with both superblocks damaged the disk is not trusted, and with both gone neither, if it has a log', async () => {

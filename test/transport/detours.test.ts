@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import type { PeerMessage } from '../../src/server/peer/ports.ts';
 import type { Connection, ConnectionHandlers } from '../../src/server/transport/connection.ts';
 import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
 import { protocol } from '../../src/server/transport/handshake.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { Link } from '../../src/server/transport/link.ts';
 import { ManualClock } from './manual-clock.ts';
 import { append, heartbeat, TestPeer } from './rig.ts';
@@ -112,15 +112,15 @@ class Pair {
 
   /** Three heartbeats without an answer. */
   raiseAlert(): void {
-    for (let round = 0; round < limits.detourUnansweredMax; round += 1) {
+    for (let round = 0; round < transportLimits.detourUnansweredMax; round += 1) {
       this.send(heartbeat(a, b, round));
       this.pass(100);
     }
   }
 
   pass(ms: number): void {
-    for (let passed = 0; passed < ms; passed += limits.detourTickMs) {
-      this.clock.advance(limits.detourTickMs);
+    for (let passed = 0; passed < ms; passed += transportLimits.detourTickMs) {
+      this.clock.advance(transportLimits.detourTickMs);
       for (const pipe of this.pipes) pipe.flow();
     }
   }
@@ -151,7 +151,7 @@ function overheadOf(pair: Pair, appends: number): { timers: number; frames: numb
   const frames = (): number => pair.pipes.reduce((sum, pipe) => sum + pipe.frames, 0);
   const before = frames();
   pair.converse(10_000, appends);
-  const pings = (2 * 10_000) / limits.linkPingMs;
+  const pings = (2 * 10_000) / transportLimits.linkPingMs;
   return {
     timers: after.mock.calls.length - pings,
     frames: frames() - before - 100 * (appends + 2) - 3 * pings,
@@ -171,10 +171,10 @@ test('a stall of entries alone is found by the next ping, and its alert ends (D4
   stall(pair.forth.data);
   pair.append(1);
   const stalled = pair.sent.at(-1);
-  pair.converse(limits.linkPingMs + 500);
+  pair.converse(transportLimits.linkPingMs + 500);
   expect(pair.delivered.slice(-100)).toContainEqual(stalled);
   pair.forth.data.framesPerTick = Infinity;
-  pair.converse(limits.detourAlertMs + 2 * limits.linkPingMs);
+  pair.converse(transportLimits.detourAlertMs + 2 * transportLimits.linkPingMs);
   expect(overheadOf(pair, 1)).toEqual({ timers: 0, frames: 0 });
 });
 
@@ -183,7 +183,7 @@ test('messages arrive once and in order, whatever stalls or overflows (D1)', () 
     framesPerTick: fc.constantFrom(0, 0, 1, Infinity),
     isFull: fc.constantFrom(false, false, true),
   });
-  const step = fc.tuple(fc.nat(5), state, fc.constantFrom(1, 10, 100, 3_000, limits.detourBytesMax));
+  const step = fc.tuple(fc.nat(5), state, fc.constantFrom(1, 10, 100, 3_000, transportLimits.detourBytesMax));
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 35 }), (steps) => {
       const pair = new Pair();
@@ -206,8 +206,8 @@ test('a paused peer gets one window of copies, and keeps its link (D2)', () => {
   pair.append(300);
   pair.raiseAlert();
   pair.pass(4_000);
-  expect(pair.forth.control.bytes).toBeGreaterThan(limits.detourBytesMax);
-  expect(pair.forth.control.bytes).toBeLessThan(1.5 * limits.detourBytesMax);
+  expect(pair.forth.control.bytes).toBeGreaterThan(transportLimits.detourBytesMax);
+  expect(pair.forth.control.bytes).toBeLessThan(1.5 * transportLimits.detourBytesMax);
   expect(pair.ends).toEqual([]);
 });
 
@@ -230,14 +230,14 @@ test('a peer of the first release gets no copies', () => {
 });
 
 test.each([
-  [protocol.min, limits.linkSilentPingsMax],
-  [protocol.max, limits.detourSilentPingsMax],
+  [protocol.min, transportLimits.linkSilentPingsMax],
+  [protocol.max, transportLimits.detourSilentPingsMax],
 ])('in protocol %i, one silent connection ends the link after %i pings', (version, pings) => {
   const pair = new Pair(version);
   stall(pair.forth.data);
-  pair.pass((pings - 1) * limits.linkPingMs);
+  pair.pass((pings - 1) * transportLimits.linkPingMs);
   expect(pair.ends).toEqual([]);
-  pair.pass(limits.linkPingMs);
+  pair.pass(transportLimits.linkPingMs);
   expect(pair.ends).toEqual(['silent for too long']);
 });
 

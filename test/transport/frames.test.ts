@@ -7,8 +7,8 @@ import { raftDefaults } from '../../raft/config.ts';
 import { EntryCache } from '../../raft/entry-cache.ts';
 import { removedMax } from '../../raft/membership.ts';
 import { asIndex, asPeerId, asStoreId, asTerm, type Entry, type Member } from '../../raft/types.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { encodeFrame, FrameDecoder, headerBytes, type Decoded } from '../../src/server/transport/frames.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { parsePeerMessage } from '../../src/server/transport/wire.ts';
 
 /** What the wire carries: JSON-like values with bytes and undefined. */
@@ -99,18 +99,18 @@ test('a well checksummed frame that is not msgpack is corrupt', () => {
 
 test('a frame above the limit is refused by its header alone', () => {
   const header = Buffer.alloc(headerBytes);
-  header.writeUInt32BE(limits.frameBytesMax + 1, 0);
-  header.writeUInt32BE(~(limits.frameBytesMax + 1) >>> 0, 4);
+  header.writeUInt32BE(transportLimits.frameBytesMax + 1, 0);
+  header.writeUInt32BE(~(transportLimits.frameBytesMax + 1) >>> 0, 4);
   expect(decodeAll([header])).toEqual([{ kind: 'corrupt', reason: 'a frame above the limit' }]);
 });
 
 test('a frame at the limit passes, byte for byte', () => {
-  const data = new Uint8Array(limits.frameBytesMax - 5).fill(7); // 5 bytes of msgpack stand before the data
+  const data = new Uint8Array(transportLimits.frameBytesMax - 5).fill(7); // 5 bytes of msgpack stand before the data
   const frame = Buffer.from(encodeFrame(data));
-  expect(frame.length).toBe(headerBytes + limits.frameBytesMax);
+  expect(frame.length).toBe(headerBytes + transportLimits.frameBytesMax);
   const [decoded] = decodeAll(chunksOf(frame, [3, 70_000, 5_000_000]));
   expect(decoded?.kind === 'frame' && Buffer.compare(decoded.value as Uint8Array, data)).toBe(0);
-  expect(() => encodeFrame(new Uint8Array(limits.frameBytesMax - 4))).toThrow('fits a frame');
+  expect(() => encodeFrame(new Uint8Array(transportLimits.frameBytesMax - 4))).toThrow('fits a frame');
 });
 
 test('a leader sends no more at once than a frame holds, though nothing but members comes and goes', () => {

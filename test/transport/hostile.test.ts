@@ -2,8 +2,8 @@
 
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import { encodeFrame, FrameDecoder } from '../../src/server/transport/frames.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, append, heartbeat, linked, once, portsFor, received, TestPeer, throughProxy } from './rig.ts';
 
@@ -68,7 +68,7 @@ test('whoever connects and says nothing is let go in time', async () => {
   await connected(socket);
   const end = closed(socket);
   while (b.logs.length === 0) {
-    clock.advance(limits.dialMs);
+    clock.advance(transportLimits.dialMs);
     await new Promise((resolve) => setImmediate(resolve)); // the peer may not have accepted it yet
   }
   await end;
@@ -77,7 +77,7 @@ test('whoever connects and says nothing is let go in time', async () => {
 
 test('connections above the limit are dropped, and those below it still served', async () => {
   const b = await new TestPeer({ id: 'b', ports: await portsFor('b'), clock: new ManualClock() }).start();
-  const sockets = Array.from({ length: limits.linkConnectionsMax }, () => bare(b));
+  const sockets = Array.from({ length: transportLimits.linkConnectionsMax }, () => bare(b));
   await Promise.all(sockets.map(connected));
   await closed(bare(b));
   const [first] = sockets as [Socket];
@@ -115,8 +115,8 @@ test('a peer that does not read costs no more than the bound of its queue', asyn
     if (a.send(b, append(a, b, at, bytes))) taken += 1;
     await new Promise((resolve) => setImmediate(resolve));
   }
-  expect(taken * bytes).toBeGreaterThan(limits.dataQueueBytesMax - 2 * bytes);
-  expect(taken * bytes).toBeLessThan(limits.dataQueueBytesMax + buffersMax);
+  expect(taken * bytes).toBeGreaterThan(transportLimits.dataQueueBytesMax - 2 * bytes);
+  expect(taken * bytes).toBeLessThan(transportLimits.dataQueueBytesMax + buffersMax);
   expect(a.transport.stats().drops).toBe(1);
   expect(a.send(b, heartbeat(a, b, 1))).toBe(true); // control does not wait behind data
 });

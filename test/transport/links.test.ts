@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { asClusterId } from '../../raft/types.ts';
-import { limits } from '../../src/lib/limits.ts';
 import { encodeFrame } from '../../src/server/transport/frames.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, append, heartbeat, linked, once, portsFor, received, TestPeer, throughProxy } from './rig.ts';
 
@@ -136,7 +136,7 @@ test('a link lives while bytes come, is given up after five silent pings, and he
   const clock = new ManualClock();
   const { a, b, proxy } = await throughProxy(clock);
   for (let round = 1; round <= 10; round += 1) {
-    clock.advance(limits.linkPingMs);
+    clock.advance(transportLimits.linkPingMs);
     // Whatever pings were sent before these have been read when these have.
     for (const [from, to] of [
       [a, b],
@@ -150,14 +150,14 @@ test('a link lives while bytes come, is given up after five silent pings, and he
   expect([a.turns(b), b.turns(a)]).toEqual([once, once]);
 
   proxy.freeze();
-  for (let ping = 0; ping < limits.linkSilentPingsMax; ping += 1) {
+  for (let ping = 0; ping < transportLimits.linkSilentPingsMax; ping += 1) {
     expect(a.isUp(b)).toBe(true);
-    clock.advance(limits.linkPingMs); // the first one still counts what was heard before the cut
+    clock.advance(transportLimits.linkPingMs); // the first one still counts what was heard before the cut
   }
-  clock.advance(limits.linkPingMs);
+  clock.advance(transportLimits.linkPingMs);
   expect([a.turns(b), b.turns(a)]).toEqual([onceAndOver, onceAndOver]);
 
-  clock.advance(limits.dialBackoffMaxMs);
+  clock.advance(transportLimits.dialBackoffMaxMs);
   await allUp(a, b);
   expect([a.turns(b), b.turns(a)]).toEqual([twice, twice]);
 });

@@ -4,7 +4,7 @@ import { lookup } from 'node:dns';
 import { connect, createServer, type Server } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../src/lib/clock.ts';
-import { limits } from '../../src/lib/limits.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { probe } from '../../src/server/transport/probe.ts';
 import { allUp, linked, portsFor, TestPeer } from './rig.ts';
 
@@ -85,7 +85,7 @@ test('a probe notices that the last door closes, and gives up at one that stays 
   const done = new Promise<void>((resolve) => {
     void listener(() => {
       knocks += 1;
-      if (knocks === limits.probesMax) resolve();
+      if (knocks === transportLimits.probesMax) resolve();
     }).then((open) =>
       probe({ endpoint: { target: open }, clock: systemClock, lookup, onDead: () => (dead += 1) }),
     );

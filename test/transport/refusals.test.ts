@@ -1,8 +1,8 @@
 // Refusals: who is not let in, that both sides say why, once, and that it can change.
 
 import { expect, test } from 'vitest';
-import { limits } from '../../src/lib/limits.ts';
 import { purposes } from '../../src/server/transport/handshake.ts';
+import { transportLimits } from '../../src/server/transport/limits.ts';
 import { until } from '../e2e/until.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, linked, once, portsFor, storeOf, TestPeer, type PeerOptions } from './rig.ts';
@@ -18,7 +18,7 @@ async function refused(
   const b = new TestPeer({ id: 'b', ports, clock, ...right });
   await Promise.all([a.start(), b.start()]);
   await Promise.all([a, b].map((peer) => peer.until(() => peer.of('refused').length > 0)));
-  clock.advance(limits.patientDialMs);
+  clock.advance(transportLimits.patientDialMs);
   await until('b has dialled in vain', () => b.logs.some((line) => line.startsWith('peer not reached')));
   const refusals = (): number => b.transport.stats().refusals;
   const before = refusals();

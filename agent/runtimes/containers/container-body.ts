@@ -8,9 +8,9 @@
 
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../../limits.ts';
 
 export interface ContainerBody {
   readonly Image: string;
@@ -139,7 +139,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
       ...(memory !== undefined && { Memory: memory, MemorySwap: memory }),
       LogConfig: {
         Type: 'json-file',
-        Config: { 'max-size': `${limits.containerLogBytesMax}b`, 'max-file': '2' },
+        Config: { 'max-size': `${agentLimits.containerLogBytesMax}b`, 'max-file': '2' },
       },
     },
   };

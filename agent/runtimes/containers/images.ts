@@ -2,10 +2,10 @@
 
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
 import { type Engine, EngineGone, isStatus } from './engine.ts';
 import { parseImageName } from './image-name.ts';
@@ -227,7 +227,7 @@ export class Images {
     const credentials = assigned.workload.container?.credentials;
     const opening = credentials === undefined ? undefined : this.#secrets.writeRequest(assigned);
     if (credentials === undefined || opening === undefined) {
-      return this.#engine.open({ method: 'POST', path, signal, timeoutMs: limits.imageAnswerMs });
+      return this.#engine.open({ method: 'POST', path, signal, timeoutMs: agentLimits.imageAnswerMs });
     }
     return callWithSecrets({ kind: 'pull', socket: this.#engine.socket, opening, path, credentials }, signal);
   }
@@ -249,7 +249,7 @@ async function followPull(
     failure ??= error;
     const { current = 0, total = 0 } = progressDetail ?? {};
     if (total > 0) layers.set(id, { current, total });
-    if (layers.size === 0 || performance.now() - toldMs < limits.imageNoteMs) return;
+    if (layers.size === 0 || performance.now() - toldMs < agentLimits.imageNoteMs) return;
     toldMs = performance.now();
     const sum = (of: 'current' | 'total'): number =>
       [...layers.values()].reduce((bytes, layer) => bytes + layer[of], 0);

@@ -2,7 +2,7 @@
 
 import type { Readable } from 'node:stream';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { limits } from '../../../src/lib/limits.ts';
+import { agentLimits } from '../../limits.ts';
 import { placeInContainer } from './container-body.ts';
 import { type Engine, isStatus } from './engine.ts';
 
@@ -48,7 +48,7 @@ export class InnerFiles {
         path: await this.#archiveOf(path),
         data: tar,
         headers: { 'content-type': 'application/x-tar' },
-        timeoutMs: limits.imageAnswerMs,
+        timeoutMs: agentLimits.imageAnswerMs,
       });
     } catch (error) {
       throw isStatus(error, 404) ? notFound(path) : error;

@@ -3,8 +3,8 @@
 // Why the engine is not asked to wait for the end: podman 4.3 spends a thirtieth of a core on each container whose end somebody waits for.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../../src/lib/limits.ts';
 import { isErrno } from '../../files.ts';
+import { agentLimits } from '../../limits.ts';
 import { isAlive } from '../process/process-table.ts';
 import type { Handle } from '../runtime.ts';
 import { type ContainerEnd, type ContainerRun, writeRun } from './container-run.ts';
@@ -124,7 +124,7 @@ export class LiveContainer {
 
   /** Until there is an answer, the container is gone, or the engine has been silent for too long. */
   async #retry<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
-    const endMs = performance.now() + limits.containerEndMs;
+    const endMs = performance.now() + agentLimits.containerEndMs;
     while (performance.now() < endMs && !this.#isDropped) {
       try {
         const answer = await ask();

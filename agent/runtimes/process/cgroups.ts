@@ -12,10 +12,10 @@
 
 import * as fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { limits } from '../../../src/lib/limits.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
 import { makeDirectories } from '../../../src/platform/fs/directories.ts';
 import { isWritable } from '../../files.ts';
+import { agentLimits } from '../../limits.ts';
 
 type Controller = 'cpu' | 'memory';
 const controllers: readonly Controller[] = ['memory', 'cpu'];
@@ -123,7 +123,8 @@ export class Cgroups {
         const isOwn = directory === this.#directory;
         for (const name of namesIn(join(base, directory))) {
           const madeMs = Number.parseInt(name.slice(name.lastIndexOf('.') + 1), 36);
-          if (isOwn || nowMs - madeMs > limits.abandonedGroupMs) removeGroup(join(base, directory, name));
+          if (isOwn || nowMs - madeMs > agentLimits.abandonedGroupMs)
+            removeGroup(join(base, directory, name));
         }
         removeGroup(join(base, directory));
       }

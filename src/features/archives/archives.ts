@@ -4,12 +4,12 @@ import { ArchiveClient, tooFewCopies } from '../../client/archives.ts';
 import type { ApiEndpoint, Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Http } from '../../lib/http.ts';
-import { limits } from '../../lib/limits.ts';
 import type { ArchiveCopies, ArchiveName, Archives, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
 import { copyToMajority } from './copies.ts';
 import { Fetcher } from './fetcher.ts';
+import { archiveLimits } from './limits.ts';
 import { NamedArchives } from './named.ts';
 import { ArchiveStore, type ArchiveStoreOptions } from './store.ts';
 
@@ -40,7 +40,7 @@ export class PeerArchives implements Archives {
     this.names = named;
     this.#others = new ArchiveClient(http, this.#otherPeers);
     this.fetcher = new Fetcher({ store, others: this.#others, report });
-    this.#rate = new RateLimiter({ clock, bytesPerSecond: limits.archiveBytesPerSecond });
+    this.#rate = new RateLimiter({ clock, bytesPerSecond: archiveLimits.archiveBytesPerSecond });
     this.#unsubscribe = [
       controlPlane.onChanges((_index, changes) => named.onChanges(changes)),
       controlPlane.onReset(() => named.forget()),
@@ -81,7 +81,7 @@ export class PeerArchives implements Archives {
     if (!isComplete && (this.fetcher.isFetching(digest) || this.names.has(digest))) {
       throw new OrionError('BUSY', 'this peer copies that archive itself: ask another one, or again');
     }
-    if (this.#reads >= limits.archiveReadsMax) {
+    if (this.#reads >= archiveLimits.archiveReadsMax) {
       throw new OrionError('BUSY', 'this peer sends too many archives at once: ask another one, or again');
     }
     return this.#paced(await this.store.read(digest, offset));

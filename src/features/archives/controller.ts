@@ -6,13 +6,13 @@
 // K3. It removes archives that nobody needs, and reads every file again from time to time.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { RateLimiter } from '../../server/peer/rate-limiter.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import type { PeerArchives } from './archives.ts';
+import { archiveLimits } from './limits.ts';
 
 export interface ArchiveControllerOptions {
   readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt'>;
@@ -46,7 +46,7 @@ export class ArchiveController {
     this.#options = options;
     this.#verifyRate = new RateLimiter({
       clock: options.clock,
-      bytesPerSecond: limits.archiveVerifyBytesPerSecond,
+      bytesPerSecond: archiveLimits.archiveVerifyBytesPerSecond,
     });
   }
 
@@ -71,7 +71,7 @@ export class ArchiveController {
 
   #tick(): void {
     const { archives, clock } = this.#options;
-    this.#cancel = clock.after(limits.archiveLookMs, () => this.#tick(), 'periodic');
+    this.#cancel = clock.after(archiveLimits.archiveLookMs, () => this.#tick(), 'periodic');
     this.#copyMissing();
     void this.#askLearners();
     void archives.store.removeUnused().catch((error: unknown) => this.#tell(error));
@@ -83,9 +83,10 @@ export class ArchiveController {
     const { archives, clock, alarm } = this.#options;
     const nowMs = clock.monotonicMs();
     const missing = [...archives.names.all().values()].filter(({ digest }) => !this.#holds(digest));
-    for (const archive of missing.slice(0, limits.archivesWaitingMax / 2)) {
+    for (const archive of missing.slice(0, archiveLimits.archivesWaitingMax / 2)) {
       const triedMs = this.#tried.get(archive.digest) ?? Number.NEGATIVE_INFINITY;
-      if (nowMs - triedMs < limits.archiveRetryMs || archives.fetcher.isFetching(archive.digest)) continue;
+      if (nowMs - triedMs < archiveLimits.archiveRetryMs || archives.fetcher.isFetching(archive.digest))
+        continue;
       try {
         archives.fetcher.obtain(archive);
       } catch {
@@ -99,7 +100,7 @@ export class ArchiveController {
       return alarm(undefined);
     }
     this.#lackingSinceMs ??= nowMs;
-    if (nowMs - this.#lackingSinceMs >= limits.archiveAlarmMs) alarm(this.#trouble(missing));
+    if (nowMs - this.#lackingSinceMs >= archiveLimits.archiveAlarmMs) alarm(this.#trouble(missing));
   }
 
   #trouble(missing: readonly ArchiveName[]): string {
@@ -153,7 +154,7 @@ export class ArchiveController {
     for (const digest of this.#verified.keys()) if (!this.#holds(digest)) this.#verified.delete(digest);
     const due = complete.find(({ digest }) => {
       const verifiedMs = this.#verified.get(digest);
-      return verifiedMs === undefined || nowMs - verifiedMs >= limits.archiveVerifyMs;
+      return verifiedMs === undefined || nowMs - verifiedMs >= archiveLimits.archiveVerifyMs;
     });
     if (due === undefined) return;
     this.#isVerifying = true;

@@ -2,9 +2,9 @@
 
 import type { ArchiveClient } from '../../client/archives.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
+import { archiveLimits } from './limits.ts';
 import type { ArchiveStore } from './store.ts';
 
 export interface FetcherOptions {
@@ -29,7 +29,7 @@ export class Fetcher {
   obtain(archive: ArchiveName): void {
     const { digest } = archive;
     if (this.isFetching(digest) || this.#options.store.status(digest).state === 'complete') return;
-    if (this.#waiting.size >= limits.archivesWaitingMax) {
+    if (this.#waiting.size >= archiveLimits.archivesWaitingMax) {
       throw new OrionError('BUSY', 'this peer copies too many archives: send it again');
     }
     this.#waiting.set(digest, archive);
@@ -53,7 +53,7 @@ export class Fetcher {
 
   #next(): void {
     for (const [digest, archive] of this.#waiting) {
-      if (this.#running.size >= limits.archiveFetchesMax) return;
+      if (this.#running.size >= archiveLimits.archiveFetchesMax) return;
       this.#waiting.delete(digest);
       const running = this.#copy(archive).finally(() => {
         this.#running.delete(digest);
@@ -77,7 +77,7 @@ export class Fetcher {
       const failure = messageOf(error);
       if (this.#failures.get(digest) !== failure)
         report({ digest, failure }, 'an archive could not be copied');
-      if (this.#failures.size >= limits.archivesWaitingMax) this.#failures.clear();
+      if (this.#failures.size >= archiveLimits.archivesWaitingMax) this.#failures.clear();
       this.#failures.set(digest, failure);
     }
   }

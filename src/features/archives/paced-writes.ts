@@ -2,7 +2,7 @@
 // So no sync of the log waits for more than one of them, and the size of each follows the speed of the disk.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
+import { archiveLimits } from './limits.ts';
 
 /** The longest rest, in milliseconds. */
 const restMsMax = 1_000;
@@ -17,7 +17,7 @@ export class PacedWrites {
   #last: Promise<void> = Promise.resolve();
   /** Of the last write. */
   #restMs = 0;
-  #bytes: number = limits.archiveWriteBytesMin;
+  #bytes: number = archiveLimits.archiveWriteBytesMin;
 
   /** How much to write at once. */
   get bytes(): number {
@@ -37,8 +37,8 @@ export class PacedWrites {
       } finally {
         const tookMs = this.#clock.monotonicMs() - startMs;
         this.#restMs = Math.min(tookMs, restMsMax);
-        if (tookMs > slowMs) this.#bytes = Math.max(this.#bytes / 2, limits.archiveWriteBytesMin);
-        else if (tookMs < fastMs) this.#bytes = Math.min(this.#bytes * 2, limits.archiveWriteBytesMax);
+        if (tookMs > slowMs) this.#bytes = Math.max(this.#bytes / 2, archiveLimits.archiveWriteBytesMin);
+        else if (tookMs < fastMs) this.#bytes = Math.min(this.#bytes * 2, archiveLimits.archiveWriteBytesMax);
       }
     });
     const rest = (): Promise<void> => new Promise((resolve) => void this.#clock.after(this.#restMs, resolve));

@@ -13,6 +13,7 @@ import { Sha256 } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
+import { archiveLimits } from './limits.ts';
 import { PacedWrites } from './paced-writes.ts';
 
 export interface ArchiveStoreOptions {
@@ -22,7 +23,7 @@ export interface ArchiveStoreOptions {
   /** Whether the state names it. */
   readonly isNamed: (digest: string) => boolean;
   readonly report: Log;
-  /** Of all archives together. Default `limits.archiveStoreBytesMax`. */
+  /** Of all archives together. Default `archiveLimits.archiveStoreBytesMax`. */
   readonly bytesMax?: number;
   /** On that disk. Default: asks the system. */
   readonly freeBytes?: () => Promise<number>;
@@ -135,7 +136,7 @@ export class ArchiveStore {
   }
 
   /** Removes what nothing names and nobody used for `unusedMs` (S4). */
-  async removeUnused(unusedMs: number = limits.archiveUnusedMs): Promise<void> {
+  async removeUnused(unusedMs: number = archiveLimits.archiveUnusedMs): Promise<void> {
     for (;;) {
       const [digest] = this.#unused(unusedMs); // asked again each time: the others may be used by now
       if (digest === undefined) return;
@@ -161,14 +162,14 @@ export class ArchiveStore {
     for (;;) {
       const why = await this.#whyFull(digest, bytes);
       if (why === undefined) return;
-      const [unused] = this.#unused(limits.archiveGraceMs);
+      const [unused] = this.#unused(archiveLimits.archiveGraceMs);
       if (unused === undefined) throw new OrionError('STORE_FULL', why);
       await this.#remove(unused);
     }
   }
 
   async #whyFull(digest: string, bytes: number): Promise<string | undefined> {
-    const { bytesMax = limits.archiveStoreBytesMax } = this.#options;
+    const { bytesMax = archiveLimits.archiveStoreBytesMax } = this.#options;
     const others = [...this.#partial].filter(([other]) => other !== digest).map(([, partial]) => partial);
     const missing = [{ received: this.#partial.get(digest)?.received ?? 0, bytes }, ...others]
       .map((one) => Math.max(0, one.bytes - one.received))
@@ -178,8 +179,8 @@ export class ArchiveStore {
       return `This peer keeps at most ${mib(bytesMax)} of files of services, and has ${mib(held)}: delete services that are not needed.`;
     }
     const free = await this.#freeBytes();
-    if (free - missing >= limits.archiveFreeBytesMin) return undefined;
-    return `The disk of this peer has ${mib(free)} free, of which ${mib(limits.archiveFreeBytesMin)} are kept for the cluster itself: make room there.`;
+    if (free - missing >= archiveLimits.archiveFreeBytesMin) return undefined;
+    return `The disk of this peer has ${mib(free)} free, of which ${mib(archiveLimits.archiveFreeBytesMin)} are kept for the cluster itself: make room there.`;
   }
 
   async #freeBytes(): Promise<number> {
@@ -320,7 +321,11 @@ export class ArchiveStore {
   async #inTurn<T>(digest: string, work: () => Promise<T>): Promise<T> {
     const turns = this.#busy.get(digest) ?? { last: Promise.resolve(), waiting: 0 };
     const isNew = turns.waiting === 0;
-    if (isNew ? this.#busy.size >= limits.archiveUploadsMax : turns.waiting >= limits.archiveUploadsMax) {
+    if (
+      isNew
+        ? this.#busy.size >= archiveLimits.archiveUploadsMax
+        : turns.waiting >= archiveLimits.archiveUploadsMax
+    ) {
       throw new OrionError('BUSY', 'this peer takes too many archives at once: send it again');
     }
     this.#busy.set(digest, turns);
@@ -341,7 +346,11 @@ const mib = (bytes: number): string => `${Math.ceil(bytes / 1_048_576)} MiB`;
 async function* piecesOf(path: string, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
   const file = await fs.open(path);
   try {
-    yield* file.createReadStream({ start: offset, highWaterMark: limits.archiveReadBytes, autoClose: false });
+    yield* file.createReadStream({
+      start: offset,
+      highWaterMark: archiveLimits.archiveReadBytes,
+      autoClose: false,
+    });
   } finally {
     await file.close();
   }

@@ -7,12 +7,12 @@
 // A4. While new replicas are on their way, no more are added.
 
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
 import { LeaderSteps } from '../../server/control/leader-steps.ts';
 import type { View } from '../../server/state/view.ts';
+import { scalingLimits } from './limits.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
 
 export interface AutoscalerOptions {
@@ -46,7 +46,7 @@ export class Autoscaler extends LeaderSteps {
   protected next(term: number): (() => Promise<void>) | undefined {
     const { view, nowMs } = this.#options;
     const atMs = nowMs();
-    if (view.level < 2 || atMs - this.#lookedMs < limits.scaleEveryMs) return undefined;
+    if (view.level < 2 || atMs - this.#lookedMs < scalingLimits.scaleEveryMs) return undefined;
     this.#lookedMs = atMs;
     const scaled = [...view.services.values()].filter(
       ({ spec }) => spec.scale !== undefined && spec.stopped !== true,

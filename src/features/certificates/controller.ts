@@ -7,7 +7,6 @@
 // C4. After a failure the next order waits, longer each time (failures.ts). Other options end the wait.
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { acmeSetting } from '../../model/network/acme-options.ts';
 import { orderedType } from '../../model/network/certificate-schema.ts';
@@ -18,6 +17,7 @@ import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { factsOfChain } from './certificate-files.ts';
 import { explained, retryInMs } from './failures.ts';
+import { certificateLimits } from './limits.ts';
 import { type Step, stepsFor } from './plan.ts';
 import { Signer, type SignerOptions } from './signer.ts';
 
@@ -108,7 +108,7 @@ export class CertificateController {
   #begin(run: Run, step: Step): void {
     const name = step.kind === 'want' ? step.name : step.certificate.metadata.name;
     const isOrder = step.kind === 'order';
-    if (run.busy.has(name) || (isOrder && run.orders >= limits.ordersMax)) return;
+    if (run.busy.has(name) || (isOrder && run.orders >= certificateLimits.ordersMax)) return;
     run.busy.add(name);
     if (isOrder) run.orders += 1;
     const { log, wait } = this.#options;

@@ -2,9 +2,9 @@
 // few times a year.
 
 import { fork } from 'node:child_process';
-import { limits } from '../../lib/limits.ts';
 import type { AcmeOptions } from '../../model/network/acme-options.ts';
 import { helperPath } from '../../platform/helper-programs.ts';
+import { certificateLimits } from './limits.ts';
 
 export type ChallengeType = NonNullable<AcmeOptions['challenge']>;
 
@@ -65,7 +65,11 @@ export type FromOrdering =
 export const orderElsewhere: PlaceOrder = (order, { serve, signal }) =>
   new Promise((resolve, reject) => {
     const main = helperPath('acmeOrder');
-    const child = fork(main, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'], signal, timeout: limits.orderMs });
+    const child = fork(main, {
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      signal,
+      timeout: certificateLimits.orderMs,
+    });
     let problem = '';
     const send = (message: ToOrdering): boolean => child.connected && child.send(message);
     child.stderr?.on(

@@ -4,9 +4,9 @@
 // P2. A certificate is renewed when a third of its lifetime has passed, so that there are months for a failure to end.
 // P3. One that no route needs is not renewed. It stays for a while: the same name may come back, and authorities sign few for it.
 
-import { limits } from '../../lib/limits.ts';
 import { nameOfRoute } from '../../model/network/route-names.ts';
 import type { Certificate, Route } from '../../model/objects.ts';
+import { certificateLimits } from './limits.ts';
 import { isLocalHost } from './local-cas.ts';
 
 export type Step =
@@ -56,7 +56,7 @@ function stepForUnused(certificate: Certificate, nowMs: number): Step | undefine
   const { unusedSince } = certificate.status;
   if (unusedSince === undefined)
     return { kind: 'use', certificate, unusedSince: new Date(nowMs).toISOString() };
-  return nowMs - Date.parse(unusedSince) > limits.unusedCertificateMs
+  return nowMs - Date.parse(unusedSince) > certificateLimits.unusedCertificateMs
     ? { kind: 'forget', certificate }
     : undefined;
 }

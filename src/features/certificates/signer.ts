@@ -2,7 +2,6 @@
 // Owns: the keys that all orders share. Does not own: answers to challenges, which proxies give with the rows of the state.
 
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { acmeSetting, parseAcmeOptions } from '../../model/network/acme-options.ts';
@@ -13,6 +12,7 @@ import { newKeyPair } from '../../platform/pki/key-pairs.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { View } from '../../server/state/view.ts';
 import type { ChallengeRecords } from '../dns-records/challenge-records.ts';
+import { certificateLimits } from './limits.ts';
 import { caFor, issueLocal, type LocalCa, newLocalCa, readLocalCas } from './local-cas.ts';
 import { type Answer, type ChallengeType, OrderError, type PlaceOrder } from './order.ts';
 
@@ -79,7 +79,7 @@ export class Signer {
       const asked = isRecord ? { record: answer.value } : { challenges: [answer] };
       await order.tell(asked);
       if (isRecord) await recordsFor(host, term, signal).add(answer.value);
-      await wait(isRecord ? dnsSeconds * 1_000 : limits.challengeSpreadMs, signal);
+      await wait(isRecord ? dnsSeconds * 1_000 : certificateLimits.challengeSpreadMs, signal);
     };
     await removeRecord(); // of a leader that did not come so far
     const privateKey = newKey();

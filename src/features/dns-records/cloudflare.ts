@@ -3,7 +3,7 @@
 // A record is a row of its own, and a batch of changes is one transaction.
 
 import { z } from 'zod';
-import { limits } from '../../lib/limits.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
 import { ProviderError, type RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
@@ -78,7 +78,7 @@ export class Cloudflare extends RowProvider {
         rows.push({ id, type, name: name.toLowerCase(), value, ttlSeconds: ttl });
       }
       if (page >= (answer.result_info?.total_pages ?? 1)) return rows;
-      if (rows.length > limits.dnsZoneRecordsMax) throw tooMany(this.#zone);
+      if (rows.length > dnsRecordLimits.dnsZoneRecordsMax) throw tooMany(this.#zone);
     }
   }
 

@@ -10,11 +10,12 @@
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
-import { eventLimits, limits } from '../../lib/limits.ts';
+import { eventLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { dnsSetting, type DnsZone, zoneOf } from '../../model/network/dns-zones.ts';
 import type { Event } from '../../model/objects.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { addressesFor } from './node-addresses.ts';
 import { type Change, planZone } from './plan.ts';
 import { type DnsProvider, ProviderError } from './provider.ts';
@@ -79,7 +80,7 @@ export class DnsRecordController {
     this.#run = {
       leading: { mayWrite, signal: end.signal },
       end,
-      fromMs: this.#options.nowMs() + limits.dnsTakeOverMs, // K1
+      fromMs: this.#options.nowMs() + dnsRecordLimits.dnsTakeOverMs, // K1
       states: new Map(),
       hasChanged: true,
     };
@@ -142,7 +143,7 @@ export class DnsRecordController {
         : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, told: new Set<string>() };
     run.states.set(zone.zone, state);
     if (wanted !== state.wanted && state.failures === 0) {
-      state.dueMs = Math.min(state.dueMs, nowMs() + limits.dnsSettleMs);
+      state.dueMs = Math.min(state.dueMs, nowMs() + dnsRecordLimits.dnsSettleMs);
     }
     state.wanted = wanted;
     if (state.dueMs > nowMs()) return;
@@ -180,7 +181,7 @@ export class DnsRecordController {
         ...[...refused].map(([host, error]) => `the records of ${host} cannot be kept: ${error.message}`),
       ]);
       state.failures = 0;
-      state.dueMs = nowMs() + (refused.size > 0 ? limits.dnsRefusedMs : limits.dnsLookMs);
+      state.dueMs = nowMs() + (refused.size > 0 ? dnsRecordLimits.dnsRefusedMs : dnsRecordLimits.dnsLookMs);
     } catch (error) {
       if (this.#run !== run) return;
       this.#onFailure(zone, state, error);
@@ -213,12 +214,12 @@ export class DnsRecordController {
   #onFailure({ zone }: DnsZone, state: ZoneState, error: unknown): void {
     const { nowMs, random, log } = this.#options;
     const waitMs = backoffMs(state.failures, random(), {
-      baseMs: limits.dnsRetryMs,
-      maxMs: limits.dnsRetryMaxMs,
+      baseMs: dnsRecordLimits.dnsRetryMs,
+      maxMs: dnsRecordLimits.dnsRetryMaxMs,
     });
     const askedMs = error instanceof ProviderError ? (error.retryAfterMs ?? 0) : 0;
     state.failures += 1;
-    state.dueMs = nowMs() + Math.max(waitMs, Math.min(askedMs, limits.dnsPauseMaxMs));
+    state.dueMs = nowMs() + Math.max(waitMs, Math.min(askedMs, dnsRecordLimits.dnsPauseMaxMs));
     log({ zone, error: messageOf(error) }, 'the DNS records of a zone cannot be kept');
     if (isOrionError(error, 'STALE')) return;
     this.#tellProblems(state, [`the records of ${zone} cannot be kept: ${messageOf(error)}`]);

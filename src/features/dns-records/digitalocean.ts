@@ -4,7 +4,7 @@
 // addresses in between.
 
 import { z } from 'zod';
-import { limits } from '../../lib/limits.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
 import type { RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
@@ -78,7 +78,7 @@ export class Digitalocean extends RowProvider {
         });
       }
       if (links?.pages?.next === undefined || records.length === 0) return rows;
-      if (rows.length > limits.dnsZoneRecordsMax) throw tooMany(this.#zone);
+      if (rows.length > dnsRecordLimits.dnsZoneRecordsMax) throw tooMany(this.#zone);
     }
   }
 

@@ -7,8 +7,8 @@
 import type { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
 import { type ErrorCode, isOrionError, messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';
 
 export interface LinkOptions {
@@ -53,7 +53,7 @@ export class ProviderLink {
     const { provider, url, mayWrite, signal } = this.#options;
     await this.#waitForTurn();
     if (!isRead) mayWrite(); // L3
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(limits.dnsProviderMs)]);
+    const limited = AbortSignal.any([signal, AbortSignal.timeout(dnsRecordLimits.dnsProviderMs)]);
     try {
       const answer = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
       return { status: answer.status, headers: answer.headers, text: await this.#textOf(answer.body) };
@@ -99,7 +99,7 @@ export class ProviderLink {
   async #waitForTurn(): Promise<void> {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const { dnsRequestMs, dnsBurst } = limits;
+    const { dnsRequestMs, dnsBurst } = dnsRecordLimits;
     this.#filledMs = Math.max(this.#filledMs, nowMs - dnsBurst * dnsRequestMs) + dnsRequestMs;
     const waitMs = this.#filledMs - nowMs;
     if (waitMs > 0) await new Promise<void>((resolve) => clock.after(waitMs, resolve));
@@ -110,8 +110,8 @@ export class ProviderLink {
     let bytes = 0;
     for await (const chunk of body) {
       bytes += chunk.length;
-      if (bytes > limits.dnsResponseBytesMax) {
-        const message = `${this.#options.provider} answers with more than ${limits.dnsResponseBytesMax} bytes`;
+      if (bytes > dnsRecordLimits.dnsResponseBytesMax) {
+        const message = `${this.#options.provider} answers with more than ${dnsRecordLimits.dnsResponseBytesMax} bytes`;
         throw new ProviderError('TOO_LARGE', message);
       }
       chunks.push(chunk);

@@ -3,8 +3,8 @@
 // Record sets are changed as a whole. A DELETE names what it deletes, and both changes of a batch are made or none: so a set that
 // somebody changed meanwhile stays (P1 of provider.ts).
 
-import { limits } from '../../lib/limits.ts';
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { type LinkResponse, type LinkRequest, type ProviderLink } from './provider-link.ts';
 import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
 import { changeBatch, elementsOf, recordSetOf, textOf } from './route53-xml.ts';
@@ -56,7 +56,7 @@ export class Route53 implements DnsProvider {
         if (set !== undefined) sets.push(set);
       }
       if (textOf(text, 'IsTruncated') !== 'true') return merged(sets);
-      if (sets.length > limits.dnsZoneRecordsMax) throw tooMany(this.#zone);
+      if (sets.length > dnsRecordLimits.dnsZoneRecordsMax) throw tooMany(this.#zone);
       const next = new URLSearchParams();
       for (const key of ['name', 'type', 'identifier']) {
         const value = textOf(text, `NextRecord${key.charAt(0).toUpperCase()}${key.slice(1)}`);

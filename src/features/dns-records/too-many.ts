@@ -1,10 +1,10 @@
 // A zone that is too large to be looked through again and again.
 
-import { limits } from '../../lib/limits.ts';
+import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';
 
 export const tooMany = (zone: string): ProviderError =>
   new ProviderError(
     'TOO_LARGE',
-    `the zone ${zone} has more than ${limits.dnsZoneRecordsMax} records: delegate a smaller one to the cluster`,
+    `the zone ${zone} has more than ${dnsRecordLimits.dnsZoneRecordsMax} records: delegate a smaller one to the cluster`,
   );

@@ -22,6 +22,7 @@ import {
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
+import { modelLimits } from '../limits.ts';
 
 /** Keys and positions from the root down, as zod gives them. */
 export type ValuePath = readonly PropertyKey[];
@@ -123,10 +124,10 @@ export class YamlValue {
   #count(parts: number, bytes: number): void {
     this.#parts += parts;
     this.#bytes += bytes;
-    if (this.#parts <= limits.documentPartsMax && this.#bytes <= limits.commandBytesMax) return;
+    if (this.#parts <= modelLimits.documentPartsMax && this.#bytes <= limits.commandBytesMax) return;
     throw new OrionError(
       'TOO_LARGE',
-      `With its aliases resolved, the text has more than ${limits.documentPartsMax} parts or ${limits.commandBytesMax} bytes: split it.`,
+      `With its aliases resolved, the text has more than ${modelLimits.documentPartsMax} parts or ${limits.commandBytesMax} bytes: split it.`,
     );
   }
 

@@ -12,6 +12,7 @@ import { oddCharacterIn, withoutOddCharacters } from '../../lib/odd-characters.t
 import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
 import { compactYaml } from '../documents/compact-yaml.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
+import { modelLimits } from '../limits.ts';
 import { storedPorts, writtenPorts } from '../network/published-ports.ts';
 import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
 import { storedPlacement } from '../scheduling/placement.ts';
@@ -73,8 +74,8 @@ export function readManifests(
   { resolvePath, readPage, ...local }: ParseOptions,
 ): readonly SourceManifest[] {
   const documents = documentsOf(source, format);
-  if (documents.length > limits.manifestDocumentsMax) {
-    const message = `There are ${documents.length} documents, and one request holds at most ${limits.manifestDocumentsMax}: split the text.`;
+  if (documents.length > modelLimits.manifestDocumentsMax) {
+    const message = `There are ${documents.length} documents, and one request holds at most ${modelLimits.manifestDocumentsMax}: split the text.`;
     throw new OrionError('TOO_LARGE', message);
   }
   refuseForeign(documents);

@@ -1,7 +1,7 @@
 // The schema of a route in a manifest: `spec.routes`. Rules that concern several of its fields are in route-rules.ts.
 
 import { z } from 'zod';
-import { limits } from '../../lib/limits.ts';
+import { modelLimits } from '../limits.ts';
 import { nameSchema } from '../name-schema.ts';
 import { routeSpecSchema } from '../network/route-schema.ts';
 import { clientAddressProblem, hostProblem, pathProblem, redirectProblem } from './route-rules.ts';
@@ -54,8 +54,8 @@ export const manifestRouteSchema = z.strictObject({
   compress: describedAs(stored.compress, flag),
   canary: stored.canary,
   errorPage: textSchema
-    .refine((page) => page.length <= limits.errorPageCharsMax, {
-      message: `an error page has at most ${limits.errorPageCharsMax} characters`,
+    .refine((page) => page.length <= modelLimits.errorPageCharsMax, {
+      message: `an error page has at most ${modelLimits.errorPageCharsMax} characters`,
     })
     .optional()
     .describe('HTML that is sent when no replica answers. For `orion apply`, the path of a file with it.'),

@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { jobShape } from '../jobs/job-schema.ts';
+import { modelLimits } from '../limits.ts';
 import { nameSchema } from '../name-schema.ts';
 import { publishedPortSchema } from '../network/published-port-schema.ts';
 import { labelsSchema, serviceSpecSchema, sharedWithJobs } from '../objects.ts';
@@ -88,7 +89,7 @@ const manifestActionsSchema = z
       command: describedAs(hookActionSchema.shape.command, commandSchema.optional()),
     }),
   )
-  .max(limits.hookActionsMax)
+  .max(modelLimits.hookActionsMax)
   .optional();
 
 export const manifestPortSchema = z.strictObject({

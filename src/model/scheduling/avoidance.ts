@@ -9,6 +9,7 @@
 //     stays where it is by then, and is reported as failed.
 
 import { limits } from '../../lib/limits.ts';
+import { modelLimits } from '../limits.ts';
 import type { Assignment, Condition, Service } from '../objects.ts';
 import { isFaultOfNode } from '../services/replica.ts';
 
@@ -72,5 +73,5 @@ export function failuresOfNodes(
 /** `SPAWN_FAILED: …`, in one line of bounded length. */
 export function failureOf({ status }: Assignment): string {
   const [sentence = ''] = (status.message ?? '').split('\n');
-  return [status.reason, sentence].filter(Boolean).join(': ').slice(0, limits.avoidedFailureChars);
+  return [status.reason, sentence].filter(Boolean).join(': ').slice(0, modelLimits.avoidedFailureChars);
 }

@@ -1,8 +1,8 @@
 // The filters that decide whether a replica fits a node. The scheduler uses them to plan, and apply checks the plan with them again.
 // Cpu is counted in thousandths of a core, so that sums are whole numbers and the same on every peer.
 
-import { limits } from '../../lib/limits.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
+import { modelLimits } from '../limits.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
 import { mebibytes } from '../quantity.ts';
 import { specBytesOf } from '../services/references.ts';
@@ -185,10 +185,10 @@ export interface FitVerdict {
 /** As much as any replica may take: how much this one takes is known once its settings are filled in. */
 const canBeTold: FitFilter = {
   name: 'settings',
-  check: (_service, _node, room) => room.setBytes >= limits.workloadBytesMax,
+  check: (_service, _node, room) => room.setBytes >= modelLimits.workloadBytesMax,
   explain: (count) => `${count} node(s) run as much as an agent can be told of`,
   detail: (_service, _node, room) =>
-    `needs up to ${mebibytes(limits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, room.setBytes))} more`,
+    `needs up to ${mebibytes(modelLimits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, room.setBytes))} more`,
 };
 
 /** In the order in which a person wants to hear of them: the first that fails is the reason. */
@@ -280,7 +280,7 @@ export function roomOf({ status }: Node, assignments: readonly Assignment[]): Ro
     memory,
     ports: noPorts,
     gpus: gpus.map(({ id }) => id),
-    setBytes: limits.agentSetBytesMax,
+    setBytes: modelLimits.agentSetBytesMax,
     services: [],
   };
   return roomBeside(whole, assignments);

@@ -7,6 +7,7 @@
 import { present } from '../../lib/assert.ts';
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { modelLimits } from '../limits.ts';
 import type { Secret, ServiceSpec, Workload } from '../objects.ts';
 import { partsOf } from '../services/reference-parts.ts';
 
@@ -90,8 +91,8 @@ export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly 
   for (const [at, { secret }] of (secrets.files ?? []).entries()) check(placeOf(at), secret);
   if (container?.credentials !== undefined) check('container.credentials', container.credentials);
   const bytes = toldBytesOf(secretsOf(spec), factsOf);
-  if (bytes > limits.replicaSecretsBytesMax) {
-    const message = `its secrets take ${bytes} bytes, above ${limits.replicaSecretsBytesMax}: use fewer or smaller ones`;
+  if (bytes > modelLimits.replicaSecretsBytesMax) {
+    const message = `its secrets take ${bytes} bytes, above ${modelLimits.replicaSecretsBytesMax}: use fewer or smaller ones`;
     issues.push({ path: '', message });
   }
   return issues.slice(0, limits.issuesMax);

@@ -8,6 +8,7 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import { modelLimits } from '../limits.ts';
 
 const requestSchema = z.strictObject({
   url: z.string().describe('Where the request goes, by http or https.'),
@@ -37,7 +38,7 @@ export const hookActionSchema = z.strictObject({
   retries: z.int().min(0).max(100).optional().describe('Tries after the first one failed; 0 if absent.'),
 });
 
-const actions = z.array(hookActionSchema).min(1).max(limits.hookActionsMax);
+const actions = z.array(hookActionSchema).min(1).max(modelLimits.hookActionsMax);
 
 export const hooksSchema = z.strictObject({
   beforeStart: actions

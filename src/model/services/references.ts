@@ -14,6 +14,7 @@ import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { utf8Bytes } from '../../lib/utf8.ts';
 import { firstLevel } from '../level.ts';
+import { modelLimits } from '../limits.ts';
 import { namePattern, nameRule } from '../names.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
 import { type SecretFacts, secretsOf, usedSecrets } from '../security/secret-references.ts';
@@ -96,8 +97,8 @@ export function settingIssues(
     if (issues.length >= limits.issuesMax) return issues;
   }
   for (const [at, { setting }] of (spec.files ?? []).entries()) use(`files[${at}].setting`, setting);
-  if (total > limits.workloadBytesMax) {
-    const message = `a replica takes ${total} bytes with its settings, above ${limits.workloadBytesMax}`;
+  if (total > modelLimits.workloadBytesMax) {
+    const message = `a replica takes ${total} bytes with its settings, above ${modelLimits.workloadBytesMax}`;
     issues.push({ path: '', message });
   }
   return issues.slice(0, limits.issuesMax);

@@ -9,9 +9,9 @@
 import { isIPv4 } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { type AnnouncedPeer, encodeAnnouncement, parseAnnouncement } from './announcement.ts';
+import { discoveryLimits } from './limits.ts';
 import { type Channel, type OpenChannel, openMulticast } from './multicast.ts';
 
 export interface DiscoveryOptions {
@@ -32,7 +32,7 @@ export class Discovery {
   readonly #options: DiscoveryOptions;
   #channel: Channel | undefined;
   #cancelTimer: () => void = () => undefined;
-  #pauseMs: number = limits.discoveryPauseMs;
+  #pauseMs: number = discoveryLimits.discoveryPauseMs;
   #answeredMs = Number.NEGATIVE_INFINITY;
   /** Datagrams since the last tick. */
   #heard = 0;
@@ -64,9 +64,9 @@ export class Discovery {
       isNew = this.#channel.use(addresses);
       if (searches) this.#say(true);
     }
-    if (!searches || isNew) this.#pauseMs = limits.discoveryPauseMs;
+    if (!searches || isNew) this.#pauseMs = discoveryLimits.discoveryPauseMs;
     this.#cancelTimer = clock.after(this.#pauseMs, () => this.#tick());
-    this.#pauseMs = Math.min(2 * this.#pauseMs, limits.discoveryPauseMaxMs); // D1
+    this.#pauseMs = Math.min(2 * this.#pauseMs, discoveryLimits.discoveryPauseMaxMs); // D1
   }
 
   #open(): Channel {
@@ -97,14 +97,15 @@ export class Discovery {
   #onMessage(bytes: Uint8Array): void {
     const { clusterId, self, onFound, clock } = this.#options;
     this.#heard += 1;
-    if (this.#heard > limits.discoveryHeardMax) return;
+    if (this.#heard > discoveryLimits.discoveryHeardMax) return;
     const said = parseAnnouncement(bytes);
     if (said === undefined || said.cluster !== clusterId()) return;
     const own = self();
     if (own !== undefined && said.peer?.id === own.id) return;
     if (said.peer !== undefined) onFound(said.peer);
     const nowMs = clock.monotonicMs();
-    if (!said.asks || own === undefined || nowMs - this.#answeredMs < limits.discoveryAnswerMs) return;
+    if (!said.asks || own === undefined || nowMs - this.#answeredMs < discoveryLimits.discoveryAnswerMs)
+      return;
     this.#answeredMs = nowMs; // D1
     this.#say(false);
   }

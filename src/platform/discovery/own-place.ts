@@ -9,8 +9,8 @@ import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, isLoopback, parseAddress, type Address } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { discoveryLimits } from './limits.ts';
 import { isHere, machineAddresses, successorOf } from './machine-addresses.ts';
 
 export interface OwnPlace {
@@ -46,7 +46,7 @@ export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> 
       return place;
     }
     if (isFirst) report({ api, raft }, 'this machine has no address yet: waiting'); // P3
-    await sleep(limits.ownAddressLookMs, undefined, { signal }).catch(() => undefined);
+    await sleep(discoveryLimits.ownAddressLookMs, undefined, { signal }).catch(() => undefined);
   }
   throw new OrionError('UNREACHABLE', 'told to stop before this machine had an address');
 }
@@ -72,7 +72,7 @@ export function followOwnPlace(
   };
   const timer = setInterval(() => {
     if (looking === undefined && mayMove()) looking = look().finally(() => (looking = undefined));
-  }, limits.ownAddressLookMs);
+  }, discoveryLimits.ownAddressLookMs);
   return async () => {
     isStopped = true;
     clearInterval(timer);

@@ -8,8 +8,8 @@
 
 import { fork, type ChildProcess } from 'node:child_process';
 import type { LookupAddress } from 'node:dns';
-import { limits } from '../../lib/limits.ts';
 import { helperPath } from '../helper-programs.ts';
+import { resolverLimits } from './limits.ts';
 import { lookupError } from './resolver.ts';
 
 export type LookupReply =
@@ -32,7 +32,7 @@ export class LookupProcess {
     clearTimeout(this.#idle);
     return new Promise((resolve, reject) => {
       const child = (this.#child ??= this.#start());
-      const deadline = setTimeout(() => this.close(), limits.lookupMs).unref(); // L2
+      const deadline = setTimeout(() => this.close(), resolverLimits.lookupMs).unref(); // L2
       this.#questions.set(name, { resolve, reject, deadline });
       child.ref(); // A process that waits for nothing but an address does not end.
       child.send(name, (error) => {
@@ -54,7 +54,11 @@ export class LookupProcess {
     const child = fork(helperPath('nameLookup'), {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       // libuv gives lookups half of its threads.
-      env: { ...process.env, UV_THREADPOOL_SIZE: String(limits.lookupsMax * 2), MALLOC_ARENA_MAX: '1' },
+      env: {
+        ...process.env,
+        UV_THREADPOOL_SIZE: String(resolverLimits.lookupsMax * 2),
+        MALLOC_ARENA_MAX: '1',
+      },
       execArgv: ['--max-semi-space-size=1', '--max-old-space-size=32'],
     });
     child.on('message', (answer) => this.#onAnswer(answer as LookupReply));
@@ -73,7 +77,7 @@ export class LookupProcess {
     else question.resolve(answer.addresses);
     if (this.#questions.size > 0) return;
     this.#child?.unref();
-    this.#idle = setTimeout(() => this.close(), limits.lookupIdleMs).unref(); // L1
+    this.#idle = setTimeout(() => this.close(), resolverLimits.lookupIdleMs).unref(); // L1
   }
 
   #onEnd(child: ChildProcess): void {

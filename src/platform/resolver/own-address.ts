@@ -4,8 +4,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { resolverLimits } from './limits.ts';
 import type { Resolver } from './resolver.ts';
 
 /**
@@ -37,7 +37,7 @@ export async function ownAddress(options: {
         );
       }
       if (isFirst) report({ host, reason: messageOf(error), remedy }, 'waiting for the address of this peer');
-      await Promise.race([sleep(limits.lookupRetryMs), aborted]);
+      await Promise.race([sleep(resolverLimits.lookupRetryMs), aborted]);
     }
   }
   throw new OrionError('UNREACHABLE', `told to stop before ${host} had an address`);

@@ -10,7 +10,7 @@
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
+import { resolverLimits } from './limits.ts';
 
 /** The addresses of a host name, one at least. Rejects with an error like that of `dns.lookup`, with its `code`. */
 export type AskForAddresses = (name: string) => Promise<readonly LookupAddress[]>;
@@ -47,7 +47,7 @@ export class Resolver {
     if (name === 'localhost') return loopback;
     const known = this.#known.get(name);
     if (known === undefined) return this.#lookUp(name);
-    if (this.#clock.monotonicMs() - known.askedMs >= limits.addressFreshMs) {
+    if (this.#clock.monotonicMs() - known.askedMs >= resolverLimits.addressFreshMs) {
       this.#lookUp(name).catch(() => undefined); // N3: what is known stays
     }
     return known.addresses;
@@ -91,7 +91,7 @@ export class Resolver {
     this.#known.delete(name);
     this.#known.set(name, { addresses, askedMs: this.#clock.monotonicMs() });
     for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= limits.namesMax) break;
+      if (this.#known.size <= resolverLimits.namesMax) break;
       this.#known.delete(oldest);
     }
   }

@@ -5,7 +5,7 @@
 //     by it, ends with a failure instead of a flood.
 // F3. Servers are asked in their order. One that did not answer is asked last for a while.
 
-import { nameLimits } from '../../lib/limits.ts';
+import { nameLimits } from './limits.ts';
 import { type Query, rcodeOf, rcodes } from './messages.ts';
 import type { ServerAddress } from './system-servers.ts';
 import { askServer } from './upstream.ts';

@@ -5,7 +5,7 @@
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { nameLimits } from '../../lib/limits.ts';
+import { nameLimits } from './limits.ts';
 import { framed, Frames } from './tcp-frames.ts';
 
 /** The answer to a message, by UDP at most as large as the client takes; undefined: none. */

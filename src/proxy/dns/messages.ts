@@ -3,7 +3,7 @@
 // M1. An answer has the question exactly as it came, also where a client mixes upper and lower case to recognise its own.
 
 import { type Answer, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
-import { nameLimits } from '../../lib/limits.ts';
+import { nameLimits } from './limits.ts';
 
 /** What a client may be told by UDP without EDNS. */
 const plainBytes = 512;

@@ -7,11 +7,11 @@
 import type { Clock } from '../../lib/clock.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { nameLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NetworkTable } from '../table.ts';
 import { Forwarder } from './forwarder.ts';
 import { resolveHost } from './host-names.ts';
+import { nameLimits } from './limits.ts';
 import { type Listeners, type ListeningSockets, openListeners, type Respond } from './listeners.ts';
 import { fitting, readQuery, rcodes, writeReply } from './messages.ts';
 import { resolveService } from './service-names.ts';

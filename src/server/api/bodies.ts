@@ -20,6 +20,7 @@ import { linesOf, parseDocument } from '../../model/documents/document.ts';
 import { parseManifests } from '../../model/manifest/manifest.ts';
 import type { MemberRequest } from '../../protocol/api/api.ts';
 import { parseAddRequest } from '../../protocol/api/members.ts';
+import { apiLimits } from './limits.ts';
 import { type BodyText, type FieldNames, fieldsOf, leftMs } from './request.ts';
 
 /** What is asked of a body; `nothing` is asked of the thread alone, to see it started (B4). */
@@ -81,7 +82,7 @@ function readBody(task: BodyTask): unknown {
 export function createBodies(worker?: URL, patienceMs: (task: BodyQuestion) => number = patienceFor): Bodies {
   const thread = worker === undefined ? undefined : new BodyThread(worker);
   const read = async (task: BodyQuestion): Promise<unknown> => {
-    const isCheap = task.body.text.length <= limits.inlineBodyChars || isPlainJson(task);
+    const isCheap = task.body.text.length <= apiLimits.inlineBodyChars || isPlainJson(task);
     return thread === undefined || isCheap ? readBody(task) : thread.read(task, patienceMs(task));
   };
   const fields: Bodies['fields'] = (body, names) =>
@@ -104,7 +105,7 @@ function isPlainJson({ kind, body: { text, format } }: BodyQuestion): boolean {
   for (let at = 0; at < text.length;) {
     const open = text.indexOf('"', at);
     chars += (open === -1 ? text.length : open + 1) - at;
-    if (chars > limits.inlineBodyChars) return false;
+    if (chars > apiLimits.inlineBodyChars) return false;
     if (open === -1) break;
     let close = text.indexOf('"', open + 1);
     while (close !== -1 && isEscaped(text, close)) close = text.indexOf('"', close + 1);
@@ -144,14 +145,14 @@ class BodyThread {
       filename: worker.href,
       minThreads: 0,
       maxThreads: 1,
-      maxQueue: limits.bodiesMax + 2,
-      idleTimeout: limits.bodyThreadIdleMs,
-      resourceLimits: { maxOldGenerationSizeMb: limits.bodyThreadMiBMax },
+      maxQueue: apiLimits.bodiesMax + 2,
+      idleTimeout: apiLimits.bodyThreadIdleMs,
+      resourceLimits: { maxOldGenerationSizeMb: apiLimits.bodyThreadMiBMax },
     });
   }
 
   async read(task: BodyQuestion, patienceMs: number): Promise<unknown> {
-    if (this.#open > limits.bodiesMax || patienceMs <= 0) throw busy(); // B2, B3
+    if (this.#open > apiLimits.bodiesMax || patienceMs <= 0) throw busy(); // B2, B3
     this.#open += 1;
     try {
       const signal = AbortSignal.timeout(Math.ceil(patienceMs));

@@ -9,7 +9,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits, servingLimits } from '../../lib/limits.ts';
+import { servingLimits } from '../../lib/limits.ts';
 import type { Token } from '../../model/objects.ts';
 import { includes, type Access, type Role, roles } from '../../model/security/roles.ts';
 import { hasEnded } from '../../model/security/sessions.ts';
@@ -22,6 +22,7 @@ import {
   type SessionCredentials,
 } from './dashboard/credentials.ts';
 import type { RequestHead } from './exchange.ts';
+import { apiLimits } from './limits.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =
@@ -197,7 +198,7 @@ export class Callers {
     const mostMs = url === '/api/cluster' ? probeWaitMsMax : waitMsMax;
     const waitMs = Math.min(mostMs, this.#waitMs(socket.remoteAddress ?? ''));
     if (waitMs === 0) throw error;
-    if (this.#waiting >= limits.refusedWaitingMax) {
+    if (this.#waiting >= apiLimits.refusedWaitingMax) {
       throw new OrionError('RATE_LIMITED', 'Too many callers without a valid token: wait a moment.');
     }
     this.#waiting += 1;

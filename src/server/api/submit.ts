@@ -13,6 +13,7 @@ import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import type { ApiRequest } from './exchange.ts';
+import { apiLimits } from './limits.ts';
 import { type BodyText, leftMs, queryTextOf } from './request.ts';
 
 const operationKey = Symbol('operation');
@@ -26,7 +27,7 @@ export function submit(context: ApiContext, request: Submitted, body: CommandBod
   const sent = request.body as BodyText | undefined | null;
   const propose = (): Promise<Applied> => context.controlPlane.propose(body, origin, leftMs(sent));
   const bytes = sent?.text.length ?? 0;
-  if (bytes <= limits.inlineBodyChars) return propose();
+  if (bytes <= apiLimits.inlineBodyChars) return propose();
   return context.largeWrites.run({ bytes, leftMs: leftMs(sent) }, propose);
 }
 

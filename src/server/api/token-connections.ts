@@ -1,9 +1,9 @@
 // Connections of callers with a token. They end with the token, and so do the watches and logs that they carry.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Session } from '../../model/security/sessions.ts';
 import { cut } from './cuts.ts';
+import { apiLimits } from './limits.ts';
 
 /** What names a token (security/tokens.ts). */
 export interface TokenSubject {
@@ -47,7 +47,7 @@ export class TokenConnections {
   onRequest(socket: Socket, token: TokenSubject): void {
     if (!this.#tokens.has(socket)) socket.once('close', () => this.#tokens.delete(socket));
     this.#tokens.set(socket, token);
-    this.#cancelLook ??= this.#clock.after(limits.tokenLookMs, () => this.#look());
+    this.#cancelLook ??= this.#clock.after(apiLimits.tokenLookMs, () => this.#look());
   }
 
   close(): void {
@@ -57,6 +57,6 @@ export class TokenConnections {
   #look(): void {
     for (const [socket, token] of this.#tokens) if (!this.#isValid(token) && !spared.has(socket)) cut(socket);
     this.#cancelLook =
-      this.#tokens.size === 0 ? undefined : this.#clock.after(limits.tokenLookMs, () => this.#look());
+      this.#tokens.size === 0 ? undefined : this.#clock.after(apiLimits.tokenLookMs, () => this.#look());
   }
 }

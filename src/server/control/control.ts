@@ -26,6 +26,7 @@ import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { stepOfDrain } from './drains.ts';
 import { JobReconciler } from './jobs/job-reconciler.ts';
+import { controlLimits } from './limits.ts';
 import { Liveness } from './liveness.ts';
 import { batched, type ControlCommand } from './plan.ts';
 import type { PluginScores } from './scheduler/plugin-scores.ts';
@@ -233,7 +234,7 @@ export class Control {
     if (isRoomDue) this.#onNewRoom(run);
     if (run.hasLostNode) this.#enqueue(run, run.unplaced);
     run.hasLostNode = false;
-    if (nowMs - run.resyncedMs >= limits.controlResyncMs) {
+    if (nowMs - run.resyncedMs >= controlLimits.controlResyncMs) {
       run.resyncedMs = nowMs;
       this.#enqueueAll(run);
     }
@@ -286,12 +287,12 @@ export class Control {
   }
 
   #work(run: Run): void {
-    if (run.commandsInFlight > limits.controlCommandsMax / 2) return; // K4: the next that settles wakes it
+    if (run.commandsInFlight > controlLimits.controlCommandsMax / 2) return; // K4: the next that settles wakes it
     const names = this.#byPriority(run);
-    const endMs = this.#options.nowMs() + limits.controlTurnMs;
+    const endMs = this.#options.nowMs() + controlLimits.controlTurnMs;
     const pass = this.#schedulingPass(run);
     for (const name of names) {
-      const room = limits.controlCommandsMax - run.commandsInFlight; // K4
+      const room = controlLimits.controlCommandsMax - run.commandsInFlight; // K4
       if (room === 0) return;
       if (this.#options.nowMs() >= endMs) return this.#wake(run, (work) => this.#afterTurn(work)); // K5
       if (run.inFlight.has(name) || run.retries.get(name)?.dueMs !== undefined) continue; // K2
@@ -394,7 +395,10 @@ export class Control {
 
   #retryLater(run: Run, name: string): void {
     const attempt = (run.retries.get(name)?.attempt ?? -1) + 1;
-    const waitMs = backoffMs(attempt, 1, { baseMs: limits.controlRetryMs, maxMs: limits.controlRetryMaxMs });
+    const waitMs = backoffMs(attempt, 1, {
+      baseMs: controlLimits.controlRetryMs,
+      maxMs: controlLimits.controlRetryMaxMs,
+    });
     run.retries.set(name, { attempt, dueMs: this.#options.nowMs() + waitMs });
   }
 }

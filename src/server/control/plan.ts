@@ -1,9 +1,9 @@
 // The commands of controllers, without their fence: Control adds it when it sends them.
 
-import { limits } from '../../lib/limits.ts';
 import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../../model/command.ts';
 import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
+import { controlLimits } from './limits.ts';
 
 type Unfenced<T> = T extends unknown ? Omit<T, 'fence'> : never;
 type Of<Kind extends CommandBody['kind']> = Unfenced<Extract<CommandBody, { kind: Kind }>>;
@@ -53,7 +53,7 @@ export function batched(commands: readonly ControlCommand[], level: number): rea
       continue;
     }
     const { service, serviceUid, generation, revision, index, node, replaces } = command;
-    if (replicas === undefined || replicas.length === limits.controlBatchMax) {
+    if (replicas === undefined || replicas.length === controlLimits.controlBatchMax) {
       replicas = [];
       result.push({ kind: 'assignment.createSome', service, serviceUid, generation, revision, replicas });
     }

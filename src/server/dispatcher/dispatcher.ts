@@ -37,6 +37,7 @@ import { changesByNode } from './assigned.ts';
 import { FleetDemand } from './demand.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
+import { dispatcherLimits } from './limits.ts';
 import { NetworkFeed } from './network-feed.ts';
 import { NetworkSecrets } from './network-secrets.ts';
 import { Relay, type Upgrade } from './relay.ts';
@@ -117,7 +118,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.controlPlane = options.controlPlane;
     this.clock = options.clock;
     this.log = options.log;
-    this.pacer = new Pacer(options.clock, limits.agentTurnMs);
+    this.pacer = new Pacer(options.clock, dispatcherLimits.agentTurnMs);
     const { deliver } = options;
     this.withSecrets = deliver === undefined ? (_node, assigned) => assigned : secretDelivery(deliver);
     this.#network = [
@@ -226,7 +227,7 @@ export class Dispatcher implements LogSource, SessionHost {
     const term = this.controlPlane.controlTerm();
     const session = new Session(this, socket, { ...agent, term: term ?? 0 });
     if (term === undefined || term !== this.#term) return session.redirect();
-    if (this.#sessions.size >= limits.agentSessionsMax) return session.refuse('too many agents'); // G3
+    if (this.#sessions.size >= dispatcherLimits.agentSessionsMax) return session.refuse('too many agents'); // G3
     this.#sessions.add(session);
   }
 

@@ -2,8 +2,8 @@
 // Owns: those that wait for their answer, at most `usageRequestsMax`. Each ends by its answer, by its time, or with the session.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+import { dispatcherLimits } from './limits.ts';
 
 type History = Extract<AgentUp, { type: 'usage.history' }>;
 
@@ -20,11 +20,13 @@ export class HistoryRequests {
 
   /** Of the replicas of `service`; undefined: of the node. The answer is undefined when none comes. */
   ask(service: string | undefined): Promise<History | undefined> {
-    if (this.#waiting.size >= limits.usageRequestsMax) return Promise.resolve(undefined);
+    if (this.#waiting.size >= dispatcherLimits.usageRequestsMax) return Promise.resolve(undefined);
     this.#lastId += 1;
     const requestId = this.#lastId;
     return new Promise((resolve) => {
-      const cancel = this.#clock.after(limits.usageAnswerMs, () => this.#settle(requestId, undefined));
+      const cancel = this.#clock.after(dispatcherLimits.usageAnswerMs, () =>
+        this.#settle(requestId, undefined),
+      );
       this.#waiting.set(requestId, (answer) => {
         cancel();
         resolve(answer);

@@ -4,8 +4,8 @@
 // M2. A stream learns when the reader has taken its lines, and does not run ahead of it.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { LogLine, LogSink } from '../../protocol/agent/logs.ts';
+import { dispatcherLimits } from './limits.ts';
 
 interface Waiting {
   readonly lines: readonly LogLine[];
@@ -112,6 +112,6 @@ export class MergedStream {
   // M1
   #wait(): void {
     this.#stopWaiting();
-    this.#stopWaiting = this.#clock.after(limits.logMergeWaitMs, () => this.onCurrent());
+    this.#stopWaiting = this.#clock.after(dispatcherLimits.logMergeWaitMs, () => this.onCurrent());
   }
 }

@@ -15,6 +15,7 @@ import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
+import { dispatcherLimits } from './limits.ts';
 import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';
 
@@ -84,7 +85,7 @@ export class NetworkFeed {
   }
 
   // F1
-  #pumpLater(delayMs: number = limits.networkCollectMs): void {
+  #pumpLater(delayMs: number = dispatcherLimits.networkCollectMs): void {
     if (this.#isTelling) return; // It follows.
     const { clock } = this.#options;
     const earliestMs = this.#notBeforeMs - clock.monotonicMs();

@@ -10,6 +10,7 @@ import type { Pacer } from '../../lib/pacer.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange, View } from '../state/view.ts';
+import { dispatcherLimits } from './limits.ts';
 import type { Deliver } from './secrets.ts';
 import type { Session } from './session.ts';
 
@@ -66,7 +67,7 @@ export class NetworkSecrets {
     this.#waiting.clear();
   }
 
-  #pumpLater(delayMs: number = limits.networkCollectMs): void {
+  #pumpLater(delayMs: number = dispatcherLimits.networkCollectMs): void {
     if (this.#isTelling) return; // It follows.
     this.#cancel ??= this.#options.clock.after(delayMs, () => {
       this.#cancel = undefined;

@@ -5,10 +5,10 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeProxy } from '../../model/network/network-rows.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
+import { dispatcherLimits } from './limits.ts';
 
 interface ReportingHost {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
@@ -46,7 +46,7 @@ export class ProxyReports {
       log({ node, error: messageOf(error) }, 'the proxy of a node waits for a retry');
       this.#waiting ??= proxy;
     }
-    clock.after(limits.proxyReportMs, () => {
+    clock.after(dispatcherLimits.proxyReportMs, () => {
       this.#isPaused = false;
       void this.#report(node);
     });

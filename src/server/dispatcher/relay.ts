@@ -17,6 +17,7 @@ import {
 } from '../../model/capabilities.ts';
 import { type LookupFunction, openWebSocket } from '../../platform/net/sockets.ts';
 import { passMessages } from '../../platform/tunnels/joining.ts';
+import { dispatcherLimits } from './limits.ts';
 
 type UpgradeArguments = Parameters<WebSocketServer['handleUpgrade']>;
 type Request = UpgradeArguments[0];
@@ -59,7 +60,7 @@ export class Relay {
   }
 
   get isFull(): boolean {
-    return this.#leaders.size >= limits.agentSessionsMax;
+    return this.#leaders.size >= dispatcherLimits.agentSessionsMax;
   }
 
   /** Connects an agent with the leader at the URL `target`, on the path that the agent asked for. */

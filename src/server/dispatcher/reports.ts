@@ -8,11 +8,11 @@
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { AssignmentReport, CommandResult } from '../../model/command.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
 import type { View } from '../state/view.ts';
+import { dispatcherLimits } from './limits.ts';
 
 export interface ReportQueueOptions {
   readonly node: string;
@@ -65,7 +65,7 @@ export class ReportQueue {
   #takeBatch(): readonly AssignmentReport[] {
     const batch: AssignmentReport[] = [];
     for (const [id, report] of this.#waiting) {
-      if (batch.length === limits.agentReportsMax) break;
+      if (batch.length === dispatcherLimits.agentReportsMax) break;
       this.#waiting.delete(id);
       if (this.#isNews(report)) batch.push(report);
     }

@@ -35,6 +35,7 @@ import { assignedSet, type AssignedChange } from './assigned.ts';
 import type { FleetDemand } from './demand.ts';
 import { HistoryRequests } from './history-requests.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
+import { dispatcherLimits } from './limits.ts';
 import { LogStreams } from './log-streams.ts';
 import { withUrls } from './network.ts';
 import { ProxyReports } from './proxy-reports.ts';
@@ -154,7 +155,7 @@ export class Session {
     return this.#state.kind === 'closed';
   }
 
-  /** Whether the agent answers a ping on this connection, within `limits.agentPongMs`. */
+  /** Whether the agent answers a ping on this connection, within `dispatcherLimits.agentPongMs`. */
   answers(): Promise<boolean> {
     return new Promise((resolve) => {
       const settle = (isThere: boolean): void => {
@@ -165,7 +166,7 @@ export class Session {
       };
       const onPong = (): void => settle(true);
       const onClose = (): void => settle(false);
-      const cancel = this.#host.clock.after(limits.agentPongMs, onClose);
+      const cancel = this.#host.clock.after(dispatcherLimits.agentPongMs, onClose);
       this.#socket.on('pong', onPong);
       this.#socket.on('close', onClose);
       if (this.#socket.readyState === this.#socket.OPEN) this.#socket.ping();
@@ -175,7 +176,7 @@ export class Session {
 
   /** Silent for too long by `nowMs`: nobody is there any more, or never said who they are. */
   isOverdue(nowMs: number): boolean {
-    if (this.#state.kind === 'greeting') return nowMs - this.#openedMs > limits.agentHelloMs;
+    if (this.#state.kind === 'greeting') return nowMs - this.#openedMs > dispatcherLimits.agentHelloMs;
     return nowMs - this.#heardMs > limits.nodeDownMs;
   }
 
@@ -268,7 +269,7 @@ export class Session {
   end(reason: string): void {
     this.#closed();
     this.#socket.close(1000, reason);
-    const cancel = this.#host.clock.after(limits.agentCloseMs, () => this.#socket.terminate());
+    const cancel = this.#host.clock.after(dispatcherLimits.agentCloseMs, () => this.#socket.terminate());
     this.#socket.once('close', cancel);
   }
 
@@ -310,7 +311,7 @@ export class Session {
     const message = isBinary ? undefined : parseUp(data);
     if (message === undefined) return this.#drop('a message that is none of the protocol'); // S4
     if (message === 'unknown') return; // of a later version
-    if (message.type === 'status' && data.length > limits.agentStatusBytesMax) {
+    if (message.type === 'status' && data.length > dispatcherLimits.agentStatusBytesMax) {
       return this.#drop('a report that no command holds');
     }
     this.#heardMs = this.#host.clock.monotonicMs();

@@ -10,6 +10,7 @@ import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { peerLimits } from './limits.ts';
 import type { Alarm, PeerMessage } from './ports.ts';
 
 /** What a peer finds wrong with itself, in words for people. */
@@ -72,7 +73,7 @@ export class Alarms {
       this.#untold.delete(storeId);
       if (linked().includes(storeId)) this.#tell(storeId);
     };
-    this.#untold.set(storeId, clock.after(limits.alarmRetryMs, again));
+    this.#untold.set(storeId, clock.after(peerLimits.alarmRetryMs, again));
   }
 
   onMessage(from: StoreId, alarms: readonly Alarm[]): void {

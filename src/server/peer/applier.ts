@@ -21,6 +21,7 @@ import type { EntryResult } from '../../model/command.ts';
 import type { Row, RowKey } from '../state/row.ts';
 import type { Applicable, State } from '../state/state.ts';
 import type { RowChange } from '../state/view.ts';
+import { peerLimits } from './limits.ts';
 import { decodeNote, namesOf } from './membership/member-note.ts';
 import type { CommandCodec, FlushPoint, StateStore } from './ports.ts';
 
@@ -67,7 +68,7 @@ export class Applier {
     codec: CommandCodec;
     clock: Clock;
     events: ApplierEvents;
-    /** Default {@link limits.unflushedRowsMax}. */
+    /** Default {@link peerLimits.unflushedRowsMax}. */
     unflushedRowsMax?: number;
   }) {
     this.state = options.state;
@@ -75,7 +76,7 @@ export class Applier {
     this.#codec = options.codec;
     this.#clock = options.clock;
     this.#events = options.events;
-    this.#unflushedRowsMax = options.unflushedRowsMax ?? limits.unflushedRowsMax;
+    this.#unflushedRowsMax = options.unflushedRowsMax ?? peerLimits.unflushedRowsMax;
     this.#point = options.store.snapshot;
     assert(this.state.appliedIndex === (this.#point?.index ?? 0), 'the state is as its store has loaded it');
   }
@@ -85,8 +86,8 @@ export class Applier {
     const waitedMs = this.#clock.monotonicMs() - (this.#flushingSinceMs ?? Number.POSITIVE_INFINITY);
     return (
       this.#dirtyCount > this.#unflushedRowsMax ||
-      this.#unflushedBytes > limits.unflushedBytesMax ||
-      waitedMs > limits.unflushedMs
+      this.#unflushedBytes > peerLimits.unflushedBytesMax ||
+      waitedMs > peerLimits.unflushedMs
     );
   }
 
@@ -206,7 +207,7 @@ export class Applier {
     if (this.#flushing !== undefined || this.#installing !== undefined) return;
     if (this.#stopped || this.#failed) return;
     if (this.#foundFull) this.#flushLater(limits.flushRetryMs);
-    else if (this.#bytesSinceFlush >= limits.flushBytesMax) void this.#startFlush();
+    else if (this.#bytesSinceFlush >= peerLimits.flushBytesMax) void this.#startFlush();
     else if (this.#dirtyCount > 0) this.#flushLater(limits.flushMs);
   }
 

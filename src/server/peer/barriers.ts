@@ -8,7 +8,7 @@
 import { asRequestId, type ReadOutcome, type RequestId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
+import { peerLimits } from './limits.ts';
 
 export type BarrierOutcome = 'passed' | 'NO_LEADER' | 'BUSY';
 
@@ -40,7 +40,7 @@ export class Barriers {
 
   /** Settles at the latest after `withinMs` milliseconds, then as `NO_LEADER`. */
   pass(withinMs: number): Promise<BarrierOutcome> {
-    if (this.#waiting >= limits.readsMax) return Promise.resolve('BUSY');
+    if (this.#waiting >= peerLimits.readsMax) return Promise.resolve('BUSY');
     this.#waiting += 1;
     return new Promise((resolve) => {
       const group = this.#gathering;

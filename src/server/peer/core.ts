@@ -7,7 +7,6 @@ import type { RaftStatus } from '../../../raft/status.ts';
 import type { ClusterId, Member, Snapshot, StoreId, Term } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { State } from '../state/state.ts';
@@ -17,6 +16,7 @@ import { Applier } from './applier.ts';
 import { Barriers } from './barriers.ts';
 import { Driver } from './driver.ts';
 import { handleForward } from './forwarding.ts';
+import { peerLimits } from './limits.ts';
 import { PendingMemberChanges } from './membership/pending-member-changes.ts';
 import { MismatchFlagWriter } from './mismatch-flag-writer.ts';
 import type { MismatchFlag } from './mismatch-flag.ts';
@@ -121,8 +121,8 @@ export class Core implements WriteParts {
     const send = (to: StoreId, message: PeerMessage): boolean => transport.send(to, message);
     const { incarnation } = log.identity;
     const requests = { clock, incarnation, send };
-    this.forwards = new PeerRequests({ ...requests, waitingMax: limits.proposalsMax });
-    this.calls = new PeerRequests({ ...requests, waitingMax: limits.callsMax });
+    this.forwards = new PeerRequests({ ...requests, waitingMax: peerLimits.proposalsMax });
+    this.calls = new PeerRequests({ ...requests, waitingMax: peerLimits.callsMax });
     this.transfers = new Transfers({ clock, push: (input) => this.#driver.tryPush(input) });
     this.members = new PendingMemberChanges({ clock, push: (input) => this.#driver.tryPush(input) });
     this.barriers = new Barriers({

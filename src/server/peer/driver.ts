@@ -46,6 +46,7 @@ import { assert } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { peerLimits } from './limits.ts';
 import type { LogStore } from './ports.ts';
 
 /** What a peer tells its own core of itself. */
@@ -82,17 +83,17 @@ export interface DriverEvents {
   onRead(outcome: ReadOutcome): void;
   /** After each batch: the core as it is now. */
   onStatus(status: RaftStatus): void;
-  /** The write in flight takes longer than `limits.diskStallMs`; or, having done so, has ended. */
+  /** The write in flight takes longer than `peerLimits.diskStallMs`; or, having done so, has ended. */
   onDiskStalled(stalls: boolean): void;
-  /** The process stood still for `ms` milliseconds, at least `limits.stallMs`: long enough to matter in an election. */
+  /** The process stood still for `ms` milliseconds, at least `peerLimits.stallMs`: long enough to matter in an election. */
   onStall(ms: number): void;
   /** The peer cannot go on: its disk failed, or an invariant broke. Called once. */
   onFatal(error: unknown): void;
 }
 
-const stallTicks = Math.ceil(limits.diskStallMs / limits.tickMs);
-const giveUpTicks = Math.ceil(limits.diskGiveUpMs / limits.tickMs);
-const installTicks = Math.ceil(limits.installGiveUpMs / limits.tickMs);
+const stallTicks = Math.ceil(peerLimits.diskStallMs / limits.tickMs);
+const giveUpTicks = Math.ceil(peerLimits.diskGiveUpMs / limits.tickMs);
+const installTicks = Math.ceil(peerLimits.installGiveUpMs / limits.tickMs);
 
 const isTickOrHeartbeat = (input: Input): boolean =>
   input.kind === 'tick' ||
@@ -145,7 +146,7 @@ export class Driver {
 
   /** False when the queue is full, or the driver has stopped: the input is dropped (D5). */
   tryPush(input: Input): boolean {
-    if (this.#stopped || this.#inputs.length >= limits.inputsMax) return false;
+    if (this.#stopped || this.#inputs.length >= peerLimits.inputsMax) return false;
     this.#push(input);
     return true;
   }
@@ -178,7 +179,7 @@ export class Driver {
   #tickAfter(delayMs: number): void {
     const now = this.#clock.monotonicMs();
     const stalledMs = now - this.#tickDueMs;
-    if (stalledMs >= limits.stallMs) this.#events.onStall(Math.round(stalledMs));
+    if (stalledMs >= peerLimits.stallMs) this.#events.onStall(Math.round(stalledMs));
     this.#tickDueMs = now + delayMs;
     this.#cancelTick();
     this.#cancelTick = this.#clock.after(delayMs, () => this.#tick());
@@ -191,7 +192,7 @@ export class Driver {
     if (usesDisk || !inputs.every(isTickOrHeartbeat)) {
       this.#busyMs = now;
       if (this.#tickDueMs - now > limits.tickMs + 1) this.#tickAfter(limits.tickMs);
-    } else if (now - this.#busyMs >= limits.restAfterMs) {
+    } else if (now - this.#busyMs >= peerLimits.restAfterMs) {
       const restMs = Math.ceil(this.#raft.restsUntilMs - now) + 1; // timers may fire a little early
       if (restMs > limits.tickMs) this.#tickAfter(restMs);
     }
@@ -206,7 +207,7 @@ export class Driver {
   /** D3. */
   #watchDisk(): void {
     if (this.#installingTicks !== undefined && (this.#installingTicks += 1) >= installTicks) {
-      this.#giveUp('the switch to the state of another peer', limits.installGiveUpMs);
+      this.#giveUp('the switch to the state of another peer', peerLimits.installGiveUpMs);
     }
     if (this.#writingTicks === undefined || this.#isFull) return;
     this.#writingTicks += 1;
@@ -215,7 +216,7 @@ export class Driver {
       this.#events.onDiskStalled(true);
     }
     if (this.#writingTicks < giveUpTicks) return;
-    this.#giveUp('a write to the log', limits.diskGiveUpMs);
+    this.#giveUp('a write to the log', peerLimits.diskGiveUpMs);
   }
 
   #giveUp(what: string, afterMs: number): void {
@@ -233,8 +234,9 @@ export class Driver {
       const isOverdue = this.#clock.monotonicMs() - this.#toldMs > limits.tickMs;
       if (isOverdue) this.#step({ kind: 'tick', now: this.#toldMs }); // D4
       let applied = 0;
-      const endMs = this.#clock.monotonicMs() + limits.applyTurnMs;
-      const hasTime = (): boolean => applied < limits.applyTurnEntries && this.#clock.monotonicMs() < endMs;
+      const endMs = this.#clock.monotonicMs() + peerLimits.applyTurnMs;
+      const hasTime = (): boolean =>
+        applied < peerLimits.applyTurnEntries && this.#clock.monotonicMs() < endMs;
       while (this.#raft.hasReady() && !this.#stopped && hasTime()) {
         const ready = this.#raft.takeReady();
         this.#carryOut(ready);

@@ -8,9 +8,9 @@
 import type { Entry, ProposalOutcome, RequestId, Snapshot } from '../../../raft/types.ts';
 import { present, unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { EntryResult } from '../../model/command.ts';
 import type { Applied } from './control-plane.ts';
+import { peerLimits } from './limits.ts';
 import { PendingRequests } from './pending-requests.ts';
 import type { WriteRefusal } from './ports.ts';
 
@@ -39,7 +39,7 @@ export class Proposals {
     this.#push = options.push;
     this.#pending = new PendingRequests<RequestId, Settlement>({
       clock,
-      max: limits.proposalsMax,
+      max: peerLimits.proposalsMax,
       full: busy,
       late: unknown,
       onSettled: (_, place) => {

@@ -13,6 +13,7 @@ import { membersOf } from '../../../raft/membership.ts';
 import type { Configuration, LogIndex, Member, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import { peerLimits } from './limits.ts';
 
 /** The result for one peer's state. */
 export type Standing =
@@ -70,7 +71,7 @@ export class StateComparison {
     const hashes = this.#told.get(from) ?? new Map<LogIndex, string>();
     this.#told.set(from, hashes);
     hashes.set(index, hash);
-    if (hashes.size > limits.stateHashesKept) hashes.delete(Math.min(...hashes.keys()) as LogIndex); // G4
+    if (hashes.size > peerLimits.stateHashesKept) hashes.delete(Math.min(...hashes.keys()) as LogIndex); // G4
     this.#compareAt(index);
     this.#options.onChange();
   }
@@ -150,7 +151,7 @@ export class StateComparison {
     const grace = { isOver: false, cancel };
     this.#graces.set(index, grace);
     const oldest = [...this.#graces.keys()][0];
-    if (oldest === undefined || this.#graces.size <= limits.stateHashesKept) return;
+    if (oldest === undefined || this.#graces.size <= peerLimits.stateHashesKept) return;
     this.#graces.get(oldest)?.cancel();
     this.#graces.delete(oldest); // G4
   }

@@ -6,7 +6,7 @@
 import type { TransferOutcome } from '../../../raft/transfer.ts';
 import type { Input, RequestId, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
+import { peerLimits } from './limits.ts';
 import { PendingRequests } from './pending-requests.ts';
 
 /** `ended`: this peer leads no more. Any other answer but `unknown`: it leads on, or never did. */
@@ -23,7 +23,7 @@ export class Transfers {
     this.#push = push;
     this.#pending = new PendingRequests<RequestId, TransferSettlement>({
       clock,
-      max: limits.callsMax,
+      max: peerLimits.callsMax,
       full: 'unknown',
       late: 'unknown',
     });

@@ -14,6 +14,7 @@ import { limits } from '../../lib/limits.ts';
 import type { OperationRow } from '../../model/records.ts';
 import { type BundleBounds, Bundles, defaultBundle } from './bundles.ts';
 import { IdIndex } from './id-index.ts';
+import { stateLimits } from './limits.ts';
 import { idsIn, operationsIn, recordOf } from './operation-codec.ts';
 import type { BundleRow } from './row.ts';
 
@@ -126,5 +127,5 @@ const recordBytesMax =
     memberCharsMax +
     limits.operationPathCharsMax +
     limits.operationAgentCharsMax +
-    limits.operationMessageCharsMax +
-    limits.operationChangesMax * 128);
+    stateLimits.operationMessageCharsMax +
+    stateLimits.operationChangesMax * 128);

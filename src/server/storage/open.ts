@@ -11,6 +11,7 @@ import type { SeenRuns } from '../peer/membership/seen-runs.ts';
 import type { CommandCodec, LogStore, StateStore } from '../peer/ports.ts';
 import { createCommandCodec } from './codec.ts';
 import { diskFull, isOutOfSpace, onDisk } from './faults.ts';
+import { storageLimits } from './limits.ts';
 import { lockDirectory } from './lock.ts';
 import { openMismatchFlag, type OpenMismatchFlag } from './mismatch-flag.ts';
 import { nodeDisk } from './node-disk.ts';
@@ -61,7 +62,10 @@ export async function openStorageWhenSpaceIsFree(
         const full = diskFull(`opening ${directory}`, causeOf(error));
         if (signal.aborted) throw full;
         onOver ??= await onWait(full.message);
-        report?.({ directory, needs: limits.diskFullBytes, error: messageOf(causeOf(error)) }, waiting);
+        report?.(
+          { directory, needs: storageLimits.diskFullBytes, error: messageOf(causeOf(error)) },
+          waiting,
+        );
         await roomAt(options);
         if (signal.aborted) throw full;
       }
@@ -83,7 +87,7 @@ async function roomAt(options: {
   while (!signal.aborted) {
     await new Promise<void>((resolve) => void clock.after(limits.diskLookMs, resolve));
     const free = await nodeDisk.freeBytes(directory).catch(() => Number.POSITIVE_INFINITY);
-    if (free >= limits.diskFullBytes) return;
+    if (free >= storageLimits.diskFullBytes) return;
   }
 }
 

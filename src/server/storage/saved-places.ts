@@ -5,11 +5,11 @@
 
 import { join } from 'node:path';
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { HeardPlace, SavedPlaces } from '../peer/membership/saved-places.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
 import { frame, unframe } from './frame.ts';
+import { storageLimits } from './limits.ts';
 
 const format = 1;
 const magic = 'ORION-AD';
@@ -52,7 +52,7 @@ class SavedPlacesFile implements OpenSavedPlaces {
   }
 
   save(places: readonly HeardPlace[]): void {
-    this.#next = places.slice(-limits.seenRunsMax);
+    this.#next = places.slice(-storageLimits.seenRunsMax);
     if (!this.#isWriting) this.#written = this.#write();
   }
 

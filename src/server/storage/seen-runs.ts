@@ -6,12 +6,12 @@
 
 import { join } from 'node:path';
 import { asStoreId, type StoreId } from '../../../raft/types.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { SeenRun, SeenRuns } from '../peer/membership/seen-runs.ts';
 import { type Disk, readWhole, replaceWhole } from './disk.ts';
 import { diskFailed, diskFull, formatTooNew, isOutOfSpace, onDisk } from './faults.ts';
 import { frame, unframe } from './frame.ts';
+import { storageLimits } from './limits.ts';
 
 const format = 2;
 const magic = 'ORION-IN';
@@ -78,7 +78,7 @@ class SeenRunsFile implements OpenSeenRuns {
     this.#runs.delete(storeId);
     this.#runs.set(storeId, isNews ? run : known);
     for (const oldest of this.#runs.keys()) {
-      if (this.#runs.size <= limits.seenRunsMax) break;
+      if (this.#runs.size <= storageLimits.seenRunsMax) break;
       this.#runs.delete(oldest);
     }
     const written = this.#writes.then(() => this.#write());

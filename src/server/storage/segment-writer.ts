@@ -13,10 +13,10 @@
 
 import type { LogIndex } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import { type Batch, BatchEncoder } from './batch.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { onDisk } from './faults.ts';
+import { storageLimits } from './limits.ts';
 import { nameSegment, type PlacedBatch, type Segment } from './segment.ts';
 import { SyncTimes } from './sync-times.ts';
 
@@ -103,7 +103,8 @@ export class SegmentWriter {
     let active = this.#active;
     if (active === undefined || active.bytes + bytes.length > this.#segmentBytesMax)
       active = await this.#begin(firstIndex);
-    if (this.#clock.monotonicMs() - this.#lookedMs >= limits.logInPlaceMs) await this.#expectInPlace(active);
+    if (this.#clock.monotonicMs() - this.#lookedMs >= storageLimits.logInPlaceMs)
+      await this.#expectInPlace(active);
     const offset = active.bytes;
     const before = this.#clock.monotonicMs();
     await active.file.write(bytes, offset);

@@ -11,10 +11,11 @@ import { raftDefaults } from '../../../raft/config.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
+import { storageLimits } from './limits.ts';
 import type { Meter } from './meter.ts';
 
 assert(
-  raftDefaults.uncommittedBytesMax * 2 <= limits.diskFullBytes,
+  raftDefaults.uncommittedBytesMax * 2 <= storageLimits.diskFullBytes,
   'the reserve takes what a leader may have under way',
 );
 
@@ -59,7 +60,7 @@ export class SpaceWatch {
   onWritten(): void {
     if (this.#free === undefined || this.#isFull) return;
     const left = this.#free - (this.#disk.bytesWritten - this.#writtenBefore);
-    if (left < limits.diskFullBytes) void this.#look();
+    if (left < storageLimits.diskFullBytes) void this.#look();
   }
 
   /** A3. Resolves at the next look with true, or with false when nobody listens any more. */
@@ -97,7 +98,7 @@ export class SpaceWatch {
     } finally {
       this.#isLooking = false;
     }
-    const isFull = this.#free < (this.#isFull ? limits.diskRoomBytes : limits.diskFullBytes);
+    const isFull = this.#free < (this.#isFull ? storageLimits.diskRoomBytes : storageLimits.diskFullBytes);
     this.#tell(isFull);
   }
 

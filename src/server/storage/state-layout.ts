@@ -18,10 +18,10 @@
 
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { type Disk, readWhole } from './disk.ts';
 import { formatTooNew } from './faults.ts';
+import { storageLimits } from './limits.ts';
 import { type LevelAt, StateDatabase } from './state-database.ts';
 import { onState, StateDamaged } from './state-faults.ts';
 
@@ -153,7 +153,7 @@ export class StateLayout {
     await onState(`noting that ${path} is read`, async () => {
       const [name, count] = String((await readWhole(this.#disk, opening)) ?? '').split(' ');
       const ended = name === basename(path) ? Number(count) : 0;
-      if (ended >= limits.stateReadsMax && (await this.#crashesReader(path))) {
+      if (ended >= storageLimits.stateReadsMax && (await this.#crashesReader(path))) {
         await this.#disk.unlink(opening);
         throw new StateDamaged(`reading ${path} ended one process after the other`);
       }

@@ -13,7 +13,6 @@
 import { asIndex, type Snapshot } from '../../../raft/types.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { isOrionError, type OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { LoadedState, StateFlush, StateStore } from '../peer/ports.ts';
 import type { SnapshotSink, SnapshotSource } from '../peer/snapshots/ports.ts';
@@ -23,6 +22,7 @@ import { emptyStateHash } from '../state/state-hash.ts';
 import { crashesReader } from './crash-probe.ts';
 import type { Disk } from './disk.ts';
 import { diskFailed } from './faults.ts';
+import { storageLimits } from './limits.ts';
 import { nodeDisk } from './node-disk.ts';
 import { LevelSnapshotSource } from './snapshot-source.ts';
 import { isSameState, StagedState } from './staged-state.ts';
@@ -51,7 +51,7 @@ interface OpenedState {
 export async function openStateStore(options: {
   readonly directory: string;
   readonly disk?: Disk;
-  /** Default {@link limits.snapshotChunkBytes}: the same on all peers, or a transfer cannot change its sender. */
+  /** Default {@link storageLimits.snapshotChunkBytes}: the same on all peers, or a transfer cannot change its sender. */
   readonly chunkBytes?: number;
   /** Default: LevelDB. */
   readonly levelAt?: LevelAt;
@@ -60,7 +60,7 @@ export async function openStateStore(options: {
   /** Told what was damaged on this disk. */
   readonly report?: Log;
 }): Promise<StateStore> {
-  const { directory, chunkBytes = limits.snapshotChunkBytes } = options;
+  const { directory, chunkBytes = storageLimits.snapshotChunkBytes } = options;
   const { disk = nodeDisk, levelAt = classicLevelAt, report = () => undefined } = options;
   const layout = await StateLayout.open({
     directory,

@@ -23,11 +23,11 @@ import {
 } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { StoreIdentity } from '../peer/ports.ts';
 import { type Disk, readWhole } from './disk.ts';
 import { formatTooNew, identityLost, onDisk } from './faults.ts';
 import { frame, sectorBytes, unframe } from './frame.ts';
+import { storageLimits } from './limits.ts';
 
 const format = 4;
 const magic = 'ORION-SB';
@@ -120,7 +120,7 @@ export class Superblock {
     const opened = new Superblock({ disk, directory, paths, content: newer.content });
     await opened.#write({
       incarnation: newer.content.incarnation + 1,
-      runs: [runId, ...newer.content.runs].slice(0, limits.diskRunsMax), // S5
+      runs: [runId, ...newer.content.runs].slice(0, storageLimits.diskRunsMax), // S5
     });
     return opened;
   }

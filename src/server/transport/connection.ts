@@ -7,9 +7,9 @@
 
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import { isEncrypted } from './encryption.ts';
 import { FrameDecoder } from './frames.ts';
+import { transportLimits } from './limits.ts';
 
 /** Who ended a connection: this side, or the other one with everything between. */
 export type EndedBy = 'us' | 'them';
@@ -34,7 +34,7 @@ export class Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#handlers = handlers;
-    this.#cancelDeadline = clock.after(limits.dialMs, () => this.close('no link in time'));
+    this.#cancelDeadline = clock.after(transportLimits.dialMs, () => this.close('no link in time'));
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#close('ended by the other side', 'them'));
@@ -92,12 +92,12 @@ export class Connection {
     this.#close(reason, 'us');
   }
 
-  /** Ends once `lastWord` is sent, or after `limits.dialMs` if the other side does not read it. */
+  /** Ends once `lastWord` is sent, or after `transportLimits.dialMs` if the other side does not read it. */
   closeWith(lastWord: Uint8Array, reason: string): void {
     if (this.#ended) return;
     this.#socket.end(lastWord);
     this.#socket.resume();
-    const cancel = this.#clock.after(limits.dialMs, () => this.#socket.destroy());
+    const cancel = this.#clock.after(transportLimits.dialMs, () => this.#socket.destroy());
     this.#socket.once('close', cancel);
     this.#end(reason, 'us');
   }

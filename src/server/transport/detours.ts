@@ -11,9 +11,9 @@
 // D4. Without an alert, detours set no timer and send nothing. An alert ends `limits.detourAlertMs` after the last stall.
 
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import { encodeFrame, FrameDecoder } from './frames.ts';
 import { type Purpose, purposes } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import { asFields, isCount } from './shapes.ts';
 
 export interface DetourOptions {
@@ -24,7 +24,7 @@ export interface DetourOptions {
   readonly onInvalid: () => void;
 }
 
-const stallMs = limits.detourAfterTicks * limits.detourTickMs;
+const stallMs = transportLimits.detourAfterTicks * transportLimits.detourTickMs;
 
 interface Sent {
   readonly number: number;
@@ -46,7 +46,7 @@ class Outbox {
   }
 
   get isStalled(): boolean {
-    return this.#stalledTicks >= limits.detourAfterTicks;
+    return this.#stalledTicks >= transportLimits.detourAfterTicks;
   }
 
   get oldestMs(): number {
@@ -55,10 +55,10 @@ class Outbox {
 
   add(frame: Uint8Array, atMs: number): void {
     this.#sent += 1;
-    if (frame.length > limits.detourBytesMax) return;
+    if (frame.length > transportLimits.detourBytesMax) return;
     this.#kept.push({ number: this.#sent, frame, atMs });
     this.#keptBytes += frame.length;
-    while (this.#keptBytes > limits.detourKeptBytesMax) this.#dropOldest();
+    while (this.#keptBytes > transportLimits.detourKeptBytesMax) this.#dropOldest();
   }
 
   onReceipt(received: number): void {
@@ -78,7 +78,7 @@ class Outbox {
     let bytes = 0;
     for (const [i, message] of this.#kept.entries()) {
       bytes += message.frame.length;
-      if (bytes > limits.detourBytesMax || message.number !== this.#received + 1 + i) break;
+      if (bytes > transportLimits.detourBytesMax || message.number !== this.#received + 1 + i) break;
       if (message.number > this.#copied) due.push(message);
     }
     this.#copied = due.at(-1)?.number ?? this.#copied;
@@ -140,7 +140,7 @@ export class Detours {
     if (this.#unanswered === 0) this.#firstUnansweredMs = nowMs;
     this.#unanswered += 1;
     const isSilent =
-      this.#unanswered >= limits.detourUnansweredMax && nowMs - this.#firstUnansweredMs >= stallMs;
+      this.#unanswered >= transportLimits.detourUnansweredMax && nowMs - this.#firstUnansweredMs >= stallMs;
     if (!isSilent || this.#isAlert(nowMs)) return;
     this.#raiseAlert(nowMs);
     this.#copy('control');
@@ -164,12 +164,12 @@ export class Detours {
   }
 
   #isAlert(nowMs: number): boolean {
-    return nowMs - this.#alertedMs < limits.detourAlertMs;
+    return nowMs - this.#alertedMs < transportLimits.detourAlertMs;
   }
 
   /** Also renews it, at most as often as the link pings. */
   #raiseAlert(nowMs: number): void {
-    if (nowMs - this.#alertedMs < limits.linkPingMs) return;
+    if (nowMs - this.#alertedMs < transportLimits.linkPingMs) return;
     this.#alertedMs = nowMs;
     const frame = encodeFrame({ kind: 'ping', received: this.#delivered, alert: true });
     for (const via of purposes) this.#options.send(via, frame);
@@ -196,8 +196,8 @@ export class Detours {
 
   /** D4. Receipts outlast the alert, because the other side's alert may end a little later. */
   #tickLater(nowMs: number): void {
-    if (!this.#isAlert(nowMs - limits.linkPingMs)) return;
-    this.#cancelTick ??= this.#options.clock.after(limits.detourTickMs, () => this.#tick());
+    if (!this.#isAlert(nowMs - transportLimits.linkPingMs)) return;
+    this.#cancelTick ??= this.#options.clock.after(transportLimits.detourTickMs, () => this.#tick());
   }
 
   #tick(): void {

@@ -5,8 +5,8 @@
 
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Connection } from './connection.ts';
+import { transportLimits } from './limits.ts';
 import type { Opening } from './opening.ts';
 
 export interface DialerOptions {
@@ -56,8 +56,8 @@ export class Dialer {
   dialLater(stable: boolean): void {
     this.#failures = stable ? 0 : this.#failures + 1;
     const pauseMs = backoffMs(this.#failures, this.#options.random(), {
-      baseMs: limits.dialBackoffBaseMs,
-      maxMs: limits.dialBackoffMaxMs,
+      baseMs: transportLimits.dialBackoffBaseMs,
+      maxMs: transportLimits.dialBackoffMaxMs,
     });
     this.#state = { kind: 'waiting', cancel: this.#options.clock.after(pauseMs, () => this.#try()) };
   }

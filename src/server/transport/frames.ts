@@ -10,14 +10,14 @@ import { Packr } from 'msgpackr';
 import { crc32 } from 'node:zlib';
 import { assert, present } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import { pack } from '../../lib/packing.ts';
+import { transportLimits } from './limits.ts';
 
 export const headerBytes = 12;
 
 const packr = new Packr({ useRecords: false });
 
-/** The bytes of one frame. The value must fit `limits.frameBytesMax`. */
+/** The bytes of one frame. The value must fit `transportLimits.frameBytesMax`. */
 export function encodeFrame(value: unknown): Uint8Array {
   return sealFrame(pack(packr, value, headerBytes));
 }
@@ -35,7 +35,7 @@ export function rawFrame(payloadBytes: number): Buffer {
 /** Writes the header. */
 export function sealFrame(frame: Buffer): Buffer {
   const length = frame.length - headerBytes;
-  assert(length <= limits.frameBytesMax, 'whatever is sent to a peer fits a frame');
+  assert(length <= transportLimits.frameBytesMax, 'whatever is sent to a peer fits a frame');
   frame.writeUInt32BE(length, 0);
   frame.writeUInt32BE(~length >>> 0, 4);
   frame.writeUInt32BE(crc32(frame.subarray(headerBytes)), 8);
@@ -75,7 +75,8 @@ export class FrameDecoder {
       const header = this.#take(headerBytes);
       const length = header.readUInt32BE(0);
       if (length !== ~header.readUInt32BE(4) >>> 0) return { kind: 'corrupt', reason: 'no frame header' };
-      if (length > limits.frameBytesMax) return { kind: 'corrupt', reason: 'a frame above the limit' };
+      if (length > transportLimits.frameBytesMax)
+        return { kind: 'corrupt', reason: 'a frame above the limit' };
       this.#header = { length, checksum: header.readUInt32BE(8) };
     }
     const { length, checksum } = this.#header;

@@ -3,8 +3,8 @@
 // H1. A connection carries messages only after both sides have judged the identity of the other.
 // H2. The protocol range is read before anything else of a hello: an identity of another version may look different.
 
-import { limits } from '../../lib/limits.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
+import { transportLimits } from './limits.ts';
 import { asFields, isCount, isFlag, isText, parseIdentity } from './shapes.ts';
 
 /**
@@ -29,9 +29,9 @@ export const purposes = ['control', 'data', 'snapshot'] as const;
 export type Purpose = (typeof purposes)[number];
 
 export const queueBytesMax: Readonly<Record<Purpose, number>> = {
-  control: limits.controlQueueBytesMax,
-  data: limits.dataQueueBytesMax,
-  snapshot: limits.snapshotQueueBytesMax,
+  control: transportLimits.controlQueueBytesMax,
+  data: transportLimits.dataQueueBytesMax,
+  snapshot: transportLimits.snapshotQueueBytesMax,
 };
 
 export interface Hello {

@@ -9,13 +9,13 @@
 import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { PeerIdentity, PeerMessage } from '../peer/ports.ts';
 import { compactFrame, parseCompact } from './compact.ts';
 import type { Connection, EndedBy } from './connection.ts';
 import { Detours } from './detours.ts';
 import { encodeFrame } from './frames.ts';
 import { hasCompactMessages, hasDetours, purposes, queueBytesMax, type Purpose } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import { asFields } from './shapes.ts';
 import { inProtocol, parsePeerMessage } from './wire.ts';
 
@@ -55,7 +55,7 @@ export class Link {
     if (!hasDetours(options.protocol)) return;
     this.#detours = new Detours({
       clock: options.clock,
-      send: (via, frame) => void options.connections[via].send(frame, limits.detourKeptBytesMax),
+      send: (via, frame) => void options.connections[via].send(frame, transportLimits.detourKeptBytesMax),
       deliver: (value) => this.#onFrame(value),
       onInvalid: () => this.close('sent an invalid copy of a message'),
     });
@@ -130,7 +130,7 @@ export class Link {
   }
 
   #pingLater(): void {
-    this.#cancelPing = this.#options.clock.after(limits.linkPingMs, () => this.#ping(), 'periodic');
+    this.#cancelPing = this.#options.clock.after(transportLimits.linkPingMs, () => this.#ping(), 'periodic');
   }
 
   #ping(): void {
@@ -147,8 +147,11 @@ export class Link {
   /** Under packet loss a new link takes many tries, so a link that still has a detour is kept for longer. */
   #isSilent(): boolean {
     const counts = Object.values(this.#silentPings);
-    const hasDetour = this.#detours !== undefined && Math.min(...counts) < limits.linkSilentPingsMax;
-    return Math.max(...counts) >= (hasDetour ? limits.detourSilentPingsMax : limits.linkSilentPingsMax);
+    const hasDetour = this.#detours !== undefined && Math.min(...counts) < transportLimits.linkSilentPingsMax;
+    return (
+      Math.max(...counts) >=
+      (hasDetour ? transportLimits.detourSilentPingsMax : transportLimits.linkSilentPingsMax)
+    );
   }
 }
 

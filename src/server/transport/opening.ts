@@ -7,7 +7,6 @@ import type { Socket } from 'node:net';
 import type { PeerId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
 import { Connection } from './connection.ts';
 import { encodeFrame } from './frames.ts';
@@ -19,6 +18,7 @@ import {
   type Hello,
   type Purpose,
 } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 
 /** A connection that both sides accepted, with what the other side said of itself. */
 export interface Joined {
@@ -158,6 +158,6 @@ export class Opening {
   }
 
   #send(frame: HandshakeFrame): void {
-    this.connection.send(encodeFrame(frame), limits.controlQueueBytesMax);
+    this.connection.send(encodeFrame(frame), transportLimits.controlQueueBytesMax);
   }
 }

@@ -7,8 +7,8 @@
 import type { LookupFunction } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
-import { limits } from '../../lib/limits.ts';
 import { openSocket } from '../../platform/net/sockets.ts';
+import { transportLimits } from './limits.ts';
 
 /** Calls `onDead` at most once, soon or never. The answer gives up. */
 export function probe(options: {
@@ -24,9 +24,10 @@ export function probe(options: {
     const settle = (refused: boolean): void => {
       cancel?.();
       if (refused) onDead();
-      else if (triesLeft > 1) cancel = clock.after(limits.probePauseMs, () => attempt(triesLeft - 1));
+      else if (triesLeft > 1)
+        cancel = clock.after(transportLimits.probePauseMs, () => attempt(triesLeft - 1));
     };
-    const cancelTimer = clock.after(limits.probeMs, () => settle(false));
+    const cancelTimer = clock.after(transportLimits.probeMs, () => settle(false));
     cancel = () => {
       cancelTimer();
       socket.removeAllListeners();
@@ -36,7 +37,7 @@ export function probe(options: {
     socket.once('connect', () => settle(false));
     socket.once('error', (error: NodeJS.ErrnoException) => settle(isRefusal(error)));
   };
-  attempt(limits.probesMax);
+  attempt(transportLimits.probesMax);
   return () => cancel?.();
 }
 

@@ -4,6 +4,7 @@ import { raftDefaults } from '../../../raft/config.ts';
 import type { Entry, Message } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
 import { limits } from '../../lib/limits.ts';
+import { transportLimits } from './limits.ts';
 import {
   asFields,
   type Fields,
@@ -17,7 +18,7 @@ import {
 } from './shapes.ts';
 
 assert(
-  3 * raftDefaults.appendBytesMax + limits.commandBytesMax <= limits.frameBytesMax,
+  3 * raftDefaults.appendBytesMax + limits.commandBytesMax <= transportLimits.frameBytesMax,
   'a frame holds an append, with what its entries take beside their data, and the largest command behind it',
 );
 

@@ -4,6 +4,7 @@
 
 import type { PeerId } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';
+import { transportLimits } from './limits.ts';
 
 /** The answer to a peer that dials back (tcp-transport.ts). It only follows from the missing link, and must not hide the cause. */
 const isWrongDirection = (reason: string): boolean => reason.endsWith(', not the reverse');
@@ -24,7 +25,7 @@ export class Refusals {
     const reasons = this.#reported.get(peerId) ?? [];
     if (reasons.includes(reason) || (reasons.length > 0 && isWrongDirection(reason))) return false;
     this.#reported.delete(peerId);
-    this.#reported.set(peerId, [...reasons, reason].slice(-limits.refusalReasonsMax));
+    this.#reported.set(peerId, [...reasons, reason].slice(-transportLimits.refusalReasonsMax));
     for (const oldest of this.#reported.keys()) {
       if (this.#reported.size <= limits.refusalsToldMax) break;
       this.#reported.delete(oldest);

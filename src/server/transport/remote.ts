@@ -14,11 +14,11 @@ import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Address } from '../../lib/address.ts';
 import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { limits } from '../../lib/limits.ts';
 import type { PeerIdentity, PeerMessage } from '../peer/ports.ts';
 import type { Connection, EndedBy } from './connection.ts';
 import { Dialer } from './dialer.ts';
 import { purposes, type Purpose } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import { Link } from './link.ts';
 import type { Joined, Opening } from './opening.ts';
 
@@ -110,8 +110,8 @@ export class Remote {
   hint(address: Address): void {
     const isKnown = [...this.#addresses, ...this.#hints].some((known) => isEqual(known, address));
     const nowMs = this.#options.clock.monotonicMs();
-    if (isKnown || this.#link !== undefined || nowMs - this.#hintedMs < limits.hintPauseMs) return;
-    this.#hints = [address, ...this.#hints].slice(0, limits.hintsMax);
+    if (isKnown || this.#link !== undefined || nowMs - this.#hintedMs < transportLimits.hintPauseMs) return;
+    this.#hints = [address, ...this.#hints].slice(0, transportLimits.hintsMax);
     this.#isHintNew = true;
     this.#hintedMs = nowMs;
     this.#dialer.hurry();
@@ -163,7 +163,7 @@ export class Remote {
 
   /** M5. */
   #dial(): void {
-    if (this.#isPatient) this.#dialer.dialAfter(limits.patientDialMs);
+    if (this.#isPatient) this.#dialer.dialAfter(transportLimits.patientDialMs);
     else this.#dialer.dial();
   }
 
@@ -223,7 +223,7 @@ export class Remote {
   #down(link: Link, reason: string, by: EndedBy): void {
     assert(this.#link === link, 'the link that ends is the one that stood');
     this.#link = undefined;
-    const stable = this.#options.clock.monotonicMs() - link.sinceMs >= limits.linkStableMs;
+    const stable = this.#options.clock.monotonicMs() - link.sinceMs >= transportLimits.linkStableMs;
     if (this.#addresses.length > 0) {
       if (this.#isPatient) this.#dial();
       else this.#dialer.dialLater(stable);

@@ -4,6 +4,7 @@ import type { Configuration, Genesis, Learner, Member, Membership, Snapshot } fr
 import { limits } from '../../lib/limits.ts';
 import { firstLevel } from '../../model/level.ts';
 import type { PeerIdentity } from '../peer/ports.ts';
+import { transportLimits } from './limits.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -21,7 +22,7 @@ export const isFlag = (value: unknown): value is boolean => typeof value === 'bo
 export const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
 export const isSmallList = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
-  Array.isArray(value) && value.length <= limits.linkMembersMax && value.every(isItem);
+  Array.isArray(value) && value.length <= transportLimits.linkMembersMax && value.every(isItem);
 
 function isMember(value: unknown): value is Member {
   const member = asFields(value);

@@ -15,7 +15,6 @@ import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { noSecurity, type PortSecurity } from '../../platform/pki/entrance.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
@@ -23,6 +22,7 @@ import { Connection } from './connection.ts';
 import { Encryption, isEncrypted } from './encryption.ts';
 import { encodeFrame } from './frames.ts';
 import { type HandshakeFrame, purposes } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import type { Link } from './link.ts';
 import { Opening, type Dial } from './opening.ts';
 import { probe } from './probe.ts';
@@ -184,7 +184,7 @@ class TcpPeerTransport implements TcpTransport {
   async listenAt(listen: string): Promise<void> {
     const { host, port } = addressOf(listen);
     const server = createServer((socket) => this.#accept(socket));
-    server.maxConnections = limits.linkConnectionsMax;
+    server.maxConnections = transportLimits.linkConnectionsMax;
     this.#servers.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error) => {

@@ -1,7 +1,7 @@
 import { encode } from 'dns-packet';
 import { expect, onTestFinished, test } from 'vitest';
-import { nameLimits } from '../../../src/lib/limits.ts';
 import { Forwarder } from '../../../src/proxy/dns/forwarder.ts';
+import { nameLimits } from '../../../src/proxy/dns/limits.ts';
 import { readQuery } from '../../../src/proxy/dns/messages.ts';
 import { startUpstream } from './upstream-server.ts';
 

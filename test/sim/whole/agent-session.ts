@@ -1,6 +1,7 @@
 // The session of a simulated agent with the leader: found by the agent's own book of peers (agent/session/peers.ts), held as agent/session/session.ts
 // does, whose rules (E) it cites.
 
+import { agentLimits } from '../../../agent/limits.ts';
 import { PeerBook } from '../../../agent/session/peers.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
@@ -120,7 +121,7 @@ export class AgentSession {
         this.#wire = wire;
         this.#greetedMs = time.now;
         wire.send(JSON.stringify(hello()));
-        time.after(limits.agentWelcomeMs, () => {
+        time.after(agentLimits.agentWelcomeMs, () => {
           if (!this.#isLive) fail();
         });
       },
@@ -161,7 +162,7 @@ export class AgentSession {
     const attempt = this.#attempt;
     time.after(everyMs, () => {
       if (attempt !== this.#attempt) return;
-      if (time.now - this.#heardMs > limits.agentSilenceMs) return this.#leave(this.#book.failed());
+      if (time.now - this.#heardMs > agentLimits.agentSilenceMs) return this.#leave(this.#book.failed());
       this.#book.served();
       this.send({ type: 'heartbeat', timestamp: time.now, metrics: { cpu: 0, memory: 0 } });
       this.#wire?.ping(String(time.now));

@@ -5,9 +5,9 @@
 // A2. An agent that cannot reach the leader is connected with it by a peer that can (src/server/dispatcher/relay.ts).
 // A3. An agent that was away while all peers that it knew were replaced needs other `--peers`.
 
+import { agentLimits } from '../../../agent/limits.ts';
 import { createSequence } from '../../../agent/replicas/status.ts';
 import { DesiredSet } from '../../../agent/session/desired.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
@@ -142,7 +142,7 @@ export class SimAgent {
     this.#isTold = false;
     run.session.send({ type: 'shutdown' });
     run.supervisor.stopAll();
-    time.after(limits.agentShutdownMs, () => {
+    time.after(agentLimits.agentShutdownMs, () => {
       if (this.#run === run) this.#isTold = true; // it waits no longer
     });
     const look = (): void => {

@@ -5,9 +5,9 @@
 //     succeeds soon.
 // B2. A guard ends a program with `onIsolation: stop` once the lease is over, also while no agent runs (agent/replicas/lease.ts).
 
+import { agentLimits } from '../../../agent/limits.ts';
 import type { Handle } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
@@ -114,7 +114,7 @@ export class SimBox {
   /** B2. */
   #guard(program: Program): void {
     this.#after(program, guardMs, () => {
-      if (this.#time.now - this.heardMs > limits.leaseKillMs) this.#end(program, 137);
+      if (this.#time.now - this.heardMs > agentLimits.leaseKillMs) this.#end(program, 137);
       else this.#guard(program);
     });
   }

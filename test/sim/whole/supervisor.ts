@@ -1,6 +1,7 @@
 // One run of an agent, as far as replicas are concerned: the agent's own state machine of a replica (agent/replicas/replica.ts) and its own
 // reports, over the programs of a simulated box. It follows agent/replicas/supervisor.ts, whose rules (V) it cites.
 
+import { agentLimits } from '../../../agent/limits.ts';
 import { isAttempt } from '../../../agent/replicas/attempt.ts';
 import { LaunchGate } from '../../../agent/replicas/launch-gate.ts';
 import {
@@ -13,7 +14,6 @@ import {
 import { type Status, statusOf, withIsolation } from '../../../agent/replicas/status.ts';
 import { defaultTiming } from '../../../agent/timing.ts';
 import { backoffMs } from '../../../src/lib/backoff.ts';
-import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
@@ -221,7 +221,7 @@ export class SimSupervisor {
   /** V6. */
   #want(unit: Unit, isServing = false): void {
     const { box, time } = this.#options;
-    const isOver = time.now - box.heardMs >= limits.leaseMs;
+    const isOver = time.now - box.heardMs >= agentLimits.leaseMs;
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
     const isNewAttempt = isAttempt(unit.replica.assigned) && unit.replica.phase.kind === 'new';

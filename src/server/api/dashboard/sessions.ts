@@ -4,11 +4,11 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { randomId } from '../../../lib/hash.ts';
-import { limits } from '../../../lib/limits.ts';
 import { loginFragment, type Session } from '../../../model/security/sessions.ts';
 import type { LoginLink } from '../../../protocol/api/tokens.ts';
 import { callerOf, invalidSession } from '../callers.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
+import { apiLimits } from '../limits.ts';
 import { queryOf } from '../request.ts';
 import { keylessOrigin } from '../submit.ts';
 import type { TokenSubject } from '../token-connections.ts';
@@ -45,7 +45,7 @@ export function sessionRoutes(
       if (!(await end(request, name, session))) throw invalidSession('link');
       session = undefined;
     }
-    const subject = { ...token, session: session ?? start(limits.sessionLifeMs) };
+    const subject = { ...token, session: session ?? start(apiLimits.sessionLifeMs) };
     if (!isCrossOrigin(request.raw)) reply.header('set-cookie', credentials.cookie(subject));
     return sendJson(reply, 200, { name, role, ticket: credentials.issue('ticket', subject) });
   });
@@ -71,8 +71,8 @@ export function sessionRoutes(
         'A session cannot make login links: use a token, as `orion ui` does.',
       );
     }
-    const code = credentials.issue('link', { ...token, session: start(limits.loginLinkMs) });
-    const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: limits.loginLinkMs / 1_000 };
+    const code = credentials.issue('link', { ...token, session: start(apiLimits.loginLinkMs) });
+    const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
     return sendJson(reply, 200, link);
   });
 }

@@ -4,8 +4,8 @@
 // A plain request is GET or PUT in HTTP/1.1, for a path without escapes. Its headers are from a short list, each once, in printable
 // ASCII. A PUT has a small JSON body of a declared length. Nothing follows it.
 
-import { limits } from '../../../lib/limits.ts';
 import type { ObjectRoute } from '../exchange.ts';
+import { apiLimits } from '../limits.ts';
 
 export interface PlainRequest {
   readonly method: ObjectRoute['method'];
@@ -78,5 +78,5 @@ function bodyBytesOf(method: PlainRequest['method'], headers: PlainRequest['head
   const { 'content-length': length, 'content-type': type } = headers;
   if (method === 'GET') return length === undefined ? 0 : undefined;
   if (type === undefined || !jsonType.test(type) || !/^[1-9]\d{0,8}$/.test(length ?? '')) return undefined;
-  return Number(length) <= limits.inlineBodyChars ? Number(length) : undefined;
+  return Number(length) <= apiLimits.inlineBodyChars ? Number(length) : undefined;
 }

@@ -7,6 +7,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { OperationRow } from '../../../model/records.ts';
 import type { AuditResponse, OperationView } from '../../../protocol/api/operations.ts';
 import { type ApiContext, sendJson } from '../context.ts';
+import { apiLimits } from '../limits.ts';
 import { count, queryOf } from '../request.ts';
 import { sendItems } from './list-text.ts';
 import { viewAs, viewFor } from './reading.ts';
@@ -24,7 +25,7 @@ export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: A
 
   app.get('/api/audit', async (request, reply) => {
     const query = queryOf(request, ['consistency', 'limit', 'continue']);
-    const limit = count(query, 'limit', limits.auditPageMax, limits.auditPage, 1);
+    const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
     const view = await viewAs(query.consistency, reply, controlPlane);
     const items = view.operationsBefore(below, limit).map(operationView);

@@ -4,6 +4,7 @@ import { limits } from '../../../lib/limits.ts';
 import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds.ts';
 import { logLevels } from '../../../protocol/agent/log-level.ts';
 import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
+import { apiLimits } from '../limits.ts';
 import { deletion } from './object-writes.ts';
 import {
   at,
@@ -380,7 +381,7 @@ const operations: readonly Route[] = [
     description: 'Applied and refused, newest first.',
     query: [
       consistency,
-      countParameter('limit', `how many at once; absent: ${limits.auditPage}`, limits.auditPageMax),
+      countParameter('limit', `how many at once; absent: ${apiLimits.auditPage}`, apiLimits.auditPageMax),
       {
         name: 'continue',
         description: 'what the page before answered as that',

@@ -6,7 +6,6 @@
 // Y2. At most `limits.dryRunReplicasMax` replicas are planned; a warning says if there are more.
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
 
-import { limits } from '../../../lib/limits.ts';
 import { asService } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { sharesData } from '../../../model/services/binding.ts';
@@ -14,6 +13,7 @@ import { isRecreated } from '../../../model/services/recreate.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { RowChange, View } from '../../state/view.ts';
+import { controlLimits } from '../limits.ts';
 import { type Slot, slotsOf } from '../services/slots.ts';
 import { preempt } from './preemption.ts';
 import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
@@ -44,7 +44,7 @@ export function* planDryRun(
     if (after?.kind === 'Service') {
       const slots = slotsOf(after, hypothetical.assignmentsOfService(after.metadata.name));
       const planned: PlannedReplica[] = [];
-      for (const slot of slots.slice(0, limits.dryRunReplicasMax - placement.length)) {
+      for (const slot of slots.slice(0, controlLimits.dryRunReplicasMax - placement.length)) {
         planned.push(planSlot(after, slot, { view: hypothetical, pass }));
         looked += hypothetical.nodes.size;
         if (looked < stepNodes) continue;

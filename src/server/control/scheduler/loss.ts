@@ -5,12 +5,12 @@
 // L2. At most `limits.dryRunReplicasMax` replicas are planned.
 // L3. The plan is made in steps, between which rows may change.
 
-import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isEnded, isLive, priorityOf } from '../../../model/services/replica.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { View } from '../../state/view.ts';
+import { controlLimits } from '../limits.ts';
 import { preempt } from './preemption.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
@@ -40,7 +40,7 @@ export function* planLoss(
   let looked = 0;
   const queue = homelessOf([...gone], view);
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    if (planned.length >= limits.dryRunReplicasMax) break; // L2
+    if (planned.length >= controlLimits.dryRunReplicasMax) break; // L2
     looked += live.size;
     if (looked >= stepNodes) yield; // L3
     if (looked >= stepNodes) looked = 0;

@@ -5,7 +5,6 @@
 // B2. Each move makes one of these figures more even and none before it less, so that the moves end.
 // B3. Only settled services move, and only replicas that the scheduler may place freely and beside a replacement.
 
-import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
 import { misfit, type Room, roomOf, roomWith, roomWithout } from '../../../model/scheduling/fit.ts';
@@ -15,6 +14,7 @@ import { isRecreated } from '../../../model/services/recreate.ts';
 import { isLive, isReserving } from '../../../model/services/replica.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
+import { controlLimits } from '../limits.ts';
 
 interface Place {
   readonly node: Node;
@@ -61,7 +61,7 @@ export function* planRebalance(
       const { service: name, index } = row.spec;
       const names = { from: from.node.metadata.name, to: to.node.metadata.name };
       moves.push({ service: name, index, assignment: row.metadata.name, ...names });
-      if (moves.length === limits.dryRunReplicasMax) return moves;
+      if (moves.length === controlLimits.dryRunReplicasMax) return moves;
     }
     if (moves.length > movedBefore) continue;
     if (isByTotal) return moves;

@@ -11,12 +11,12 @@
 // S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for the rollout.
 
 import { unreachable } from '../../../lib/assert.ts';
-import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, mustEndFirst } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
+import { controlLimits } from '../limits.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import { handOver, hasHeld, heldCreation } from './handover.ts';
@@ -72,7 +72,7 @@ export function stepsFor(planning: Planning): Steps {
     isWaiting ||= step.isWaiting === true;
   };
   for (const slot of slots) {
-    if (commands.length >= limits.controlCommandsMax) break; // the rest when these have settled
+    if (commands.length >= controlLimits.controlCommandsMax) break; // the rest when these have settled
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
       else if (rollout.hold !== 'paused' && !isAstray(slot, service)) take(stops(slot.old, service)); // S2
@@ -90,7 +90,7 @@ export function stepsFor(planning: Planning): Steps {
   const others = moving.size - held;
   const isHalted = planning.hasFailed || rollout.hold !== undefined; // S4
   let next = none;
-  if (left.length > 0 && !isHalted && commands.length < limits.controlCommandsMax) {
+  if (left.length > 0 && !isHalted && commands.length < controlLimits.controlCommandsMax) {
     next = isRecreated(service) ? clear(left, planning) : replaceSome(left, moving, planning);
     take(next);
   }
@@ -151,7 +151,7 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
   const unserved = left.filter((slot) => !isServed(slot));
   for (const slot of new Set([...unserved, ...left])) {
     if (untried <= 0 || moving.size >= surge + unavailable) break;
-    if (commands.length >= limits.controlCommandsMax) break;
+    if (commands.length >= controlLimits.controlCommandsMax) break;
     const mayStop = !isServed(slot) || missing < unavailable;
     const step = replace(slot, planning, { mayStart: beside < surge, mayStop, isFirst: moving.size === 0 });
     if (step === none) continue; // one whose old replica serves nothing may still go

@@ -19,7 +19,7 @@ import type {
 } from '../../../../raft/types.ts';
 import { unreachable } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import { limits } from '../../../lib/limits.ts';
+import { peerLimits } from '../limits.ts';
 import { PendingRequests } from '../pending-requests.ts';
 
 export type ChangeSettlement =
@@ -43,7 +43,7 @@ export class PendingMemberChanges {
     this.#push = options.push;
     this.#pending = new PendingRequests<RequestId, ChangeSettlement>({
       clock,
-      max: limits.memberChangesMax,
+      max: peerLimits.memberChangesMax,
       full: busy,
       late: unknown,
     });

@@ -12,6 +12,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { Core } from '../core.ts';
 import type { LeadershipTracker } from '../leadership-tracker.ts';
+import { peerLimits } from '../limits.ts';
 import type { Links } from '../links.ts';
 import { isSame, isUsable } from './address-book.ts';
 
@@ -43,7 +44,7 @@ export class Readdressing {
     if (places.length === 0) return;
     this.#isPausing = true;
     void this.#write(running, places);
-    clock.after(limits.readdressPauseMs, () => {
+    clock.after(peerLimits.readdressPauseMs, () => {
       this.#isPausing = false;
       this.check(); // also what was refused
     });

@@ -10,6 +10,7 @@ import type { RaftStatus } from '../../../../raft/status.ts';
 import { asIndex, type LogIndex } from '../../../../raft/types.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { limits } from '../../../lib/limits.ts';
+import { peerLimits } from '../limits.ts';
 import type { LogStore } from '../ports.ts';
 
 export interface CompactionBounds {
@@ -23,9 +24,9 @@ export interface CompactionBounds {
 
 export const compactionDefaults: CompactionBounds = {
   keepEntries: limits.logKeepEntries,
-  keepBytes: limits.logKeepBytes,
-  retainBytesMax: limits.logRetainBytesMax,
-  retainHeardMs: limits.logRetainHeardMs,
+  keepBytes: peerLimits.logKeepBytes,
+  retainBytesMax: peerLimits.logRetainBytesMax,
+  retainHeardMs: peerLimits.logRetainHeardMs,
   cutBytesMin: limits.segmentBytesMax,
 };
 

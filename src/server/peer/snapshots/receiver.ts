@@ -18,6 +18,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import { isOrionError, messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
+import { peerLimits } from '../limits.ts';
 import type {
   SnapshotChunk,
   SnapshotReceiverMessage,
@@ -172,7 +173,7 @@ export class SnapshotReceiver {
   }
 
   #onChunk(it: Receiving, chunk: SnapshotChunk): void {
-    if (it.sink === undefined || chunk.number !== it.next || it.waiting >= limits.snapshotWindowChunks) {
+    if (it.sink === undefined || chunk.number !== it.next || it.waiting >= peerLimits.snapshotWindowChunks) {
       return this.#fail(it, `chunk ${chunk.number} came where ${it.next} was due`);
     }
     const { sink, offer } = it;

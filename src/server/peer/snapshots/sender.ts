@@ -15,8 +15,8 @@ import type { LogIndex, SnapshotRequest, StoreId, Term } from '../../../../raft/
 import { assert } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { messageOf } from '../../../lib/errors.ts';
-import { limits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
+import { peerLimits } from '../limits.ts';
 import { RateLimiter } from '../rate-limiter.ts';
 import { KeptSnapshot, type Lease } from './kept-snapshot.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './ports.ts';
@@ -54,7 +54,7 @@ export class SnapshotSender {
     this.#kept = new KeptSnapshot(options);
     this.#rateLimiter = new RateLimiter({
       clock: options.clock,
-      bytesPerSecond: limits.snapshotBytesPerSecond,
+      bytesPerSecond: peerLimits.snapshotBytesPerSecond,
     });
   }
 
@@ -96,7 +96,7 @@ export class SnapshotSender {
 
   #startNext(): void {
     for (const [to, sending] of this.#sendings) {
-      if (this.#running.size >= limits.snapshotSendsMax) return; // N2
+      if (this.#running.size >= peerLimits.snapshotSendsMax) return; // N2
       if (this.#running.has(to)) continue;
       this.#running.add(to);
       void this.#start(to, sending);

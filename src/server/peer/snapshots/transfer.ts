@@ -11,6 +11,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { peerLimits } from '../limits.ts';
 import type { RateLimiter } from '../rate-limiter.ts';
 import type { Lease } from './kept-snapshot.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage } from './ports.ts';
@@ -102,7 +103,7 @@ export class SnapshotTransfer {
   #pump(): void {
     const state = this.#state;
     if (state.kind !== 'sending' || this.#reading) return;
-    if (state.next - state.taken >= limits.snapshotWindowChunks) return; // T2
+    if (state.next - state.taken >= peerLimits.snapshotWindowChunks) return; // T2
     this.#reading = true;
     const { transfer, source, rateLimiter, clock } = this.#options;
     source.read(state.next).then(

@@ -24,6 +24,7 @@ import {
 } from '../../../model/services/binding.ts';
 import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
 import { isReady } from '../../../model/services/replica.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
 import { same } from '../same.ts';
@@ -223,7 +224,7 @@ function unboundBindings(owner: Service, node: string | undefined): Binding[] {
 function changeLeftData(overlay: Overlay, change: (left: LeftData, node: string) => LeftData): void {
   for (const node of overlay.nodes()) {
     const { leftData: before = [], ...status } = node.status;
-    const leftData = change(before, node.metadata.name).slice(-limits.leftDataMax);
+    const leftData = change(before, node.metadata.name).slice(-stateLimits.leftDataMax);
     if (same(before, leftData)) continue;
     overlay.put('node', { ...node, status: leftData.length === 0 ? status : { ...status, leftData } });
   }

@@ -3,11 +3,11 @@
 // F1. Chain and private key change in one entry.
 // F2. A certificate that a route names is not deleted. The cluster keeps its own certificates itself.
 
-import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { certificateSecret } from '../../../model/network/network-rows.ts';
 import type { Certificate, Condition } from '../../../model/objects.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { routesNeeding } from './route.ts';
 import { unopenable } from './secret.ts';
@@ -98,9 +98,10 @@ export function forgetCertificate(overlay: Overlay, command: CommandOf<'certific
   return { kind: 'deleted' };
 }
 
-const tooMany = `There are ${limits.certificatesMax} certificates: delete those that no route uses.`;
+const tooMany = `There are ${stateLimits.certificatesMax} certificates: delete those that no route uses.`;
 
-const isFull = (overlay: Overlay): boolean => overlay.sizeBefore('certificate') >= limits.certificatesMax;
+const isFull = (overlay: Overlay): boolean =>
+  overlay.sizeBefore('certificate') >= stateLimits.certificatesMax;
 
 const putKey = (overlay: Overlay, sealed: SealedSecret): void =>
   overlay.security.put({ kind: 'SealedSecret', ...sealed });

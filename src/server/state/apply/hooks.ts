@@ -5,12 +5,12 @@
 // H2. A run is given to one node. It is taken back only if that node says that it never started it.
 // H3. At most `limits.hookRunsMax` runs are kept of a service. One whose end nobody will know goes first.
 
-import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { hookEvent } from '../../../model/services/hook-events.ts';
 import type { HookEnd, HookRun } from '../../../model/services/hooks.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { type CommandOf, stale } from './validate.ts';
@@ -35,7 +35,7 @@ function hookAfter({ result, reverts, isFailureTold }: RevisionRow): HookRun['ho
 
 // H3
 function makeRoom(runs: readonly HookRun[]): readonly HookRun[] {
-  if (runs.length < limits.hookRunsMax) return runs;
+  if (runs.length < stateLimits.hookRunsMax) return runs;
   const last = runs.find(({ isUnknown }) => isUnknown === true) ?? runs[0];
   return runs.filter((run) => run !== last);
 }

@@ -8,11 +8,11 @@
 //     tell whether it was.
 
 import { unreachable } from '../../../lib/assert.ts';
-import { limits } from '../../../lib/limits.ts';
 import type { CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import type { OperationRow } from '../../../model/records.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
+import { stateLimits } from '../limits.ts';
 import type { Operations } from '../operations.ts';
 import { timestamp } from '../timestamp.ts';
 import { refused } from './validate.ts';
@@ -123,7 +123,7 @@ export function outcomeOf(command: CommandBody, result: CommandResult): Outcome 
       return { code: 'OK', status: result.created ? 201 : 200, object: { kind, name, resourceVersion, uid } };
     }
     case 'applied':
-      return { code: 'OK', status: 202, changes: result.changes.slice(0, limits.operationChangesMax) };
+      return { code: 'OK', status: 202, changes: result.changes.slice(0, stateLimits.operationChangesMax) };
     case 'deleted':
       return { code: 'OK', status: 204 };
     case 'done':
@@ -131,7 +131,7 @@ export function outcomeOf(command: CommandBody, result: CommandResult): Outcome 
     case 'refused': {
       const { code, message } = result;
       const { status } = errorMeanings[code];
-      return { code, status, message: message.slice(0, limits.operationMessageCharsMax) };
+      return { code, status, message: message.slice(0, stateLimits.operationMessageCharsMax) };
     }
     default:
       return unreachable(result);

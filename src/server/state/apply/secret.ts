@@ -4,11 +4,11 @@
 // E2. A secret that is set again is, in the same entry, a new revision of every service that uses it. Whether it says the same as before,
 //     nobody can tell.
 
-import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../../model/security/security.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
 import { repeatRevision } from './revision.ts';
@@ -26,8 +26,11 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>): C
   const existing = overlay.get('secret', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  if (existing === undefined && overlay.sizeBefore('secret') >= limits.secretsMax) {
-    return refused('CONFLICT', `There are ${limits.secretsMax} secrets: delete those that no service uses.`);
+  if (existing === undefined && overlay.sizeBefore('secret') >= stateLimits.secretsMax) {
+    return refused(
+      'CONFLICT',
+      `There are ${stateLimits.secretsMax} secrets: delete those that no service uses.`,
+    );
   }
   const secret: Secret = {
     kind: 'Secret',

@@ -20,6 +20,7 @@ import {
   recipientOf,
   type SecurityRow,
 } from '../../../model/security/security.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { inheritAtLock } from './privileges.ts';
@@ -63,8 +64,8 @@ export function lockCluster(overlay: Overlay): CommandResult {
 export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.create'>): CommandResult {
   if (overlay.security.cluster === undefined) return isOpen();
   forgetInvites(overlay);
-  if (overlay.security.invites().length >= limits.invitesMax) {
-    const message = `${limits.invitesMax} invitations are open: use them, or wait until they expire.`;
+  if (overlay.security.invites().length >= stateLimits.invitesMax) {
+    const message = `${stateLimits.invitesMax} invitations are open: use them, or wait until they expire.`;
     return refused('CONFLICT', message);
   }
   putInvite(overlay, invite);
@@ -232,7 +233,7 @@ export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'
   const refusal = refusalForOldTokens(overlay, cluster);
   if (refusal !== undefined) return refusal;
   const secret = { generation, sealed, ...(overlay.level >= 3 && { index: overlay.index }) };
-  const crossesMax = overlay.level >= 3 ? rotationsMax : limits.crossCertificatesMax;
+  const crossesMax = overlay.level >= 3 ? rotationsMax : stateLimits.crossCertificatesMax;
   security.put({
     ...cluster,
     authorities: [...cluster.authorities, authority],

@@ -1,8 +1,8 @@
 // Ends a session of the dashboard, or uses up a login link (src/model/security/sessions.ts). Of two requests with one link, one succeeds.
 
-import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { hasEnded } from '../../../model/security/sessions.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, refused } from './validate.ts';
 
@@ -15,7 +15,7 @@ export function endSession(overlay: Overlay, { token, session }: CommandOf<'sess
   const sessions = [...(before?.sessions ?? []), session]
     .filter(({ endsMs }) => endsMs > timeMs)
     .toSorted((a, b) => a.startedMs - b.startedMs);
-  const dropped = sessions.length > limits.endedSessionsMax ? sessions.shift() : undefined;
+  const dropped = sessions.length > stateLimits.endedSessionsMax ? sessions.shift() : undefined;
   const startedUpToMs = dropped?.startedMs ?? before?.startedUpToMs ?? 0;
   security.put({ kind: 'EndedSessions', token, sessions, startedUpToMs });
   return { kind: 'done' };

@@ -1,11 +1,11 @@
 // Access tokens: what remains of one in the state, so that it can be listed and revoked. The token itself is never stored.
 
-import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import type { Token } from '../../../model/objects.ts';
 import type { MemberNames } from '../../../model/records.ts';
 import { machineLabel, tokensOfMachine } from '../../../model/security/machine-tokens.ts';
 import type { SecretRecord } from '../../../model/security/security.ts';
+import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
@@ -15,8 +15,8 @@ export function createToken(overlay: Overlay, command: CommandOf<'token.create'>
   if (overlay.get('token', name) !== undefined) {
     return refused('CONFLICT', `There is a token "${name}": choose another name, or revoke that one first.`);
   }
-  if (overlay.sizeBefore('token') >= limits.tokensMax) {
-    const message = `There are ${limits.tokensMax} tokens: revoke those that nobody needs (orion token revoke).`;
+  if (overlay.sizeBefore('token') >= stateLimits.tokensMax) {
+    const message = `There are ${stateLimits.tokensMax} tokens: revoke those that nobody needs (orion token revoke).`;
     return refused('CONFLICT', message);
   }
   const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : {};
