@@ -1,4 +1,4 @@
-// Founding a cluster: when a founder may write the genesis record, and whose it takes over (docs/architecture.md, "Identity of peers").
+// Founding a cluster: when a founder may write the genesis record, and whose it takes over (docs/internals/architecture.md, "Identity of peers").
 // Pure: the driver passes in the handshakes of open connections, asks again after every change, and acts on the answer.
 // N1. A founder writes genesis only while it is connected to every founder, and none of them has a genesis.
 // N2. A founder works only under a genesis that names its own store: a new disk is a new member, whatever its name.

@@ -1,5 +1,5 @@
 // Impaired followers: their disks lost entries, so their leader ignores them until they are repaired
-// (docs/raft.md, "A disk that lost entries").
+// (docs/internals/raft.md, "A disk that lost entries").
 // Owns: the disk state that each follower reported last, and the no-op that ends its impairment. Does not own: which entries a
 // follower holds (replication.ts), its report and when it takes itself for repaired (own-disk.ts).
 // X1. A follower that reported an impairment counts for nothing until it reports a sound disk: not for commit, heartbeat rounds,

@@ -1,4 +1,4 @@
-// The consensus core of one peer: Raft as a function of its inputs (Ongaro's dissertation; rules R1–R12 in docs/architecture.md).
+// The consensus core of one peer: Raft as a function of its inputs (Ongaro's dissertation; rules R1–R12 in docs/internals/architecture.md).
 //
 // Inputs. `step` takes one `Input` and changes the core; it never fails and never waits. There are inputs for time (ticks), the
 // network (received messages), the disk (persisted, loaded, compacted, diskStalled, diskFull), the state (applied, distrusted),

@@ -1,6 +1,6 @@
 // The vocabulary of the consensus core: identities, the log, messages, inputs and effects, all plain values.
 // Why plain: a run can be recorded, replayed, sent and compared; nothing here holds a promise, a handle or a clock.
-// Sources: Ongaro's dissertation (§), raft-extended; rules R1–R12 are listed in docs/architecture.md.
+// Sources: Ongaro's dissertation (§), raft-extended; rules R1–R12 are listed in docs/internals/architecture.md.
 
 import { assertCount, type Brand } from '../src/lib/brand.ts';
 import type { LoadPurpose, LoadRequest } from './loads.ts';

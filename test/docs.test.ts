@@ -8,7 +8,7 @@ const root = resolve(import.meta.dirname, '..');
 const pages = [
   'README.md',
   'CHANGELOG.md',
-  ...readdirSync(join(root, 'docs'))
+  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
@@ -52,7 +52,7 @@ test('every link in the documentation leads to a file, and to a section that it 
 
 test('every page, and every section in quotes behind it, that a source file names is there', () => {
   const broken = sources.flatMap((file) =>
-    [...textOf(file).matchAll(/\bdocs\/([\w-]+\.md)(?:, "([^"\n]+)")?/g)].flatMap(
+    [...textOf(file).matchAll(/\bdocs\/([\w/-]+\.md)(?:, "([^"\n]+)")?/g)].flatMap(
       ([named, name, section]) => {
         const page = `docs/${name}`;
         const isThere = pages.includes(page) && (section === undefined || headingsOf(page).includes(section));
@@ -77,9 +77,9 @@ function declares(text: string, owner: string | undefined, name: string): boolea
   return text.includes(`class ${owner} `) && new RegExp(`^  (?:async )?${name}\\(`, 'm').test(text);
 }
 
-test('every function in the traces of docs/architecture.md is in the file that they name', () => {
+test('every function in the traces of docs/internals/architecture.md is in the file that they name', () => {
   const step = /^\| `([\w/.-]+\.ts)` \| `(?:(\w+)\.)?(#?\w+)` \|/gm;
-  const steps = [...textOf('docs/architecture.md').matchAll(step)];
+  const steps = [...textOf('docs/internals/architecture.md').matchAll(step)];
   expect(steps.length).toBeGreaterThan(30);
   const missing = steps.filter(
     ([, file = '', owner, name = '']) =>

@@ -11,7 +11,7 @@
 //     appends to this file, and opens it for appending, because the agent shortens it in place.
 // U5. `signal` reaches everything that belongs to a start, and `isGone` waits for all of it.
 // U6. If a workload or its node lacks something, the runtime returns a message for the owner, and throws nothing.
-// U7. The program gets its arguments, its input (attempt.ts) and the variables of docs/agents.md, "Processes".
+// U7. The program gets its arguments, its input (attempt.ts) and the variables of docs/reference/agents.md, "Processes".
 // U8. A start stays within `resources.limits`, and its end tells if it was killed for memory.
 // U9. The program gets its secrets as secrets/opening.ts says.
 

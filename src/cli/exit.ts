@@ -1,4 +1,4 @@
-// Exit codes, one table: scripts branch on them, so a code never changes its meaning (docs/cli.md, "Exit codes").
+// Exit codes, one table: scripts branch on them, so a code never changes its meaning (docs/reference/cli.md, "Exit codes").
 
 import { OrionError, type ErrorCode } from '../lib/errors.ts';
 

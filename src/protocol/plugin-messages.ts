@@ -1,4 +1,4 @@
-// The JSON lines between the leader and a plugin (docs/plugins.md).
+// The JSON lines between the leader and a plugin (docs/guides/plugins.md).
 
 import { z } from 'zod';
 import type { Event } from '../model/objects.ts';

@@ -40,8 +40,8 @@ describe('the table of routes', () => {
     expect(listed.toSorted()).toEqual(served());
   });
 
-  test('is written in docs/http-api.md', () => {
-    const page = readFileSync(new URL('../../docs/http-api.md', import.meta.url), 'utf8');
+  test('is written in docs/reference/http-api.md', () => {
+    const page = readFileSync(new URL('../../docs/reference/http-api.md', import.meta.url), 'utf8');
     const first = (path: string): string => path.replace(/\/\{.*$/, '');
     expect(routes.map(({ path }) => first(path)).filter((path) => !page.includes(path))).toEqual([]);
   });

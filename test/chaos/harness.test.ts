@@ -113,7 +113,7 @@ test('the timeline places bars by their times, and escapes texts', () => {
 });
 
 test('the manual names every scenario, fault and check', () => {
-  const manual = readFileSync(join(projectRoot, 'docs/chaos.md'), 'utf8');
+  const manual = readFileSync(join(projectRoot, 'docs/internals/chaos.md'), 'utf8');
   const names = [...Object.keys(scenarios), ...faultNames, ...Object.keys(checks)];
   expect(names.filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// `npm run chaos`: runs scenarios or broken builds, and ends with the line "N passed, N failed". docs/chaos.md is its manual.
+// `npm run chaos`: runs scenarios or broken builds, and ends with the line "N passed, N failed". docs/internals/chaos.md is its manual.
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -9,7 +9,7 @@ import type { Length } from './length.ts';
 import { namespaceObstacle } from './network/namespaces.ts';
 import { type ScenarioName, scenarios } from './scenarios.ts';
 
-export const usage = `npm run chaos -- [options]        (docs/chaos.md)
+export const usage = `npm run chaos -- [options]        (docs/internals/chaos.md)
 
   --scenario NAME   ${Object.keys(scenarios).join(', ')}, or all (default: mix)
   --seconds N       how long each scenario injects faults (default: one round of its faults)

@@ -1,4 +1,4 @@
-// docs/cli.md lists every command with its help: `npm run docs:cli` writes that part of the page anew, and this test holds it to the help.
+// docs/reference/cli.md lists every command with its help: `npm run docs:cli` writes that part of the page anew, and this test holds it to the help.
 
 import type { Definition } from 'clipanion';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { type CommandEntry, commands } from '../../src/cli/commands.ts';
 import { OrionCli, readable } from '../../src/cli/orion-cli.ts';
 
-const page = fileURLToPath(new URL('../../docs/cli.md', import.meta.url));
+const page = fileURLToPath(new URL('../../docs/reference/cli.md', import.meta.url));
 /** The part of the page that is generated. */
 const generated =
   /(?<=<!-- commands: npm run docs:cli writes what follows -->\n)[\s\S]*(?=<!-- end of commands -->)/;
@@ -102,7 +102,7 @@ async function reference(): Promise<string> {
   ].join('\n\n');
 }
 
-test('docs/cli.md describes the commands as their help does', async () => {
+test('docs/reference/cli.md describes the commands as their help does', async () => {
   const text = readFileSync(page, 'utf8');
   expect(text).toMatch(generated);
   const current = text.replace(generated, `\n${(await reference()).replaceAll('$', '$$$$')}`);

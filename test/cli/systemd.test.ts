@@ -34,7 +34,7 @@ test('the examples go together: peers, ports and names are the same in all of th
   expect(peers.map(({ id }) => id)).toContain(environment['ORION_ID']);
   expect(new Set(peers.map(({ api }) => new URL(api).port))).toEqual(new Set(['6060']));
   expect(new Set(peers.map(({ raft }) => raft.split(':')[1]))).toEqual(new Set(['7060']));
-  const page = readFileSync(join(folder, '../../docs/install.md'), 'utf8');
+  const page = readFileSync(join(folder, '../../docs/guides/install.md'), 'utf8');
   expect(page).toContain(`--peers ${environment['ORION_PEERS']}`);
 });
 

@@ -8,7 +8,7 @@ const cluster =
   '[cluster]\nname = "home"\n[[peer]]\nid = "a"\napi = "http://127.0.0.1:1"\nraft = "127.0.0.1:2"\n';
 
 test('the example of the manual loads', () => {
-  const manual = readFileSync(new URL('../../docs/plugins.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/guides/plugins.md', import.meta.url), 'utf8');
   const { plugins } = parseCluster(cluster + /```toml\n([^`]+)/.exec(manual)?.[1], 'cluster.toml');
   expect(plugins).toMatchObject([{ webhook: { template: 'slack' } }, { email: { tls: 'starttls' } }]);
 });

@@ -1,4 +1,4 @@
-// The bad days of docs/operations.md, with its commands, on real processes.
+// The bad days of docs/operations/runbook.md, with its commands, on real processes.
 
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

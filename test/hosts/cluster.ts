@@ -1,4 +1,4 @@
-// A cluster as docs/install.md describes it, on boxes of a test network: a peer and an agent in each.
+// A cluster as docs/guides/install.md describes it, on boxes of a test network: a peer and an agent in each.
 // Peers and nodes have the names of their boxes.
 
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';

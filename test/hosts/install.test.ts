@@ -1,4 +1,4 @@
-// docs/install.md, typed on machines of their own: a cluster of three, a fourth machine that runs services alone, and what happens to them.
+// docs/guides/install.md, typed on machines of their own: a cluster of three, a fourth machine that runs services alone, and what happens to them.
 
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -17,7 +17,7 @@ test('the package holds the program and its documentation, but no tests and no b
   expect(paths).toEqual(
     expect.arrayContaining([
       'README.md',
-      'docs/operations.md',
+      'docs/operations/runbook.md',
       'dist/agent/main.js',
       'dist/bundle/programs.js',
       'dist/bundle/licenses.txt',

@@ -1,4 +1,4 @@
-// Time-outs, late ticks, check-quorum and the barrier for controllers (docs/raft.md, "Deciding for the cluster"; dissertation §6.2).
+// Time-outs, late ticks, check-quorum and the barrier for controllers (docs/internals/raft.md, "Deciding for the cluster"; dissertation §6.2).
 
 import { describe, expect, test } from 'vitest';
 import { asIndex, asTerm, type Message } from '../../raft/types.ts';

@@ -1,5 +1,5 @@
 // Links under faults drawn at random: connections that end one by one or all at once, processes that follow each other. The
-// simulations do not reach the transport itself (docs/raft.md): here its parts meet in orders that nobody wrote down.
+// simulations do not reach the transport itself (docs/internals/raft.md): here its parts meet in orders that nobody wrote down.
 
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';

@@ -1,4 +1,4 @@
-// Golden screens: what the model shows after certain keys, one file each. docs/tui.md shows some of them.
+// Golden screens: what the model shows after certain keys, one file each. docs/guides/tui.md shows some of them.
 // UPDATE_SCREENS=1 writes files and page anew, to be read and committed.
 
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { metadata, node } from './demo.ts';
 import { Driver } from './driver.ts';
 
 const directory = join(import.meta.dirname, 'golden');
-const page = join(import.meta.dirname, '../../docs/tui.md');
+const page = join(import.meta.dirname, '../../docs/guides/tui.md');
 const isUpdate = process.env['UPDATE_SCREENS'] !== undefined;
 const wide = { width: 180, height: 40 };
 
@@ -169,7 +169,7 @@ test('every view has a golden screen of its name', () => {
   expect(views.map(({ id }) => id).filter((id) => !names.has(id))).toEqual([]);
 });
 
-test('the captures in docs/tui.md are golden screens', () => {
+test('the captures in docs/guides/tui.md are golden screens', () => {
   const text = readFileSync(page, 'utf8');
   const capture = /<!-- screen (\S+) -->\n```text\n[\s\S]*?```\n/g;
   expect(text.match(capture)).toHaveLength(5);

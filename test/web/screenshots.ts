@@ -1,4 +1,4 @@
-// The pictures of docs/dashboard.md.
+// The pictures of docs/guides/dashboard.md.
 
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';

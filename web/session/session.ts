@@ -1,4 +1,4 @@
-// The connection of the page to its cluster, and the session of its user (docs/security.md).
+// The connection of the page to its cluster, and the session of its user (docs/operations/security.md).
 //
 // The page keeps no token. Its ticket stays in memory; after a reload, the HttpOnly cookie gets it another one.
 

@@ -1,5 +1,5 @@
 // The process of a static site: serves a folder on PORT until it is asked to stop. Argument: SiteOptions as JSON.
-// It listens on loopback: published ports and routes lead to it (docs/network.md).
+// It listens on loopback: published ports and routes lead to it (docs/guides/network.md).
 
 import { createServer } from 'node:http';
 import { messageOf } from '../../../src/lib/errors.ts';

@@ -1,4 +1,4 @@
-// dev.json: what an `orion dev` runs, for programs that look for it (docs/cli.md, "Files of orion dev").
+// dev.json: what an `orion dev` runs, for programs that look for it (docs/reference/cli.md, "Files of orion dev").
 // Owns: the file's form. Rewritten whole, by rename, whenever a pid changes.
 //
 // A process that ended keeps its last pid, with `running: false`. One that somebody started again by hand is not

@@ -1,4 +1,4 @@
-// A program of the user that keeps the records: docs/network.md, "DNS records", describes what it is asked.
+// A program of the user that keeps the records: docs/guides/network.md, "DNS records", describes what it is asked.
 
 import { z } from 'zod';
 import { jsonOf, type ProviderLink } from './provider-link.ts';

@@ -1,4 +1,4 @@
-// The schema of [[plugin]] in cluster.toml (docs/plugins.md).
+// The schema of [[plugin]] in cluster.toml (docs/guides/plugins.md).
 
 import { z } from 'zod';
 import { pluginLimits } from '../../lib/limits.ts';

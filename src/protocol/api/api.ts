@@ -1,4 +1,4 @@
-// What the HTTP API answers beside the objects themselves, as docs/http-api.md gives it: shared by the peers, which
+// What the HTTP API answers beside the objects themselves, as docs/reference/http-api.md gives it: shared by the peers, which
 // write it, and the client, which reads it. Fields may be added; none changes its meaning.
 // Types are inferred from schemas, which `GET /api/openapi.json` shows as they are.
 

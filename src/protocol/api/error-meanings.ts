@@ -1,4 +1,4 @@
-// What an error's code means over HTTP: one table. docs/http-api.md lists the codes; a test compares both.
+// What an error's code means over HTTP: one table. docs/reference/http-api.md lists the codes; a test compares both.
 // It stands here, and not with the API, because apply writes the status of a refusal down with the operation.
 //
 // E1. 503 says "certainly not applied", 504 says "may have been applied"; nothing else may say either.

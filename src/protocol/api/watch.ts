@@ -1,4 +1,4 @@
-// What a watch tells (`GET /api/watch`, docs/http-api.md), shared by the peers, which write it, and the client, which
+// What a watch tells (`GET /api/watch`, docs/reference/http-api.md), shared by the peers, which write it, and the client, which
 // reads it. Over server-sent events `event` and `id` are fields of their own, and `data` is JSON; over a WebSocket each
 // message is one JSON text.
 

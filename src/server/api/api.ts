@@ -1,4 +1,4 @@
-// The HTTP API of one peer: docs/http-api.md, served from a control plane.
+// The HTTP API of one peer: docs/reference/http-api.md, served from a control plane.
 // Owns: routes, what is refused before them, and the form of every error. Does not own: the server's lifetime.
 //
 // H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.

@@ -2,7 +2,7 @@
 // is known to differ from that of the other peers.
 //
 // B1. Only the existence of the file counts; its text is for people.
-// B2. Moving the folder away removes the flag, too. That is how such a peer is repaired (docs/operations.md).
+// B2. Moving the folder away removes the flag, too. That is how such a peer is repaired (docs/operations/runbook.md).
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,8 @@ import type { Disk } from './disk.ts';
 import { diskFailed, diskFull, isOutOfSpace, onDisk } from './faults.ts';
 
 const fileName = 'differs';
-const text = 'The state in this folder is not the one that the other peers have: see docs/operations.md.\n';
+const text =
+  'The state in this folder is not the one that the other peers have: see docs/operations/runbook.md.\n';
 
 /** Implements the port in src/server/peer/mismatch-flag.ts. */
 export interface OpenMismatchFlag {

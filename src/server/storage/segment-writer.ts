@@ -7,7 +7,7 @@
 //     `limits.logInPlaceMs` whether its file is in its place, and fails if not.
 //
 // Why written through (O_DSYNC) and not synced by a call of its own: one trip through the thread pool instead of two, and
-// otherwise the same. Why growing files and not zero-filled ones: docs/benchmarks.md has the figures; the fill doubles the
+// otherwise the same. Why growing files and not zero-filled ones: docs/internals/benchmarks.md has the figures; the fill doubles the
 // wear of an SD card and costs about 0.2 s of disk time for each 64 MiB, while a batch gathers all that came during the sync
 // before it, so that a cluster under load hardly feels the difference.
 

@@ -1,5 +1,5 @@
 // A peer whose disk lost what it may have acknowledged grants no vote, asks for none, not even in pretence, and leads never
-// (docs/raft.md, "A disk that lost entries"). It says of each answer to a leader that it is impaired, until its disk holds
+// (docs/internals/raft.md, "A disk that lost entries"). It says of each answer to a leader that it is impaired, until its disk holds
 // everything that was committed when it was damaged. (That it counts for nothing is judged where quorums are.) And nobody is
 // impaired whose disk was never damaged: not by a crash in the middle of any write.
 

@@ -1,5 +1,5 @@
 // Known bugs of disks that lost entries, or have no room: what their peers may still say, and what a leader makes of that.
-// (docs/raft.md, "A disk that lost entries"; Protocol-Aware Recovery, FAST'18.)
+// (docs/internals/raft.md, "A disk that lost entries"; Protocol-Aware Recovery, FAST'18.)
 
 import type { Mutation } from './mutation.ts';
 

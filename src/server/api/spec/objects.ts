@@ -242,7 +242,7 @@ const services: readonly Route[] = [
       'A WebSocket. Its first message is text: {kind: "exec", command, terminal?: {columns, rows, term}}, {kind: "forward", port},',
       '{kind: "read", path} or {kind: "write", path}. All others are binary; their first byte says what follows. To the node: 0 input',
       '(empty: its end), 3 the new size of the terminal, 4 a signal. From there: 1 output, 2 standard error, and last 5 the exit code or',
-      '6 why there is none. docs/http-api.md says more.',
+      '6 why there is none. docs/reference/http-api.md says more.',
     ].join(' '),
     query: [
       countParameter('replica', 'the replica of that index; absent: any that is ready', limits.replicasMax),

@@ -22,7 +22,7 @@ export const controlMutations: readonly Mutation[] = [
   },
   {
     name: 'replicas that are apart share a node',
-    source: 'docs/manifest.md, `apart`',
+    source: 'docs/reference/manifest.md, `apart`',
     file: 'src/model/scheduling/fit.ts',
     edits: [
       {
