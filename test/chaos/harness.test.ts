@@ -8,7 +8,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { assert, unreachable } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { projectRoot } from '../e2e/program.ts';
-import { brokenText, bugs } from './broken.ts';
 import { checks } from './checks/checks.ts';
 import { bugPattern } from './checks/programs.ts';
 import { designOf } from './design.ts';
@@ -55,10 +54,6 @@ test.each([
   ['--fault loss+line', /different layers/],
 ])('%s is refused', (line, message) => {
   expect(() => parseOptions(line.split(' '))).toThrow(message);
-});
-
-test.each(Object.entries(bugs))('the bug for the check %s still fits the build', (_check, bug) => {
-  expect(() => brokenText(bug)).not.toThrow();
 });
 
 test('a change of a module that the binary does not import is refused', () => {

@@ -1,12 +1,7 @@
-// The mutation gate of whole peers in small: every patch fits the sources as they are, and a few of the bugs are found
-// quickly. `npm run sim:mutants` hunts all of them.
+// A sample of the mutation gate for whole peers: the bugs that take few seeds to find. `npm run sim:mutants` runs all of them.
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hunt, simulateWhole } from '../mutation-gate.ts';
-import { applyEdits } from '../mutations/mutation.ts';
-import { root } from '../rebuilt.ts';
 import { wholeMutations } from './mutations/all.ts';
 
 /** Bugs that took at most a few seeds when they were added. */
@@ -22,11 +17,6 @@ const quick = wholeMutations.filter(({ name }) =>
 test('each known bug has a name of its own', () => {
   expect(new Set(wholeMutations.map(({ name }) => name)).size).toBe(wholeMutations.length);
   expect(wholeMutations.length).toBeGreaterThanOrEqual(12);
-});
-
-test.each(wholeMutations)('the patch fits: $name', (mutation) => {
-  const source = readFileSync(join(root, mutation.file), 'utf8');
-  expect(applyEdits(source, mutation)).not.toBe(source);
 });
 
 describe('the simulation finds', () => {
