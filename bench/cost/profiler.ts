@@ -16,7 +16,7 @@ const components = {
   'garbage collection': /^\(garbage collector\)/,
   'event loop': /^\(program\)/,
   sockets: /^node:(net|_tls_wrap|internal\/stream_base_commons)/,
-  http: /^node:_http|\/node_modules\/(fastify|find-my-way)\/|\/src\/server\/api\/direct\//,
+  http: /^node:_http|\/node_modules\/(fastify|find-my-way)\//,
   api: /\/src\/server\/(api|telemetry)\//,
   commands: /\/src\/server\/storage\/codec/,
   log: /\/src\/server\/storage\/(?!state-)/,

@@ -253,8 +253,6 @@ export const servingLimits = {
   headerReadMs: 5_000,
   /** Between two looks for clients that take longer, in milliseconds. */
   slowLookMs: 1_000,
-  /** How long the direct path waits for a first request, or the rest of a body, before Node's server does, in milliseconds. */
-  directWaitMs: 250,
   /** A client that takes nothing of its answer for this long is closed, in milliseconds. */
   responseStallMs: 12_000,
   /** A connection without a request for this long is closed, in milliseconds. */

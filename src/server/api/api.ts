@@ -7,6 +7,7 @@
 // H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import type { IncomingMessage } from 'node:http';
 import { archiveContentRoute, archiveRoutes } from '../../features/archives/routes.ts';
 import { certificateRoutes } from '../../features/certificates/routes.ts';
 import { PluginRequests } from '../../features/plugins/requests.ts';
@@ -25,10 +26,8 @@ import { SessionCredentials } from './dashboard/credentials.ts';
 import { PageOrigins } from './dashboard/origins.ts';
 import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
-import { DirectPath } from './direct/direct-path.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
-import type { ApiReply, RequestHead } from './exchange.ts';
 import { LargeWrites } from './large-writes.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -61,10 +60,7 @@ import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
 import { WatchHub } from './watch/hub.ts';
 import { watchRoutes, watchUpgrade } from './watch/watch.ts';
 
-export interface ApiOptions extends Omit<
-  ApiContext,
-  'clients' | 'turns' | 'largeWrites' | 'access' | 'direct'
-> {
+export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'largeWrites' | 'access'> {
   /** Default: everyone may do everything. */
   readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
@@ -119,21 +115,8 @@ export function buildApi(options: ApiOptions): Api {
   const credentials = new SessionCredentials(access.sessionSeal, controlPlane.view, clock);
   const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers, plugins);
-  const direct = new DirectPath(app, {
-    bounds,
-    drain,
-    metrics: options.metrics,
-    guards: {
-      isServed: (head) => endingOf(head.socket) === undefined && permitted(head),
-      admit: (head, needed) => {
-        clients.take(head.socket);
-        return callers.isLocked ? callers.admit(head, needed) : undefined;
-      },
-      sendProblem: (reply, thrown) => sendProblem(reply, thrown, log),
-    },
-  });
   boundServer(app.server, clients, bounds);
-  const context = { ...options, access, clients, direct, turns: new Turns(), largeWrites: new LargeWrites() };
+  const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);
@@ -179,7 +162,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   serviceRoutes(app, context);
   jobRoutes(app, context);
   hookRoutes(app, context);
-  settingRoutes(context);
+  settingRoutes(app, context);
   secretRoutes(app, context);
   certificateRoutes(app, context);
   tokenRoutes(app, context);
@@ -205,7 +188,7 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
 function originGuard(
   { access = everyone, allowedHosts, ownApi }: ApiOptions,
   origins: PageOrigins,
-): (request: RequestHead) => boolean {
+): (request: IncomingMessage) => boolean {
   const isKnown = hostGuard(allowedHosts, ownApi);
   return (request) => {
     if (access.isLocked()) return true;
@@ -296,7 +279,7 @@ function trackMethods(app: FastifyInstance): (url: string) => readonly string[] 
   };
 }
 
-function sendProblem<Reply extends ApiReply>(reply: Reply, thrown: unknown, log: Log): Reply {
+function sendProblem(reply: FastifyReply, thrown: unknown, log: Log): FastifyReply {
   let error = asOrionError(thrown, reply.request.headers['content-length']);
   if (error === undefined) {
     log(

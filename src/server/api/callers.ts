@@ -7,6 +7,8 @@
 // L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
 // L6. A session of the dashboard counts as its token, until either of them ends.
 
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { servingLimits } from '../../lib/limits.ts';
@@ -21,7 +23,6 @@ import {
   type Seal,
   type SessionCredentials,
 } from './dashboard/credentials.ts';
-import type { RequestHead } from './exchange.ts';
 import { apiLimits } from './limits.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
@@ -42,7 +43,7 @@ export interface CallerFacts {
   readonly verifyToken: (token: string) => Promise<TokenSubject | undefined>;
   /** Whose certificate secures the connection; undefined without one that the cluster trusts. */
   readonly machineOf: (
-    socket: RequestHead['socket'],
+    socket: Socket,
   ) => { readonly role: 'peer' | 'agent'; readonly name: string } | undefined;
   /** Makes the text of a token; undefined in an open cluster, where tokens have no effect. */
   readonly tokenSigner: () => ((token: Token) => Promise<string>) | undefined;
@@ -61,7 +62,7 @@ export const everyone: CallerFacts = {
 const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
 /** A property, since an entry in a WeakMap for each request keeps the garbage collector busy. */
 const callerKey = Symbol('caller');
-type Admitted = RequestHead & { [callerKey]?: Caller };
+type Admitted = IncomingMessage & { [callerKey]?: Caller };
 
 /** Whose request it is. */
 export const callerOf = (request: Admitted): Caller => request[callerKey] ?? anonymous;
@@ -79,7 +80,7 @@ export function admitAs(request: Admitted, caller: Caller, access: Access): void
 /** Of a request that a peer passes on for somebody (L3). */
 const callerHeader = 'orion-caller';
 
-export function callerHeaders(request: RequestHead): Record<string, string> {
+export function callerHeaders(request: IncomingMessage): Record<string, string> {
   const { kind, role, name } = callerOf(request);
   return kind !== 'machine' ? { [callerHeader]: `${role} ${name}` } : {};
 }
@@ -126,7 +127,7 @@ export class Callers {
   }
 
   /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot judge yet, as a read does. */
-  async admit(request: RequestHead, access: Access): Promise<void> {
+  async admit(request: IncomingMessage, access: Access): Promise<void> {
     if (access === 'public' || !this.isLocked) return;
     const credential = this.#credentials.find(request);
     const caller = await (credential === undefined
@@ -142,7 +143,7 @@ export class Callers {
     admitAs(request, caller, access);
   }
 
-  async #identify(request: RequestHead): Promise<Caller | undefined> {
+  async #identify(request: IncomingMessage): Promise<Caller | undefined> {
     const { authorization } = request.headers;
     if (authorization !== undefined) {
       const token = /^Bearer +([\w.-]+)$/i.exec(authorization)?.[1];
@@ -153,7 +154,7 @@ export class Callers {
     return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
   }
 
-  async #bearer(text: string, socket: RequestHead['socket']): Promise<Caller | undefined> {
+  async #bearer(text: string, socket: Socket): Promise<Caller | undefined> {
     const token = await this.#facts.verifyToken(text);
     if (token === undefined) return undefined;
     // A follower may not have applied a new token yet. Without a leader, its own state decides.
@@ -166,7 +167,7 @@ export class Callers {
   }
 
   /** L6. */
-  async #session(credential: Credential, socket: RequestHead['socket']): Promise<Caller | undefined> {
+  async #session(credential: Credential, socket: Socket): Promise<Caller | undefined> {
     const token = this.#credentials.open(credential);
     if (token === undefined) return undefined;
     // A peer that has just restarted may not know the token yet, and its refusal would log the user out.
@@ -194,7 +195,7 @@ export class Callers {
   }
 
   /** L4. */
-  async #refuse({ socket, url }: RequestHead, error: OrionError): Promise<never> {
+  async #refuse({ socket, url }: IncomingMessage, error: OrionError): Promise<never> {
     const mostMs = url === '/api/cluster' ? probeWaitMsMax : waitMsMax;
     const waitMs = Math.min(mostMs, this.#waitMs(socket.remoteAddress ?? ''));
     if (waitMs === 0) throw error;
@@ -226,7 +227,7 @@ export class Callers {
 }
 
 /** L3. */
-function passedOn(request: RequestHead): Caller | undefined {
+function passedOn(request: IncomingMessage): Caller | undefined {
   const [role = '', name = ''] = String(request.headers[callerHeader] ?? '').split(' ');
   const known = roles.find((one) => one === role);
   return known === undefined ? undefined : { kind: 'person', role: known, name };
@@ -239,7 +240,7 @@ function may(caller: Caller, access: Exclude<Access, 'public'>): boolean {
   return access !== 'agent' && access !== 'peer' && includes(caller.role, access);
 }
 
-function unauthenticated({ headers }: RequestHead): OrionError {
+function unauthenticated({ headers }: IncomingMessage): OrionError {
   const why =
     headers.authorization === undefined
       ? 'This cluster is locked, and the request has no token'

@@ -1,5 +1,6 @@
 // What every resource of the API is given, and how it answers.
 
+import type { FastifyReply } from 'fastify';
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -15,7 +16,6 @@ import type { RowChange } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
 import type { CallerFacts } from './callers.ts';
 import type { Clients } from './clients.ts';
-import type { ApiReply, ObjectRoute } from './exchange.ts';
 import type { LargeWrites } from './large-writes.ts';
 import type { Locking } from './resources/locking.ts';
 import type { Registrar } from './resources/security.ts';
@@ -47,8 +47,6 @@ export interface ApiContext {
   readonly metrics: MetricSink;
   readonly clients: Clients;
   readonly turns: Turns;
-  /** Takes the busiest routes (direct/direct-path.ts). */
-  readonly direct: { route(route: ObjectRoute): void };
   readonly largeWrites: LargeWrites;
   readonly planner: Planner;
   readonly access: CallerFacts;
@@ -66,23 +64,23 @@ export interface Planner {
   readonly rebalance: () => Generator<void, readonly PlannedMove[]>;
 }
 
-export function sendJson<Reply extends ApiReply>(reply: Reply, status: number, value: unknown): Reply {
-  reply.code(status);
-  reply.header('content-type', 'application/json; charset=utf-8');
-  reply.send(JSON.stringify(value));
-  return reply;
+export function sendJson(reply: FastifyReply, status: number, value: unknown): FastifyReply {
+  return reply
+    .code(status)
+    .header('content-type', 'application/json; charset=utf-8')
+    .send(JSON.stringify(value));
 }
 
 /** An object's version as its ETag. */
 export const etagOf = (version: string): string => `"${version}"`;
 
 /** `version`: the one that goes with this answer, if the object may have another one by now. */
-export function sendObject<Reply extends ApiReply>(
-  reply: Reply,
+export function sendObject(
+  reply: FastifyReply,
   status: number,
   object: OrionObject,
   version: string = object.metadata.resourceVersion,
-): Reply {
+): FastifyReply {
   reply.header('etag', etagOf(version));
   return sendJson(reply, status, object);
 }
@@ -94,7 +92,7 @@ export function accepted(result: CommandResult): Exclude<CommandResult, { kind: 
 }
 
 /** Answers a write that leaves an object behind. */
-export function sendWritten<Reply extends ApiReply>(reply: Reply, applied: Applied): Reply {
+export function sendWritten(reply: FastifyReply, applied: Applied): FastifyReply {
   const result = accepted(applied.result);
   if (result.kind !== 'object') throw new Error(`a write of an object answered ${result.kind}`);
   return sendObject(reply, result.created ? 201 : 200, result.object, result.version);

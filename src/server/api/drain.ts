@@ -22,18 +22,12 @@ export class Drain {
 
   constructor(server: Requests) {
     server.on('request', (_request, answer) => {
-      this.onRequest();
-      answer.once('close', () => this.onAnswered());
+      this.#open += 1;
+      answer.once('close', () => {
+        this.#open -= 1;
+        if (this.#open === 0) this.#onDone?.();
+      });
     });
-  }
-
-  onRequest(): void {
-    this.#open += 1;
-  }
-
-  onAnswered(): void {
-    this.#open -= 1;
-    if (this.#open === 0) this.#onDone?.();
   }
 
   /** Why a request that comes now is refused (D1); undefined when it is not. */

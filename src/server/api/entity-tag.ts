@@ -1,9 +1,9 @@
 // Entity tags of what is read: a client that has it already is told so, and gets no body (RFC 9110 §13.1.2).
 
-import type { ApiReply } from './exchange.ts';
+import type { FastifyReply } from 'fastify';
 
 /** Gives the answer its ETag. True when the request names it in `If-None-Match`: a tag, a list of them, or `*`. */
-export function isKnown(reply: ApiReply, tag: string): boolean {
+export function isKnown(reply: FastifyReply, tag: string): boolean {
   reply.header('etag', tag);
   const known = reply.request.headers['if-none-match'];
   if (known === undefined) return false;
@@ -16,7 +16,7 @@ export function isKnown(reply: ApiReply, tag: string): boolean {
 const opaqueOf = (tag: string): string => tag.replace(/^W\//, '');
 
 /** The answer that {@link isKnown} calls for. */
-export function sendNotModified<Reply extends ApiReply>(reply: Reply): Reply {
+export function sendNotModified(reply: FastifyReply): FastifyReply {
   reply.code(304);
   reply.send();
   return reply;

@@ -1,7 +1,6 @@
 // Bounds of the HTTP API, each named with its unit.
 
-import { assert } from '../../lib/assert.ts';
-import { KiB, MiB } from '../../lib/limits.ts';
+import { KiB } from '../../lib/limits.ts';
 
 export const apiLimits = {
   /** A body up to this size, in characters, is read at once; a larger one on a thread of its own. */

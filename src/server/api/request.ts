@@ -1,11 +1,10 @@
 // What a request says: its query, its preconditions, its body. Nothing is ignored: what is not understood is refused.
 
-import type { FastifyInstance, RawRequestDefaultExpression } from 'fastify';
+import type { FastifyInstance, RawRequestDefaultExpression, FastifyRequest } from 'fastify';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Preconditions } from '../../model/command.ts';
 import { type DocumentFormat, parseDocument } from '../../model/documents/document.ts';
-import type { ApiRequest } from './exchange.ts';
 
 // ── Query ────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -75,7 +74,7 @@ const anyVersion = '*';
  * that is passed over would be worse than none.
  */
 export function preconditionsOf(
-  request: ApiRequest,
+  request: FastifyRequest,
   taken: { readonly match: boolean; readonly create: boolean },
 ): Preconditions {
   const match = request.headers['if-match'];
@@ -121,7 +120,7 @@ export function leftMs(body: BodyText | undefined | null): number {
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** A body that has just arrived; undefined if it is not UTF-8. */
-export function bodyOf(bytes: Uint8Array, format: DocumentFormat): BodyText | undefined {
+function bodyOf(bytes: Uint8Array, format: DocumentFormat): BodyText | undefined {
   try {
     return { text: utf8.decode(bytes), format, atMs: performance.now() };
   } catch {
@@ -175,12 +174,12 @@ function isTaken({
 }
 
 /** The body where it may be left out: an empty object then. */
-export function optionalBodyOf(request: ApiRequest): BodyText {
+export function optionalBodyOf(request: FastifyRequest): BodyText {
   return (request.body as BodyText | undefined | null) ?? { text: '{}', format: 'json' };
 }
 
 /** Throws MALFORMED when there is no body. */
-export function bodyTextOf(request: ApiRequest): BodyText {
+export function bodyTextOf(request: FastifyRequest): BodyText {
   const body = request.body as BodyText | undefined | null;
   if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A body is needed.');
   return body;

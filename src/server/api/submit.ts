@@ -5,6 +5,7 @@
 // O2. With one, the id follows from actor, method, path and key, on whichever peer it comes in; and what else the request
 //     says goes along as a digest, so that the same key with another request is found out.
 
+import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128, randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
@@ -12,12 +13,11 @@ import type { CommandBody, Origin } from '../../model/command.ts';
 import type { Applied } from '../peer/control-plane.ts';
 import { callerOf, restrictedRoleOf } from './callers.ts';
 import type { ApiContext } from './context.ts';
-import type { ApiRequest } from './exchange.ts';
 import { apiLimits } from './limits.ts';
 import { type BodyText, leftMs, queryTextOf } from './request.ts';
 
 const operationKey = Symbol('operation');
-type Submitted = ApiRequest & { [operationKey]?: string };
+type Submitted = FastifyRequest & { [operationKey]?: string };
 
 /** Has the command of `request` applied. Throws MALFORMED for a key that is none, and as `ControlPlane.propose` does. */
 export function submit(context: ApiContext, request: Submitted, body: CommandBody): Promise<Applied> {
@@ -37,7 +37,7 @@ export function operationOf(request: Submitted): string | undefined {
 }
 
 /** Throws MALFORMED for an invalid Idempotency-Key. */
-export function originOf(request: ApiRequest): Origin {
+export function originOf(request: FastifyRequest): Origin {
   const { method, headers, url } = request;
   const queryAt = url.indexOf('?');
   const wholePath = queryAt < 0 ? url : url.slice(0, queryAt);
@@ -55,7 +55,7 @@ export function originOf(request: ApiRequest): Origin {
 
 /** O2. */
 function keyed(
-  request: ApiRequest,
+  request: FastifyRequest,
   path: string,
   key: string,
 ): { readonly operation: string; readonly bodyDigest: string; readonly since: number | undefined } {
@@ -73,7 +73,7 @@ function keyed(
 }
 
 /** Throws MALFORMED for anything but 1 to 128 visible characters of ASCII. */
-function idempotencyKeyOf({ headers }: ApiRequest): string | undefined {
+function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
   const key = headers['idempotency-key'];
   if (key === undefined) return undefined;
   if (typeof key === 'string' && /^[\x21-\x7e]{1,128}$/.test(key)) return key;
@@ -81,7 +81,7 @@ function idempotencyKeyOf({ headers }: ApiRequest): string | undefined {
 }
 
 /** Of what is no command, and so would be done again: it takes no key. Throws MALFORMED. */
-export function keylessOrigin(request: ApiRequest): Origin {
+export function keylessOrigin(request: FastifyRequest): Origin {
   if (request.headers['idempotency-key'] !== undefined) {
     throw new OrionError('MALFORMED', 'This request takes no Idempotency-Key: leave it out.');
   }

@@ -4,16 +4,14 @@
 // ticket  In the memory of the page. Other peers need it, since a browser sends the cookie to one host only.
 // link    From `orion ui`. It can only be exchanged for a session, once.
 
+import type { IncomingMessage } from 'node:http';
 import { present } from '../../../lib/assert.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { limits } from '../../../lib/limits.ts';
 import { ticketProtocol } from '../../../model/security/sessions.ts';
 import type { View } from '../../state/view.ts';
-import type { RequestHead } from '../exchange.ts';
 import type { TokenSubject } from '../token-connections.ts';
 import { isCrossOrigin } from './origins.ts';
-
-type Request = RequestHead;
 
 export type CredentialForm = 'cookie' | 'ticket' | 'link';
 
@@ -35,7 +33,8 @@ interface Content {
   readonly expiresMs: number;
 }
 
-export const isLogin = ({ method, url }: Request): boolean => method === 'POST' && url === '/api/session';
+export const isLogin = ({ method, url }: IncomingMessage): boolean =>
+  method === 'POST' && url === '/api/session';
 
 export class SessionCredentials {
   readonly #seal: Seal | undefined;
@@ -53,7 +52,7 @@ export class SessionCredentials {
     return `__Host-orion-${this.#view.clusterId.slice(0, 8)}`;
   }
 
-  find(request: Request): Credential | undefined {
+  find(request: IncomingMessage): Credential | undefined {
     const { authorization, cookie, origin, 'sec-websocket-protocol': protocols } = request.headers;
     if (authorization !== undefined) {
       const link = isLogin(request) ? listed('link', authorization, 'Link ') : undefined;

@@ -5,22 +5,20 @@
 //     the peer never permits cookies across origins.
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { RequestHead } from '../exchange.ts';
-
-type Request = RequestHead;
+import type { IncomingMessage } from 'node:http';
 
 /** People call a local peer by either name. */
 const localNames: ReadonlySet<string> = new Set(['localhost', '127.0.0.1']);
 
 /** Whether a browser sent this for a page of another origin. A page can neither set nor remove these headers. */
-export function isCrossOrigin({ headers }: Request): boolean {
+export function isCrossOrigin({ headers }: IncomingMessage): boolean {
   const { origin, host, 'sec-fetch-site': site } = headers;
   if (site !== undefined) return site !== 'same-origin' && site !== 'none';
   return origin !== undefined && origin.replace(/^https?:\/\//, '') !== host;
 }
 
 /** WebSocket libraries also send an Origin, often `http://localhost`, and may go on doing so. */
-const isBrowser = ({ headers }: Request): boolean =>
+const isBrowser = ({ headers }: IncomingMessage): boolean =>
   headers['sec-fetch-site'] !== undefined || headers['user-agent']?.startsWith('Mozilla/') === true;
 
 export class PageOrigins {
@@ -34,14 +32,14 @@ export class PageOrigins {
   }
 
   /** With the scheme of `request`: the members of a cluster that was locked later keep their `http:` URLs. */
-  peers({ socket }: Request): readonly URL[] {
+  peers({ socket }: IncomingMessage): readonly URL[] {
     const scheme = 'encrypted' in socket || this.#isLocked() ? 'https:' : 'http:';
     const urls = this.#apis().map((api) => api.replace(/^https?:/, scheme));
     return urls.filter((url) => URL.canParse(url)).map((url) => new URL(url));
   }
 
   /** O1, O2. */
-  isOfPeer(request: Request): boolean {
+  isOfPeer(request: IncomingMessage): boolean {
     const { origin } = request.headers;
     if (origin === undefined || !URL.canParse(origin)) return false;
     const page = new URL(origin);
@@ -53,7 +51,7 @@ export class PageOrigins {
   }
 
   /** O1. A request without an Origin is a link that the user follows, or a read whose answer the page cannot see. */
-  isForeign(request: Request): boolean {
+  isForeign(request: IncomingMessage): boolean {
     if (request.headers.origin === undefined) return false;
     return isBrowser(request) && isCrossOrigin(request) && !this.isOfPeer(request);
   }

@@ -7,7 +7,6 @@ import type { ControlPlane } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
-import type { ApiReply, ObjectRoute } from '../exchange.ts';
 import { queryOf } from '../request.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
@@ -20,7 +19,7 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
 
 function readRoutesOf(
   app: FastifyInstance,
-  { controlPlane, turns, direct }: ApiContext,
+  { controlPlane, turns }: ApiContext,
   collection: Collection,
   table: TableName,
 ): void {
@@ -34,7 +33,7 @@ function readRoutesOf(
     return sendList(reply, list, { rows: [...rows], index, turns });
   });
 
-  const handler: ObjectRoute['handler'] = async (request, reply) => {
+  app.get<{ Params: { name: string } }>(`/api/${collection}/:name`, async (request, reply) => {
     const query = queryOf(request, ['consistency', 'at']);
     const at = versionOf(query.at);
     const view = await viewAs(query.consistency, reply, controlPlane);
@@ -46,8 +45,7 @@ function readRoutesOf(
     if (object === undefined) throw absent(collection, request.params.name);
     if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
     return sendObject(reply, 200, object);
-  };
-  direct.route({ method: 'GET', url: `/api/${collection}/:name`, handler });
+  });
 }
 
 export function absent(collection: Collection, name: string): OrionError {
@@ -66,7 +64,7 @@ export async function viewFor(
 /** The same, where the query holds more: `consistency` is what it says of that. */
 export async function viewAs(
   consistency: string | undefined,
-  reply: ApiReply,
+  reply: FastifyReply,
   controlPlane: ControlPlane,
 ): Promise<View> {
   if (consistency === undefined) await controlPlane.readBarrier();

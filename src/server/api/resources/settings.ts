@@ -1,16 +1,16 @@
 // Settings: one text each. `PUT` is the busiest write of the API, hence hand-written checks and no schema.
 
+import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { checkSetting } from '../../../model/reserved-settings.ts';
 import { type ApiContext, sendWritten } from '../context.ts';
-import type { ObjectRoute } from '../exchange.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
 
-export function settingRoutes(context: ApiContext): void {
-  const handler: ObjectRoute['handler'] = async (request, reply) => {
+export function settingRoutes(app: FastifyInstance, context: ApiContext): void {
+  app.put<{ Params: { name: string } }>('/api/settings/:name', async (request, reply) => {
     queryOf(request, []);
     const { name } = request.params;
     const data = dataOf(await context.bodies.field(bodyTextOf(request), 'data'));
@@ -21,8 +21,7 @@ export function settingRoutes(context: ApiContext): void {
       reply,
       await submit(context, request, { data, ...preconditions, kind: 'setting.put', name }),
     );
-  };
-  context.direct.route({ method: 'PUT', url: '/api/settings/:name', handler });
+  });
 }
 
 /** Half of a surrogate pair would be another character on every peer that reads it from the log. */

@@ -3,9 +3,9 @@
 //
 // V1. Selectors judge what their caller sees, so that nobody finds a value out by asking for it.
 
+import type { IncomingMessage } from 'node:http';
 import type { Assignment, OrionObject, Run } from '../../../model/objects.ts';
 import { callerOf } from '../callers.ts';
-import type { RequestHead } from '../exchange.ts';
 
 /** The object as it may be seen; undefined when it may not be. */
 export type Sight = (object: OrionObject) => OrionObject | undefined;
@@ -14,7 +14,7 @@ export type Sight = (object: OrionObject) => OrionObject | undefined;
 const hiddenText = '(hidden)';
 
 /** One for each role. Undefined: everything is seen as it is. */
-export function sightOf(request: RequestHead): Sight | undefined {
+export function sightOf(request: IncomingMessage): Sight | undefined {
   const { role } = callerOf(request);
   return role === 'readonly' ? readonlySight : role === 'developer' ? developerSight : undefined;
 }

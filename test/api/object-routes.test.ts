@@ -1,4 +1,4 @@
-// The direct path: a client cannot tell it from Node's server, and it has the same bounds.
+// The busiest routes (reading one object, putting a setting) over real connections: guards, limits, draining and metrics.
 
 import * as fc from 'fast-check';
 import { once } from 'node:events';
@@ -8,7 +8,6 @@ import type { ServingLimits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import type { ApiOptions } from '../../src/server/api/api.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
-import { plainRequestIn } from '../../src/server/api/direct/plain-request.ts';
 import { settingRow } from './fake-rows.ts';
 import { Client, serve, type Served } from './served.ts';
 
@@ -21,7 +20,7 @@ function put(name: string, body: string, ...headers: string[]): string {
 }
 const data = '{"data":"x"}';
 
-/** Counts the requests that reach Node's server. A pause of this machine moves no connection there. */
+/** A server with one setting and two tokens, which records the requests that its metrics count. */
 async function watched(bounds: Partial<ServingLimits> = {}, more: Partial<ApiOptions> = {}) {
   const counted: string[] = [];
   const metrics: ApiOptions['metrics'] = {
@@ -29,15 +28,13 @@ async function watched(bounds: Partial<ServingLimits> = {}, more: Partial<ApiOpt
     text: async () => '',
     onRequest: ({ method, route, status }) => counted.push(`${method} ${route} ${status}`),
   };
-  const served = await serve({ directWaitMs: 600_000, ...bounds }, { metrics, ...more });
-  const seen = { byNode: 0 };
-  served.api.app.server.on('request', () => (seen.byNode += 1));
+  const served = await serve(bounds, { metrics, ...more });
   served.peer.write({ after: settingRow('motd', 'hello', 2) });
   for (const role of ['readonly', 'admin'] as const) {
     const token: Token = { ...settingRow(role, '', 1), kind: 'Token', spec: { role } };
     served.peer.view.tableOf('token').rows.set(role, token);
   }
-  return { ...served, seen, counted };
+  return { ...served, counted };
 }
 
 const locked: CallerFacts = {
@@ -54,7 +51,7 @@ interface Case {
   readonly prepare?: (served: Served) => unknown;
 }
 
-const direct: Record<string, Case> = {
+const cases: Record<string, Case> = {
   'a new setting': { request: put('a', data, 'User-Agent: curl/8', 'Accept: */*'), status: 201 },
   'a keyed write': { request: put('motd', data, 'Idempotency-Key: rv:1:k', 'If-Match: "2"'), status: 200 },
   'a body with a byte-order mark': { request: put('a', `\ufeff${data}`), status: 201 },
@@ -88,9 +85,6 @@ const direct: Record<string, Case> = {
     status: 201,
     access: locked,
   },
-};
-
-const declined: Record<string, Case> = {
   'a foreign host': { request: get('settings/motd').replace('localhost', 'example.org'), status: 403 },
   'a foreign page': { request: put('a', data, 'Origin: http://example.org'), status: 403 },
   'two hosts': { request: get('settings/motd', 'host: localhost'), status: 400 },
@@ -103,68 +97,38 @@ const declined: Record<string, Case> = {
   'a last request': { request: get('settings/motd', 'Connection: close'), status: 200 },
 };
 
-/** All that a client hears, the state is asked, and the metrics count. */
-async function outcomeOf({ request, access, prepare }: Case, path: 'direct' | 'node') {
-  const served = await watched({}, access === undefined ? {} : { access });
-  const { port, peer, seen, counted } = served;
-  prepare?.(served);
+test.each(Object.entries(cases))(
+  '%s gets its status, and is proposed only if accepted',
+  async (_name, one) => {
+    const served = await watched({}, one.access === undefined ? {} : { access: one.access });
+    one.prepare?.(served);
+    expect((await new Client(served.port).send(one.request).answer()).status).toBe(one.status);
+    const isRefused = one.status >= 400 && one.status < 500;
+    expect(served.peer.proposed).toHaveLength(one.request.startsWith('PUT') && !isRefused ? 1 : 0);
+  },
+);
+
+test('metrics count accepted and refused requests under their route', async () => {
+  const { port, counted } = await watched({}, { access: locked });
   const client = new Client(port);
-  if (path === 'node') await client.get('/livez').answer();
-  const { status, head, body } = await client.send(request).answer();
-  const isKeyed = request.includes('Idempotency-Key');
-  return {
-    heard: { status, head: head.replace(/(?<=date: )\w{3}, .* gmt/, ''), body },
-    proposed: peer.proposed,
-    origins: peer.origins.map((origin) => (isKeyed ? origin : { ...origin, operation: 'random' })),
-    barriers: peer.barriers,
-    counted: counted.filter((line) => !line.includes('/livez')),
-    byNode: seen.byNode,
-  };
-}
-
-test.each(Object.entries(direct))('%s is answered alike on both paths', async (_name, one) => {
-  const outcome = await outcomeOf(one, 'direct');
-  expect(outcome).toEqual({ ...(await outcomeOf(one, 'node')), byNode: 0 });
-  expect(outcome.heard.status).toBe(one.status);
+  await client.send(put('a', data, 'Authorization: Bearer admin')).answer();
+  await client.send(get('settings/motd', 'Authorization: Bearer readonly')).answer();
+  await client.send(put('a', data)).answer();
+  await expect
+    .poll(() => counted)
+    .toEqual(['PUT /api/settings/:name 201', 'GET /api/settings/:name 200', 'PUT /api/settings/:name 401']);
 });
 
-test.each(Object.entries(declined))("%s is left to Node's server", async (_name, one) => {
-  const outcome = await outcomeOf(one, 'direct');
-  const ofNode = await outcomeOf(one, 'node');
-  expect(outcome).toEqual({ ...ofNode, byNode: ofNode.byNode - 1 });
-  expect(outcome.heard.status).toBe(one.status);
+test('writes with the same Idempotency-Key are one operation, on any connection', async () => {
+  const { port, peer } = await watched();
+  for (const key of ['k', 'k', 'other'])
+    await new Client(port).send(put('a', data, `Idempotency-Key: ${key}`)).answer();
+  const [first, repeated, other] = peer.origins.map(({ operation }) => operation);
+  expect(repeated).toBe(first);
+  expect(other).not.toBe(first);
 });
 
-test("whatever byte of a plain request is changed, Node's parser reads the same as this one, or this one declines", async () => {
-  const { port, api } = await watched();
-  const text = put('a?x=1', data, 'Idempotency-Key: k', 'Connection: keep-alive');
-  const byte = fc.oneof(fc.nat(255), fc.constantFrom(...Buffer.from('\r\n\t :0;')));
-  let compared = 0;
-  await fc.assert(
-    fc.asyncProperty(fc.nat(text.length - data.length), byte, fc.boolean(), async (at, value, inserts) => {
-      const rest = text.slice(inserts ? at : at + 1);
-      const bytes = Buffer.from(text.slice(0, at) + String.fromCharCode(value) + rest, 'latin1');
-      const plain = plainRequestIn(bytes, 1_000);
-      if (typeof plain !== 'object') return;
-      const client = new Client(port);
-      await client.get('/livez').answer();
-      client.socket.write(bytes);
-      const [{ method, url, headers }] = await once(api.app.server, 'request');
-      expect({ method, url, headers }).toEqual({
-        method: plain.method,
-        url: plain.url,
-        headers: plain.headers,
-      });
-      expect(bytes.length - plain.bodyAt).toBe(Number(headers['content-length']));
-      client.socket.destroy();
-      compared += 1;
-    }),
-    { numRuns: 1_000 },
-  );
-  expect(compared).toBeGreaterThan(0);
-});
-
-test('requests are answered in order however they are cut into pieces, across the change of path', async () => {
+test('pipelined requests are answered in order, however they are split into packets', async () => {
   const { port, peer } = await watched();
   const requests = [put('a', data), get('settings/motd'), put('b', data), get('none'), put('c', data)];
   const text = requests.join('');
@@ -202,16 +166,16 @@ async function waitingWrite({ port, peer }: Served): Promise<{ client: Client; c
   return { client, commit };
 }
 
-test('a request that comes while one is served waits for it, and a closed side hears both answers', async () => {
+test('responses keep their order when a later write commits first', async () => {
   const served = await watched();
   const { client, commit } = await waitingWrite(served);
-  client.socket.end(put('b', data));
-  await new Client(served.port).send(get('settings/motd')).answer();
-  expect(served.peer.proposed).toHaveLength(1);
+  client.send(put('b', data));
+  while (served.peer.proposed.length < 2) await turn();
   commit();
-  expect([(await client.answer()).status, (await client.answer()).status]).toEqual([201, 201]);
-  await client.until(() => client.ended);
-  expect(served.seen.byNode).toBe(0);
+  const names = [await client.answer(), await client.answer()].map(
+    ({ body }) => JSON.parse(body).metadata.name,
+  );
+  expect(names).toEqual(['a', 'b']);
 });
 
 test('a peer that stops answers the write that it has, and refuses the next one', async () => {
@@ -229,15 +193,14 @@ test('a peer that stops answers the write that it has, and refuses the next one'
 });
 
 test('a client that asks too often hears 429', async () => {
-  const { port, seen } = await watched({ requestsPerSecond: 0, requestsBurst: 1 });
+  const { port } = await watched({ requestsPerSecond: 0, requestsBurst: 1 });
   const client = new Client(port);
   expect((await client.send(get('settings/motd')).answer()).status).toBe(200);
   expect((await client.send(get('settings/motd')).answer()).code).toBe('RATE_LIMITED');
-  expect(seen.byNode).toBe(0);
 });
 
 test('a client that sends nothing hears 408, and one that breaks off its body 400', async () => {
-  const { port } = await watched({ directWaitMs: 10, headerReadMs: 50, requestReadMs: 50, slowLookMs: 10 });
+  const { port } = await watched({ headerReadMs: 50, requestReadMs: 50, slowLookMs: 10 });
   expect((await new Client(port).answer()).code).toBe('TIMEOUT');
   const client = new Client((await watched()).port);
   client.socket.end(put('a', data).slice(0, -1));
@@ -250,12 +213,14 @@ test('an idle connection is closed', async () => {
   await client.until(() => client.ended);
 });
 
-test('no request is served while a reply waits for its client', async () => {
-  const { port, peer } = await watched({ responseStallMs: 600_000 });
+test('a client that pipelines requests without reading the responses is not read from', async () => {
+  const { port, peer, api } = await watched({ responseStallMs: 600_000 });
   peer.write({ after: settingRow('large', 'x'.repeat(16_000_000), 3) });
   const client = new Client(port).send(get('settings/large'));
   client.socket.removeAllListeners('data').pause();
   await once(client.socket, 'readable');
+  client.send(get('settings/large')); // Node stops reading once a queued response exceeds the socket's buffer
+  await once(api.app.server, 'request');
   client.send(put('a', data));
   await new Client(port).send(get('settings/motd')).answer();
   expect(peer.proposed).toEqual([]);
@@ -264,10 +229,9 @@ test('no request is served while a reply waits for its client', async () => {
 });
 
 test('a client that takes nothing of its answer is cut off', async () => {
-  const { port, peer, api, seen } = await watched({ responseStallMs: 50, keepAliveMs: 600_000 });
+  const { port, peer, api } = await watched({ responseStallMs: 50, keepAliveMs: 600_000 });
   peer.write({ after: settingRow('large', 'x'.repeat(32_000_000), 3) });
   const accepted = once(api.app.server, 'connection');
   new Client(port).send(get('settings/large')).socket.pause();
   await once((await accepted)[0], 'close');
-  expect(seen.byNode).toBe(0);
 });
