@@ -21,7 +21,7 @@ export const routesOfArchives: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'Which files of services this peer holds',
-    answers: { 200: jsonResponse('ArchiveList', 'complete ones, and those that are on their way') },
+    responses: { 200: jsonResponse('ArchiveList', 'complete ones, and those that are on their way') },
     errors: [],
   },
   {
@@ -30,7 +30,7 @@ export const routesOfArchives: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'What this peer has of an archive',
-    answers: { 200: jsonResponse('ArchiveStatus', 'whether it is complete, and where an upload goes on') },
+    responses: { 200: jsonResponse('ArchiveStatus', 'whether it is complete, and where an upload goes on') },
     errors: [],
   },
   {
@@ -41,7 +41,7 @@ export const routesOfArchives: readonly Route[] = [
     summary: 'Download an archive',
     description: 'A tar file. 503 while this peer copies it from another one.',
     query: [size('offset', 'where to begin, in uncompressed bytes; absent: 0')],
-    answers: { 200: { description: 'the tar file from there on', content } },
+    responses: { 200: { description: 'the tar file from there on', content } },
     errors: ['NOT_FOUND'],
   },
   {
@@ -56,7 +56,7 @@ export const routesOfArchives: readonly Route[] = [
     ].join(' '),
     query: [size('offset', 'of the first byte of the body, at most what was received; absent: 0'), total],
     binaryBody: 'application/octet-stream',
-    answers: { 200: jsonResponse('ArchiveStatus', 'what this peer has now') },
+    responses: { 200: jsonResponse('ArchiveStatus', 'what this peer has now') },
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],
   },
   {
@@ -67,7 +67,7 @@ export const routesOfArchives: readonly Route[] = [
     summary: 'Have a majority of the peers copy an archive',
     description: 'A manifest may name it once `copies` is at least `needed`. Ask again until then.',
     query: [total],
-    answers: { 200: jsonResponse('ArchiveCopies', 'how far that is, after at most 2 s') },
+    responses: { 200: jsonResponse('ArchiveCopies', 'how far that is, after at most 2 s') },
     errors: [],
   },
   {
@@ -77,7 +77,7 @@ export const routesOfArchives: readonly Route[] = [
     tag: 'archives',
     summary: 'Have this peer copy an archive from another one',
     query: [total],
-    answers: { 200: jsonResponse('ArchiveStatus', 'what it has now') },
+    responses: { 200: jsonResponse('ArchiveStatus', 'what it has now') },
     errors: [],
   },
 ];

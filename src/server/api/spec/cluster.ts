@@ -10,7 +10,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'What this peer knows of the cluster',
     description: 'Answered without asking anyone, also without a leader.',
-    answers: { 200: jsonResponse('ClusterView', 'as this peer sees it') },
+    responses: { 200: jsonResponse('ClusterView', 'as this peer sees it') },
     errors: [],
   },
   {
@@ -20,7 +20,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'What the leader knows of peers and nodes',
     description: 'Disks, lag, load and builds: what a watch with stats=true tells each second.',
-    answers: { 200: jsonResponse('LeaderStats', 'as the leader sees it') },
+    responses: { 200: jsonResponse('LeaderStats', 'as the leader sees it') },
     errors: unavailable,
   },
   {
@@ -31,7 +31,7 @@ const members: readonly Route[] = [
     summary: 'Add a peer',
     description: 'It joins as a learner, and is promoted once it has caught up unless it shall stay one.',
     body: { schema: 'AddPeerBody', required: true },
-    answers: { 202: jsonResponse('MembersAnswer', 'it is a learner') },
+    responses: { 202: jsonResponse('MembersAnswer', 'it is a learner') },
     errors: ['INVALID', 'ALREADY_MEMBER', 'REMOVED', 'CHANGE_IN_PROGRESS', 'CONFLICT', ...writing],
   },
   {
@@ -41,7 +41,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Remove a peer, for good',
     description: 'Revokes the tokens of its machine. Refused if no admin token would remain.',
-    answers: { 200: jsonResponse('MembersAnswer', 'it is removed') },
+    responses: { 200: jsonResponse('MembersAnswer', 'it is removed') },
     errors: ['NOT_FOUND', 'CONFLICT', 'LAST_VOTER', 'QUORUM_AT_RISK', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -51,7 +51,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Make a voter of a learner',
     body: { schema: 'PromoteBody', required: false },
-    answers: { 200: jsonResponse('MembersAnswer', 'it votes') },
+    responses: { 200: jsonResponse('MembersAnswer', 'it votes') },
     errors: ['NOT_FOUND', 'INVALID', 'ALREADY_MEMBER', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -61,7 +61,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Hand leadership over',
     body: { schema: 'TransferBody', required: false },
-    answers: { 200: jsonResponse('TransferAnswer', 'another peer leads') },
+    responses: { 200: jsonResponse('TransferAnswer', 'another peer leads') },
     errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
   {
@@ -71,7 +71,7 @@ const members: readonly Route[] = [
     tag: 'cluster',
     summary: 'Pause the leader for a rehearsal; other peers refuse',
     body: { schema: 'PauseBody', required: true },
-    answers: { 202: jsonResponse('PauseAnswer', 'the pause begins, and ends by itself') },
+    responses: { 202: jsonResponse('PauseAnswer', 'the pause begins, and ends by itself') },
     errors: ['INVALID', 'QUORUM_AT_RISK', 'NO_LEADER'],
   },
 ];
@@ -82,7 +82,7 @@ const live = (path: string): Route => ({
   access: 'public',
   tag: 'health',
   summary: 'Whether this process lives',
-  answers: { 200: jsonResponse('LiveAnswer', 'it does') },
+  responses: { 200: jsonResponse('LiveAnswer', 'it does') },
   errors: [],
   anyQuery: true,
 });
@@ -93,7 +93,7 @@ const ready = (path: string): Route => ({
   access: 'public',
   tag: 'health',
   summary: 'Whether this peer can serve',
-  answers: {
+  responses: {
     200: jsonResponse('ReadyAnswer', 'it can'),
     503: jsonResponse('ReadyAnswer', 'not yet, and why'),
   },
@@ -112,7 +112,7 @@ const health: readonly Route[] = [
     access: 'readonly',
     tag: 'health',
     summary: "This peer's figures, for Prometheus",
-    answers: {
+    responses: {
       200: {
         description: 'in the text format of Prometheus',
         content: { type: 'text/plain', schema: { type: 'string' } },
@@ -130,7 +130,7 @@ const backup: Route = {
   summary: 'The whole state, as one file',
   description: 'As of one index, in the form that orion restore reads. One at a time on a peer.',
   query: [consistency],
-  answers: {
+  responses: {
     200: fresh({
       description: 'the state; its end says that it is whole',
       content: { type: 'application/octet-stream', schema: { type: 'string', format: 'binary' } },
@@ -146,7 +146,7 @@ const described: readonly Route[] = [
     access: 'readonly',
     tag: 'documents',
     summary: 'This document',
-    answers: {
+    responses: {
       200: { description: 'OpenAPI 3.1', content: { type: 'application/json', schema: { type: 'object' } } },
     },
     errors: [],
@@ -157,7 +157,7 @@ const described: readonly Route[] = [
     access: 'readonly',
     tag: 'documents',
     summary: 'This document, as a page',
-    answers: { 200: { description: 'HTML', content: { type: 'text/html', schema: { type: 'string' } } } },
+    responses: { 200: { description: 'HTML', content: { type: 'text/html', schema: { type: 'string' } } } },
     errors: [],
   },
 ];

@@ -38,7 +38,7 @@ export const routesOfHooks: readonly Route[] = [
       { ...idempotencyKey, description: 'identifies a delivery that has no signature' },
     ],
     binaryBody: '*/*',
-    answers: {
+    responses: {
       200: names('the event `ping`: the secret is right, and nothing runs', ['job']),
       201: names('the run was created', ['job', 'run']),
     },

@@ -31,7 +31,7 @@ const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): Rou
     countParameter('replica', 'only the task of that index', limits.replicasMax),
     ...selectingLines,
   ],
-  answers: logResponses,
+  responses: logResponses,
   errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
 });
 
@@ -49,7 +49,7 @@ export const routesOfJobs: readonly Route[] = [
     description: "The run is pending until a node has room, and the job's overlap permits it.",
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RunBody', required: false },
-    answers: { 201: objectResponse('Run', 'the new run') },
+    responses: { 201: objectResponse('Run', 'the new run') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -61,7 +61,7 @@ export const routesOfJobs: readonly Route[] = [
     description: 'No data is copied or deleted.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
-    answers: { 200: objectResponse('Job', 'the job, with its bindings') },
+    responses: { 200: objectResponse('Job', 'the job, with its bindings') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   logs('jobs', 'Read the output of the kept runs of a job', 'go on with new lines and new runs'),
@@ -74,7 +74,7 @@ export const routesOfJobs: readonly Route[] = [
     description:
       'Its state is cancelled once its processes have ended. CONFLICT if it has succeeded or failed.',
     headers: [ifMatch, idempotencyKey],
-    answers: { 200: objectResponse('Run', 'the run') },
+    responses: { 200: objectResponse('Run', 'the run') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
   },
   logs('runs', 'Read the output of a run', 'go on with new lines until the run ends'),

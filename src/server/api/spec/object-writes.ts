@@ -33,7 +33,7 @@ export function deletion(
     tag: collectionOf(kind),
     ...words,
     headers: [ifMatch, idempotencyKey],
-    answers: { 204: nothing(answer) },
+    responses: { 204: nothing(answer) },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
   };
 }
@@ -47,7 +47,7 @@ export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, wor
   ...words,
   headers: [ifMatch, ifNoneMatch, idempotencyKey],
   body: { schema: body, required: true },
-  answers: {
+  responses: {
     200: objectResponse(kind, 'it was there, and is another one now'),
     201: objectResponse(kind, 'it is new'),
   },

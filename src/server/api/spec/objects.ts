@@ -29,7 +29,7 @@ import {
   unchangedResponse,
 } from './route.ts';
 
-export const logResponses: Route['answers'] = {
+export const logResponses: Route['responses'] = {
   200: {
     description: 'lines, as they come',
     content: { type: 'text/plain', schema: { type: 'string' } },
@@ -73,7 +73,7 @@ function reads(kind: ObjectKind): readonly Route[] {
       summary: `List ${collection}`,
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
       headers: [knownTag],
-      answers: {
+      responses: {
         200: fresh(listResponse(list, `${collection} in the order of their names, as of one index`)),
         304: fresh(unchangedResponse),
       },
@@ -87,7 +87,7 @@ function reads(kind: ObjectKind): readonly Route[] {
       summary: `Read one of the ${collection}`,
       query: [consistency, at],
       headers: [knownTag],
-      answers: {
+      responses: {
         200: fresh(objectResponse(kind, 'the object')),
         304: fresh(unchangedResponse),
       },
@@ -109,7 +109,7 @@ const services: readonly Route[] = [
     summary: 'Set the number of replicas',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'ScaleBody', required: true },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -121,7 +121,7 @@ const services: readonly Route[] = [
     description: 'Its replacement starts first. The replica stops once that is healthy.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'MoveBody', required: true },
-    answers: { 200: objectResponse('Service', 'the service') },
+    responses: { 200: objectResponse('Service', 'the service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -133,7 +133,7 @@ const services: readonly Route[] = [
     description: 'No data is copied or deleted.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
-    answers: { 200: objectResponse('Service', 'the service, with its bindings') },
+    responses: { 200: objectResponse('Service', 'the service, with its bindings') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -144,7 +144,7 @@ const services: readonly Route[] = [
     summary: 'List the revisions of a service',
     description: `The last ${limits.revisionsMax}, newest first.`,
     query: [consistency],
-    answers: { 200: fresh(jsonResponse('RevisionList', 'what each asked for, and what became of it')) },
+    responses: { 200: fresh(jsonResponse('RevisionList', 'what each asked for, and what became of it')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -156,7 +156,7 @@ const services: readonly Route[] = [
     description: 'It is run again as a new revision; how many replicas there are stays as it is.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UndoBody', required: false },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -168,7 +168,7 @@ const services: readonly Route[] = [
     description: 'The same spec as a new revision, rolled out as any other.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RestartBody', required: false },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -180,7 +180,7 @@ const services: readonly Route[] = [
     description: 'How many there are stays as it is, also through an apply, until the service is started.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StopBody', required: false },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -191,7 +191,7 @@ const services: readonly Route[] = [
     summary: 'Run the replicas of a stopped service again',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StartBody', required: false },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -203,7 +203,7 @@ const services: readonly Route[] = [
     description: 'Refused with CONFLICT while no rollout is under way.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RolloutBody', required: true },
-    answers: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -229,7 +229,7 @@ const services: readonly Route[] = [
       countParameter('replica', 'only the replica of that index', limits.replicasMax),
       ...selectingLines,
     ],
-    answers: logResponses,
+    responses: logResponses,
     errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
   },
   {
@@ -247,7 +247,7 @@ const services: readonly Route[] = [
     query: [
       countParameter('replica', 'the replica of that index; absent: any that is ready', limits.replicasMax),
     ],
-    answers: {
+    responses: {
       200: {
         description: 'never: the answer is 101, and the WebSocket is open',
         content: { type: 'text/plain', schema: { type: 'string' } },
@@ -266,7 +266,7 @@ const settings: readonly Route[] = [
     summary: 'Write a setting',
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
     body: { schema: 'SettingBody', required: true },
-    answers: {
+    responses: {
       200: objectResponse('Setting', 'the setting, changed'),
       201: objectResponse('Setting', 'the setting, made'),
     },
@@ -286,7 +286,7 @@ const nodes: readonly Route[] = [
     summary: 'Plan the loss of a node',
     description: 'Where its replicas would be placed without it. Nothing is changed.',
     query: [consistency],
-    answers: {
+    responses: {
       200: fresh(jsonResponse('LossAnswer', 'each replica, with its new node or the reason why none fits')),
     },
     errors: ['NOT_FOUND', ...unavailable],
@@ -299,7 +299,7 @@ const nodes: readonly Route[] = [
     summary: 'Plan moves of replicas that make nodes even',
     description: 'Nothing is changed. Make the first move, wait for its end, and plan anew.',
     query: [consistency],
-    answers: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
+    responses: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
   },
   maintaining('cordon', {
@@ -332,7 +332,7 @@ function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' 
     tag: 'nodes',
     ...about,
     headers: [ifMatch, idempotencyKey],
-    answers: { 200: objectResponse('Node', 'the node, as it is now wanted') },
+    responses: { 200: objectResponse('Node', 'the node, as it is now wanted') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   };
 }
@@ -352,7 +352,7 @@ const manifests: readonly Route[] = [
     ],
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
     body: { schema: 'Manifests', required: true },
-    answers: {
+    responses: {
       200: jsonResponse('ApplyAnswer', 'what it would do (dryRun)'),
       202: jsonResponse('ApplyAnswer', 'it is committed; what runs follows'),
     },
@@ -369,7 +369,7 @@ const operations: readonly Route[] = [
     summary: 'Ask how a write ended',
     description: 'After a 504 of it; the last 100,000 writes are remembered.',
     query: [consistency],
-    answers: { 200: fresh(jsonResponse('Operation', 'it was applied, or refused')) },
+    responses: { 200: fresh(jsonResponse('Operation', 'it was applied, or refused')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -388,7 +388,7 @@ const operations: readonly Route[] = [
         schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
       },
     ],
-    answers: { 200: fresh(jsonResponse('AuditAnswer', 'a page of them')) },
+    responses: { 200: fresh(jsonResponse('AuditAnswer', 'a page of them')) },
     errors: unavailable,
   },
 ];

@@ -143,7 +143,7 @@ function responseOf({ description, content, headers = [] }: Answer): Response {
 /** One response for each status; an error of the same status as an answer is another type of its content. */
 function responsesOf(route: Route): Record<string, Response> {
   const responses: Record<string, Response> = Object.fromEntries(
-    Object.entries(route.answers).map(([status, answer]) => [status, responseOf(answer)]),
+    Object.entries(route.responses).map(([status, answer]) => [status, responseOf(answer)]),
   );
   for (const code of errorsOf(route)) {
     const { status, title } = errorMeanings[code];

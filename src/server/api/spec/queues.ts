@@ -41,15 +41,15 @@ const list = {
     },
     countParameter('offset', 'how many to skip', queueLimits.queueMax.messages),
   ],
-  answers: { 200: fresh(jsonResponse('MessageList', 'the messages')) },
+  responses: { 200: fresh(jsonResponse('MessageList', 'the messages')) },
 };
 
 const change = {
   ...common,
-  answers: { 204: nothing('done') },
+  responses: { 204: nothing('done') },
   errors: [...writeErrors, 'NOT_FOUND'],
 } as const;
-const bulk = { ...change, answers: { 200: jsonResponse('MessageCount', 'the number of messages') } };
+const bulk = { ...change, responses: { 200: jsonResponse('MessageCount', 'the number of messages') } };
 
 export const routesOfQueues: readonly Route[] = [
   {
@@ -57,7 +57,7 @@ export const routesOfQueues: readonly Route[] = [
     path: '/api/queues',
     access: 'readonly',
     summary: 'List the queues that have messages',
-    answers: { 200: fresh(jsonResponse('QueueList', 'sorted by name')) },
+    responses: { 200: fresh(jsonResponse('QueueList', 'sorted by name')) },
     errors: unavailable,
   },
   {
@@ -65,7 +65,7 @@ export const routesOfQueues: readonly Route[] = [
     path: queue,
     access: 'readonly',
     summary: 'Count the messages of a queue',
-    answers: { 200: fresh(jsonResponse('Queue', 'zeros for a queue that was never used')) },
+    responses: { 200: fresh(jsonResponse('Queue', 'zeros for a queue that was never used')) },
   },
   {
     ...push,
@@ -73,14 +73,14 @@ export const routesOfQueues: readonly Route[] = [
     summary: 'Push a message',
     description: 'A full queue answers 409.',
     body: { schema: 'PushBody', required: true },
-    answers: { 201: jsonResponse('Pushed', 'a majority of the peers has stored the message') },
+    responses: { 201: jsonResponse('Pushed', 'a majority of the peers has stored the message') },
   },
   {
     ...push,
     path: `${queue}/batch`,
     summary: 'Push several messages, all or none',
     body: { schema: 'PushBatchBody', required: true },
-    answers: { 201: jsonResponse('PushedBatch', 'their ids, in the same order') },
+    responses: { 201: jsonResponse('PushedBatch', 'their ids, in the same order') },
   },
   {
     ...common,
@@ -96,7 +96,7 @@ export const routesOfQueues: readonly Route[] = [
         schema: { type: 'integer', minimum: 1, maximum: queueLimits.timerSecondsMax },
       },
     ],
-    answers: {
+    responses: {
       200: jsonResponse('Delivery', 'the oldest ready message of the highest priority'),
       204: nothing('no message is ready'),
     },

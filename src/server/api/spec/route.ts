@@ -25,7 +25,7 @@ export interface Route {
   /** Type of a body that is no text. */
   readonly binaryBody?: string;
   /** By status. */
-  readonly answers: Readonly<Record<number, Answer>>;
+  readonly responses: Readonly<Record<number, Answer>>;
   /** Beside those that every route has: see {@link errorsOf}. */
   readonly errors: readonly ErrorCode[];
   /** The query is not looked at, so that whatever probes send is taken. */

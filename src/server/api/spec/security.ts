@@ -10,7 +10,7 @@ export const routesOfSecurity: readonly Route[] = [
     tag: 'security',
     summary: 'Whether the cluster is locked, and its certificates',
     description: 'As this peer knows them.',
-    answers: { 200: jsonResponse('SecurityAnswer', 'authorities, and the certificate of each machine') },
+    responses: { 200: jsonResponse('SecurityAnswer', 'authorities, and the certificate of each machine') },
     errors: [],
   },
   {
@@ -20,7 +20,7 @@ export const routesOfSecurity: readonly Route[] = [
     tag: 'security',
     summary: 'Invite another box',
     body: { schema: 'InviteBody', required: false },
-    answers: { 201: jsonResponse('InviteAnswer', 'a token, valid once') },
+    responses: { 201: jsonResponse('InviteAnswer', 'a token, valid once') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
   {
@@ -30,7 +30,7 @@ export const routesOfSecurity: readonly Route[] = [
     tag: 'security',
     summary: 'Let the machines of a box join, by the secret of a token',
     body: { schema: 'JoinBody', required: true },
-    answers: { 200: jsonResponse('JoinAnswer', 'their certificates, and what they need to start') },
+    responses: { 200: jsonResponse('JoinAnswer', 'their certificates, and what they need to start') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
   {
@@ -41,7 +41,7 @@ export const routesOfSecurity: readonly Route[] = [
     summary: 'Get another certificate for the same key',
     description: 'Over TLS with the certificate before, which may have expired.',
     body: { schema: 'RenewBody', required: true },
-    answers: { 200: jsonResponse('RenewAnswer', 'the certificate, if another one was needed') },
+    responses: { 200: jsonResponse('RenewAnswer', 'the certificate, if another one was needed') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
   {
@@ -53,7 +53,7 @@ export const routesOfSecurity: readonly Route[] = [
     description:
       'First peers and agents get certificates, and every port takes plain text and TLS. With `finish`, plain text ends.',
     body: { schema: 'LockBody', required: true },
-    answers: { 200: jsonResponse('SecurityAnswer', 'how far it is') },
+    responses: { 200: jsonResponse('SecurityAnswer', 'how far it is') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
   {
@@ -64,7 +64,7 @@ export const routesOfSecurity: readonly Route[] = [
     summary: 'Public keys of a peer without credentials',
     description: 'For the peer that locks the cluster.',
     body: { schema: 'OfferBody', required: true },
-    answers: { 200: jsonResponse('NewMachine', 'its keys, and the proof that it has them') },
+    responses: { 200: jsonResponse('NewMachine', 'its keys, and the proof that it has them') },
     errors: ['INVALID', 'CONFLICT'],
   },
   {
@@ -75,7 +75,7 @@ export const routesOfSecurity: readonly Route[] = [
     summary: 'Replace the authority and the keys of the cluster',
     description: 'The earlier authority is forgotten once every machine has another certificate.',
     body: { schema: 'RotateBody', required: false },
-    answers: { 200: jsonResponse('SecurityAnswer', 'the authorities, the new one last') },
+    responses: { 200: jsonResponse('SecurityAnswer', 'the authorities, the new one last') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
 ];

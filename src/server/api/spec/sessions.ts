@@ -12,7 +12,7 @@ export const routesOfSessions: readonly Route[] = [
     summary: 'Start or renew a session of the dashboard',
     description:
       'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The answer sets the cookie.',
-    answers: { 200: jsonResponse('SessionAnswer', 'the session') },
+    responses: { 200: jsonResponse('SessionAnswer', 'the session') },
     errors: writing,
   },
   {
@@ -20,7 +20,7 @@ export const routesOfSessions: readonly Route[] = [
     method: 'delete',
     path: '/api/session',
     summary: 'Log out',
-    answers: { 204: nothing('no connected peer accepts the session any more') },
+    responses: { 204: nothing('no connected peer accepts the session any more') },
     errors: writing,
   },
   {
@@ -28,7 +28,7 @@ export const routesOfSessions: readonly Route[] = [
     method: 'post',
     path: '/api/session/links',
     summary: 'Make a single-use login link for the token of the caller',
-    answers: { 200: jsonResponse('LoginLink', 'the link') },
+    responses: { 200: jsonResponse('LoginLink', 'the link') },
     errors: [],
   },
 ];

@@ -45,9 +45,9 @@ export const accessTo = (method: string, path: string): Access =>
 
 /** Whether each answer of a route is one JSON document, or empty. */
 export function returnsJson(method: string, path: string): boolean {
-  const answers = byPath.get(`${method} ${path}`)?.answers;
-  if (answers === undefined) return false;
-  return Object.values(answers).every(
+  const responses = byPath.get(`${method} ${path}`)?.responses;
+  if (responses === undefined) return false;
+  return Object.values(responses).every(
     ({ content }) => content === undefined || content.type === 'application/json',
   );
 }

@@ -13,7 +13,7 @@ export const routesOfTokens: readonly Route[] = [
     description: 'The answer is the only place that has the token itself.',
     headers: [idempotencyKey],
     body: { schema: 'TokenBody', required: true },
-    answers: { 201: jsonResponse('NewToken', 'the token') },
+    responses: { 201: jsonResponse('NewToken', 'the token') },
     errors: ['INVALID', ...submitting],
   },
   deletion(
@@ -27,7 +27,7 @@ export const routesOfTokens: readonly Route[] = [
     access: 'readonly',
     tag: 'tokens',
     summary: 'Who the caller is, and with which role',
-    answers: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an open cluster') },
+    responses: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an open cluster') },
     errors: [],
   },
 ];

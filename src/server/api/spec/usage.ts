@@ -13,7 +13,7 @@ export const routesOfUsage: readonly Route[] = [
     tag: 'usage',
     summary: 'What replicas and nodes use now',
     description: 'Agents tell it every 5 seconds.',
-    answers: { 200: jsonResponse('Usage', 'as the leader heard it last') },
+    responses: { 200: jsonResponse('Usage', 'as the leader heard it last') },
     errors,
   },
   {
@@ -22,7 +22,7 @@ export const routesOfUsage: readonly Route[] = [
     access: 'readonly',
     tag: 'usage',
     summary: 'What the replicas of a service used in the last 15 minutes',
-    answers: { 200: jsonResponse('ServiceUsage', 'as the agents keep it') },
+    responses: { 200: jsonResponse('ServiceUsage', 'as the agents keep it') },
     errors,
   },
   {
@@ -31,7 +31,7 @@ export const routesOfUsage: readonly Route[] = [
     access: 'readonly',
     tag: 'usage',
     summary: 'What a node used in the last 15 minutes',
-    answers: { 200: jsonResponse('NodeHistory', 'as its agent keeps it') },
+    responses: { 200: jsonResponse('NodeHistory', 'as its agent keeps it') },
     errors,
   },
 ];

@@ -46,7 +46,7 @@ export const routesOfWatches: readonly Route[] = [
         schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
       },
     ],
-    answers: {
+    responses: {
       200: {
         description: 'messages, as they come',
         content: { type: 'text/event-stream', schema: { type: 'string' } },
