@@ -19,7 +19,13 @@ const layers = [
 /** Imports against the layers. */
 const exceptions = [
   { from: /^src\/cli\/install\//, to: /^agent\// }, // `doctor` and `upgrade` inspect the installed agent
-  { from: /^src\/server\//, to: /^src\/features\// },
+  // The lists of the feature registry.
+  { from: /^src\/server\/features\.ts/, to: /^src\/features\// },
+  // These call features directly.
+  { from: /^src\/server\/main\.ts/, to: /^src\/features\/(archives|plugins)\// },
+  { from: /^src\/server\/api\/api\.ts/, to: /^src\/features\// },
+  { from: /^src\/server\/offline\/restore\.ts/, to: /^src\/features\/archives\/restoring\.ts/ },
+  { from: /^src\/server\/security\/registrar\.ts/, to: /^src\/features\/certificates\// },
 ];
 
 /** Narrower rules for code that must run in a simulator or a browser. */
@@ -53,6 +59,21 @@ const pure = [
   { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
 ];
 
+/** These files of a feature follow the rules of another directory. */
+const featureFiles: Readonly<Record<string, string>> = {
+  'schema.ts': 'src/model/',
+  'limits.ts': 'src/model/',
+  'apply.ts': 'src/server/state/',
+  'view.ts': 'src/views/',
+  'cli.ts': 'src/cli/',
+};
+
+/** The path by which rules apply to `file`. */
+export function ruledAs(file: string): string {
+  const home = featureFiles[/^src\/features\/[^/]+\/([^/]+)$/.exec(file)?.[1] ?? ''];
+  return home === undefined ? file : file.replace('src/', home);
+}
+
 function placeOf(file: string): { readonly height: number; readonly home: string } | undefined {
   for (const [height, layer] of layers.entries()) {
     const home = layer.find((prefix) => file.startsWith(prefix));
@@ -61,8 +82,9 @@ function placeOf(file: string): { readonly height: number; readonly home: string
   return undefined;
 }
 
-/** Why `file` may not import `specifier`, or undefined if it may. */
-export function importProblem(file: string, specifier: string): string | undefined {
+/** Why `path` may not import `specifier`, or undefined if it may. */
+export function importProblem(path: string, specifier: string): string | undefined {
+  const file = ruledAs(path);
   const isRelative = specifier.startsWith('.');
   if (isRelative && !/\.(tsx?|css|svg)$/.test(specifier)) return 'A relative import ends in .ts';
   if (/^(test|bench)\//.test(file)) return undefined;
@@ -72,7 +94,9 @@ export function importProblem(file: string, specifier: string): string | undefin
     const packages: readonly string[] | undefined = pure.find(({ from }) => from.test(file))?.packages;
     return packages?.includes(specifier) === false ? 'This code does no I/O: pass it a port' : undefined;
   }
-  const target = join(dirname(file), specifier);
+  const target = ruledAs(join(dirname(path), specifier));
+  const isApply = /\/state\/features\//.test(target);
+  if (isApply && file !== 'src/server/state/apply/features.ts') return 'Only the registry imports apply.ts';
   if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;
   const restriction = restrictions.find(({ from, files }) => from.test(file) && !files.test(target));
   if (restriction !== undefined) return `Pass the value as an argument: ${restriction.why}`;

@@ -5,7 +5,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { importProblem } from './layers.ts';
+import { importProblem, ruledAs } from './layers.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const sourceFolders = ['src', 'raft', 'agent', 'tui', 'web', 'bench', 'test'];
@@ -54,6 +54,12 @@ test.each([
   ['src/server/state/state.ts', '../../platform/build.ts', /deterministic/],
   ['src/server/control/control.ts', 'node:fs', /no I\/O/],
   ['src/views/text.ts', '../platform/build.ts', /browser/],
+  ['src/features/queues/apply.ts', './timers.ts', /deterministic/],
+  ['src/features/queues/schema.ts', '../../server/state/view.ts', /layers/],
+  ['src/features/queues/view.ts', './apply.ts', /registry/],
+  ['src/features/queues/view.ts', 'node:fs', /no I\/O/],
+  ['src/features/queues/cli.ts', '../../server/main.ts', /layers/],
+  ['src/server/metrics.ts', '../features/queues/timers.ts', /layers/],
   ['src/new/file.ts', '../lib/assert.ts', /no layer/],
 ])('%s may not import %s', (file, specifier, reason) => {
   expect(importProblem(file, specifier)).toMatch(reason);
@@ -106,7 +112,7 @@ interface Ban {
   readonly instead: string;
 }
 
-const replicated = (file: string): boolean => /^(raft|src\/server\/state)\//.test(file);
+const replicated = (file: string): boolean => /^(raft|src\/server\/state)\//.test(ruledAs(file));
 const product = (file: string): boolean => !/^(test|bench)\//.test(file);
 
 const bans: readonly Ban[] = [

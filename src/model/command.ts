@@ -8,18 +8,17 @@
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import type { Capability } from './capabilities.ts';
+import { type FeatureCommand, featureCommandLevels } from './features.ts';
 import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
-import type { QueueStep, StepOutcome } from './jobs/queue-records.ts';
+import type { StepOutcome } from './jobs/queue-records.ts';
 import type { NodeProxy } from './network/network-rows.ts';
 import type { RouteSpec } from './network/route-schema.ts';
 import type {
-  Certificate,
   Condition,
   Event,
   JobSpec,
   NodeState,
   OrionObject,
-  Plugin,
   ReplicaReport,
   Resources,
   Runtime,
@@ -49,7 +48,7 @@ export interface Preconditions {
 }
 
 /** Refused unless the entry's term is this one: its author led when it planned, and leads still. */
-interface Fenced {
+export interface Fenced {
   readonly fence: { readonly term: number };
 }
 
@@ -109,17 +108,8 @@ export type AssignmentReport = ReplicaReport & { readonly assignmentId: string }
 /** Something that happened `count` times since the last command that told of it. */
 export type SeenEvent = Event['spec'] & Event['status'];
 
-/** What a certificate from files says. */
-export interface CertificateFacts {
-  readonly hosts: readonly string[];
-  /** PEM, its own certificate first. */
-  readonly chain: string;
-  /** RFC 3339. */
-  readonly notBefore: string;
-  readonly notAfter: string;
-}
-
 export type CommandBody =
+  | FeatureCommand
   // Users. ------------------------------------------------------------------------------------------------
   /** All or nothing. `prune` also deletes what these owners applied before and no longer list. */
   | ({
@@ -176,14 +166,6 @@ export type CommandBody =
       readonly kind: 'secret.reseal';
       readonly keys: readonly Pick<SealedSecret, 'name' | 'version' | 'key' | 'generation'>[];
     }
-  /** From files. Its private key is sealed as a secret is. */
-  | ({
-      readonly kind: 'certificate.put';
-      readonly name: string;
-      readonly sealed: SealedSecret;
-    } & CertificateFacts &
-      Preconditions)
-  | ({ readonly kind: 'certificate.delete'; readonly name: string } & Preconditions)
   /** Refused when there is one of that name. `ttlSeconds`: until it expires; absent: it does not. */
   | {
       readonly kind: 'token.create';
@@ -193,19 +175,7 @@ export type CommandBody =
       /** The peer that asked for it with its certificate (machine-tokens.ts). */
       readonly machine?: string | undefined;
     }
-  | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
-  /** Starts a run for a webhook. `secret`: the name of the secret that its sender has proved. */
-  | {
-      readonly kind: 'job.hook';
-      readonly hook: string;
-      readonly secret: string;
-      readonly delivery: string | undefined;
-      readonly event: string | undefined;
-      readonly input: { readonly data: string; readonly encoding?: 'base64' };
-    }
-  /** Changes messages of queues, for many clients at once. */
-  | { readonly kind: 'queue.batch'; readonly steps: readonly QueueStep[] }
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
   /** Only a node that is down; its lost assignments go with it. */
@@ -352,8 +322,6 @@ export type CommandBody =
   | (Fenced &
       PlannedOn & { readonly kind: 'rollout.revert'; readonly target: number; readonly message: string })
   | (Fenced & JobControlCommand)
-  /** Starts runs for the first messages of a job's queues. Refused when it has no message, or no room. */
-  | (Fenced & { readonly kind: 'job.consume'; readonly job: string })
   /** Gives a run of a hook to the agent of this replica. Refused when it has a node already. */
   | (Fenced & {
       readonly kind: 'hook.give';
@@ -401,33 +369,10 @@ export type CommandBody =
     })
   /** Every member supports `level`: it is the active one from here on. Refused when it is not above the active one. */
   | (Fenced & { readonly kind: 'level.raise'; readonly level: number })
-  /** A certificate that the cluster gets itself, and has not yet. Refused when there is one of that name. */
-  | (Fenced & {
-      readonly kind: 'certificate.want';
-      readonly name: string;
-      readonly host: string;
-      readonly issuer: 'acme' | 'local';
-    })
-  /** How it stands with such a certificate; `sealed`: its private key, if that is new. Refused for another uid. */
-  | (Fenced & {
-      readonly kind: 'certificate.report';
-      readonly name: string;
-      readonly uid: string;
-      readonly status: Omit<Certificate['status'], 'conditions'>;
-      readonly conditions: readonly Omit<Condition, 'lastTransitionTime'>[];
-      readonly sealed?: SealedSecret | undefined;
-    })
-  /** No route has needed it for long. Refused for another uid. */
-  | (Fenced & { readonly kind: 'certificate.forget'; readonly name: string; readonly uid: string })
   /** A key of the cluster itself, which takes the place of the one of that name (src/model/security/own-secrets.ts). */
   | (Fenced & { readonly kind: 'secret.keep'; readonly sealed: SealedSecret })
   /** What happened to objects, for people: counted by what it says. At most `limits.eventsMax` are kept. */
   | (Fenced & { readonly kind: 'event.record'; readonly events: readonly SeenEvent[] })
-  /** The state and the cursor of a plugin. Without `uid` it creates the object; refused for another uid. */
-  | (Fenced & { readonly kind: 'plugin.report'; readonly name: string; readonly uid?: string } & Pick<
-        Plugin,
-        'spec' | 'status'
-      >)
   // The agents' gateway. --------------------------------------------------------------------------------------
   /**
    * A node opened a session: it is ready, with these properties. Its lost assignments that it still runs come back if
@@ -513,19 +458,9 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'secret.delete': 2,
   'secret.reseal': 2,
   'secret.keep': 2,
-  'certificate.put': 2,
-  'certificate.delete': 2,
-  'certificate.want': 2,
-  'certificate.report': 2,
-  'certificate.forget': 2,
-  'job.hook': 2,
-  'job.consume': 2,
-  'queue.batch': 2,
   'session.end': 2,
   'token.create': 2,
   'token.delete': 2,
-  'plugin.report': 2,
-  'plugin.delete': 2,
   'node.delete': 1,
   'node.schedule': 2,
   'node.drain': 2,
@@ -564,7 +499,11 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'hook.lose': 2,
   'hook.end': 2,
   ...jobCommandLevels,
+  ...featureCommandLevels,
 };
+
+/** The feature level from which each of these commands may be in the log. */
+export type LevelsOf<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], number>>;
 
 export interface ObjectChange {
   readonly kind: 'Service' | 'Route' | 'Job';

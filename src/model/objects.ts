@@ -2,6 +2,7 @@
 // Types are inferred from the schemas, so that they always agree.
 
 import { z } from 'zod';
+import { pluginSpecSchema, pluginStatusSchema } from '../features/plugins/schema.ts';
 import {
   jobShape,
   jobStatusSchema,
@@ -14,7 +15,6 @@ import { certificateSpecSchema, certificateStatusShape } from './network/certifi
 import { nodeProxySchema } from './network/network-rows.ts';
 import { publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
-import { pluginSpecSchema, pluginStatusSchema } from './plugin-schema.ts';
 import { labelKeyPattern } from './scheduling/label-selector.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';

@@ -15,13 +15,7 @@ import { raftDefaults } from '../../raft/config.ts';
 import { asPeerId } from '../../raft/types.ts';
 import { PeerArchives } from '../features/archives/archives.ts';
 import { ArchiveController } from '../features/archives/controller.ts';
-import { createScalers } from '../features/autoscaling/wiring.ts';
-import { createCertificateController } from '../features/certificates/wiring.ts';
-import { DnsRecordController } from '../features/dns-records/controller.ts';
-import { DnsZones } from '../features/dns-records/zones.ts';
 import { Plugins } from '../features/plugins/plugins.ts';
-import { QueueConsumers } from '../features/queues/job-consumers.ts';
-import { QueueTimers } from '../features/queues/timers.ts';
 import { apiAddress, formatAddress, parseAddress, type Address } from '../lib/address.ts';
 import { present } from '../lib/assert.ts';
 import { systemClock } from '../lib/clock.ts';
@@ -49,6 +43,7 @@ import { createBodies } from './api/bodies.ts';
 import { buildWaitingApi } from './api/waiting.ts';
 import { Control } from './control/control.ts';
 import { EventRecorder } from './control/events.ts';
+import { type Controller, runWhileLeading } from './control/leader-loop.ts';
 import { LevelRaise } from './control/level-raise.ts';
 import { planDryRun } from './control/scheduler/dry-run.ts';
 import { planLoss } from './control/scheduler/loss.ts';
@@ -56,6 +51,7 @@ import { PluginScores } from './control/scheduler/plugin-scores.ts';
 import { planRebalance } from './control/scheduler/rebalance.ts';
 import { createDispatcher } from './dispatcher/dispatcher.ts';
 import { deliverer } from './dispatcher/secrets.ts';
+import { featureControllers } from './features.ts';
 import { metricsOf } from './metrics.ts';
 import { Peer } from './peer/peer.ts';
 import { compactionDefaults } from './peer/snapshots/compactor.ts';
@@ -63,7 +59,6 @@ import { proxyMetrics } from './proxy-metrics.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import { openOwnSecret } from './security/own-secret.ts';
 import { createPeerSecurity } from './security/wiring.ts';
-import type { RowChange } from './state/view.ts';
 import { openStorageWhenSpaceIsFree } from './storage/open.ts';
 import { Metrics } from './telemetry/metrics.ts';
 import { createTcpTransport } from './transport/tcp-transport.ts';
@@ -220,7 +215,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       clock: systemClock,
       log,
     });
-    closers.push(() => plugins.close(), followLeadership(peer, [plugins]));
+    closers.push(() => plugins.close(), runControllers(peer, [plugins]));
     const scores = new PluginScores({
       view: peer.view,
       ask: (plugin, question) => plugins.score(plugin, question),
@@ -278,20 +273,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     mode = () => security.mode;
     const secret = (name: string): string | undefined =>
       openOwnSecret(name, { view: peer.view, security })?.toString();
-    const dnsZones = new DnsZones({ view: peer.view, secret, clock: systemClock });
-    const records = new DnsRecordController({
-      view: peer.view,
-      zones: dnsZones,
-      leads: (term) => peer.controlTerm() === term,
-      onEvent: (event) => recorder.record(event),
-      log,
-      nowMs: () => systemClock.monotonicMs(),
-      random: () => random.fraction(),
-    });
-    const certificates = createCertificateController({ peer, name: config.name, security, dnsZones, log });
-    closers.push(
-      followLeadership(peer, [control, recorder, levelRaise, records, certificates, ...leaderParts]),
-    );
+    closers.push(runControllers(peer, [control, recorder, levelRaise, ...leaderParts]));
     const dispatcher = createDispatcher({
       controlPlane: peer,
       liveness: control,
@@ -304,15 +286,22 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       log,
     });
     closers.push(() => dispatcher.close());
-    closers.push(followLeadership(peer, createScalers(peer, dispatcher, log)));
-    const queueOptions = {
-      view: peer.view,
-      propose: peer.proposeAsLeader.bind(peer),
-      soon: (callback: () => void) => systemClock.soon(callback),
-      nowMs: () => systemClock.monotonicMs(),
-      onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
-    };
-    closers.push(followLeadership(peer, [new QueueTimers(queueOptions), new QueueConsumers(queueOptions)]));
+    closers.push(
+      runControllers(
+        peer,
+        featureControllers({
+          peer,
+          clusterName: config.name,
+          security,
+          dispatcher,
+          openSecret: secret,
+          onEvent: (event) => recorder.record(event),
+          clock: systemClock,
+          random: () => random.fraction(),
+          log,
+        }),
+      ),
+    );
     const archives = await PeerArchives.open({
       directory: join(options.dataDir, 'archives'),
       controlPlane: peer,
@@ -363,7 +352,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
       access,
       registrar,
       locking,
-      openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
+      openSecret: secret,
       allowedHosts: config.peers.map((one) => one.api),
       ownApi: () => place.api,
       dashboardDirectory: builtPath('web'),
@@ -379,7 +368,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     closers.push(() => api.close());
     const listenAlsoAt = await listenAt(api, place.apiAt, apiEntrance);
     closers.push(() => peer.stop());
-    closers.push(() => (hasFailed ? Promise.resolve() : drain())); // who cannot go on answers nobody
+    closers.push(() => (hasFailed ? Promise.resolve() : drain())); // Skip draining after a fatal error.
     await peer.start();
     for (const part of [renewal, locking, conversion]) {
       part.start();
@@ -409,32 +398,10 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
   }
 }
 
-/** What works on the leader alone. */
-interface LeaderPart {
-  start(term: number): void;
-  stop(): void;
-  onChanges(changes: readonly RowChange[]): void;
-  tick(): void;
-}
-
-/** Controllers work while this peer may control, and not a moment longer. */
-function followLeadership(peer: Peer, parts: readonly LeaderPart[]): () => Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const start = (term: number): void => {
-    for (const part of parts) part.start(term);
-    timer ??= setInterval(() => parts.forEach((part) => part.tick()), limits.controlTickMs);
-  };
-  const stop = (): void => {
-    clearInterval(timer);
-    timer = undefined;
-    for (const part of parts) part.stop();
-  };
-  const unsubscribe = [
-    peer.onControlTerm((term) => (term === undefined ? stop() : start(term))),
-    peer.onChanges((_index, changes) => parts.forEach((part) => part.onChanges(changes))),
-  ];
-  return async () => {
-    for (const end of unsubscribe) end();
-    stop();
-  };
+function runControllers(peer: Peer, controllers: readonly Controller[]): () => Promise<void> {
+  const stop = runWhileLeading(peer, controllers, (tick) => {
+    const timer = setInterval(tick, limits.controlTickMs);
+    return () => clearInterval(timer);
+  });
+  return async () => stop();
 }

@@ -70,7 +70,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   queues: {
     description: 'a message is deleted when its visibility timeout expires',
-    file: 'src/server/state/apply/queue.js',
+    file: 'src/features/queues/apply.js',
     replace: ["return failed(row, 'the visibility timeout expired');", 'return undefined;'],
     symptom: /is gone/,
     scenario: 'kill',

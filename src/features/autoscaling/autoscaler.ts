@@ -6,11 +6,10 @@
 // A3. A window counts only if this leader knew the load throughout.
 // A4. While new replicas are on their way, no more are added.
 
-import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
-import { LeaderSteps } from '../../server/control/leader-steps.ts';
+import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { View } from '../../server/state/view.ts';
 import { scalingLimits } from './limits.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
@@ -27,14 +26,14 @@ interface Sample extends Need {
   readonly atMs: number;
 }
 
-export class Autoscaler extends LeaderSteps {
+export class Autoscaler extends LeaderLoop {
   readonly #options: AutoscalerOptions;
   /** By service, oldest first: as far back as its longer window. */
   readonly #samples = new Map<string, readonly Sample[]>();
   #lookedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: AutoscalerOptions) {
-    super();
+    super(options.onError);
     this.#options = options;
   }
 
@@ -43,7 +42,7 @@ export class Autoscaler extends LeaderSteps {
     super.start(term);
   }
 
-  protected next(term: number): (() => Promise<void>) | undefined {
+  protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, nowMs } = this.#options;
     const atMs = nowMs();
     if (view.level < 2 || atMs - this.#lookedMs < scalingLimits.scaleEveryMs) return undefined;
@@ -59,7 +58,7 @@ export class Autoscaler extends LeaderSteps {
     });
     if (commands.length === 0) return undefined;
     return async () => {
-      for (const command of commands) await this.#propose(term, command);
+      for (const command of commands) await this.attempt(() => this.#options.propose(term, command));
     };
   }
 
@@ -86,14 +85,6 @@ export class Autoscaler extends LeaderSteps {
     }
     const highest = windowOf(downSeconds)?.reduce((a, b) => (a.replicas > b.replicas ? a : b));
     return highest !== undefined && highest.replicas < current ? highest : undefined; // A2
-  }
-
-  async #propose(term: number, command: CommandBody): Promise<void> {
-    try {
-      await this.#options.propose(term, command);
-    } catch (error) {
-      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
-    }
   }
 }
 

@@ -1,22 +1,21 @@
-// The controllers that scale services, connected to the figures that the gateway and the state have.
+// Connects the scaling controllers to a peer, and to the load that its dispatcher measures.
 
-import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import type { Log } from '../../lib/log.ts';
-import type { Dispatcher } from '../../server/dispatcher/dispatcher.ts';
-import type { Peer } from '../../server/peer/peer.ts';
+import type { FeatureHost } from '../../server/feature.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { Sleeper } from './scale-to-zero.ts';
 
-export function createScalers(
-  peer: Peer,
-  { usage, traffic, demand }: Dispatcher,
-  log: Log,
-): readonly [Autoscaler, Sleeper] {
+export function scalingControllers({
+  peer,
+  dispatcher,
+  clock,
+  log,
+}: FeatureHost): readonly [Autoscaler, Sleeper] {
+  const { usage, traffic, demand } = dispatcher;
   const common = {
     view: peer.view,
     propose: peer.proposeAsLeader.bind(peer),
-    nowMs: () => systemClock.monotonicMs(),
+    nowMs: () => clock.monotonicMs(),
     onError: (error: unknown) => log({ error: messageOf(error) }, 'a service could not be scaled'),
   };
   const queueLength = (queue: string): number => {

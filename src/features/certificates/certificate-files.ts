@@ -5,7 +5,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIPv6, SocketAddress } from 'node:net';
 import { rootCertificates } from 'node:tls';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import type { CertificateFacts } from '../../model/command.ts';
+import type { CertificateFacts } from './schema.ts';
 
 export interface CertificateFiles {
   /** Text with certificates in PEM, in any order. */

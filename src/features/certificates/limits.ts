@@ -1,6 +1,8 @@
 // Bounds of certificates, each named with its unit.
 
 export const certificateLimits = {
+  /** Apply enforces this, so a change needs a new feature level. */
+  certificatesMax: 1_000,
   /** Orders of certificates at the same time. */
   ordersMax: 4,
   /** For one order, in milliseconds. */

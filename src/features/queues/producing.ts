@@ -1,5 +1,5 @@
 // The routes that push messages. The id of a message follows from the request's Idempotency-Key, if it has one: a repeated
-// request then adds nothing (state/apply/queue.ts, M4).
+// request then adds nothing (src/features/queues/apply.ts, M4).
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';

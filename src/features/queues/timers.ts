@@ -5,15 +5,14 @@
 // T2. Followers keep time too, so a new leader continues the timers. A restarted peer starts them again.
 
 import { present } from '../../lib/assert.ts';
-import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import { queueLimits } from '../../lib/limits.ts';
 import { type MessageRow, type QueueStep, timerOf } from '../../model/jobs/queue-records.ts';
 import type { ControlOptions } from '../../server/control/control.ts';
-import { LeaderSteps } from '../../server/control/leader-steps.ts';
+import { LeaderLoop } from '../../server/control/leader-loop.ts';
 
 type Options = Pick<ControlOptions, 'view' | 'propose' | 'nowMs' | 'onError'>;
 
-export class QueueTimers extends LeaderSteps {
+export class QueueTimers extends LeaderLoop {
   readonly #options: Options;
   /** A new timer comes with a new row. */
   readonly #deadlinesMs = new WeakMap<MessageRow, number>();
@@ -22,7 +21,7 @@ export class QueueTimers extends LeaderSteps {
   #quiet = { untilMs: 0, index: 0 };
 
   constructor(options: Options) {
-    super();
+    super(options.onError);
     this.#options = options;
   }
 
@@ -33,15 +32,9 @@ export class QueueTimers extends LeaderSteps {
     super.tick();
   }
 
-  protected override next(term: number): (() => Promise<void>) | undefined {
+  protected override next(term: number): (() => Promise<unknown>) | undefined {
     if (this.#due.length === 0) return undefined;
-    return async () => {
-      try {
-        await this.#options.propose(term, { kind: 'queue.batch', steps: this.#due });
-      } catch (error) {
-        if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
-      }
-    };
+    return () => this.#options.propose(term, { kind: 'queue.batch', steps: this.#due });
   }
 
   #scan(nowMs: number): void {

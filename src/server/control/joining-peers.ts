@@ -13,7 +13,7 @@ import { ownOrigin } from '../../model/own-origin.ts';
 import type { CredentialRow, JoiningPeer } from '../../model/security/security.ts';
 import type { ClusterView, MemberRequest, PeerView } from '../../protocol/api/api.ts';
 import type { View } from '../state/view.ts';
-import { LeaderSteps } from './leader-steps.ts';
+import { LeaderLoop } from './leader-loop.ts';
 
 export interface JoiningPeersOptions {
   readonly view: Pick<View, 'security'>;
@@ -31,14 +31,14 @@ type Step =
 /** Voters beyond this number add nothing but work. */
 const votersMax = 5;
 
-export class JoiningPeers extends LeaderSteps {
+export class JoiningPeers extends LeaderLoop {
   readonly #options: JoiningPeersOptions;
   #lookedMs = Number.NEGATIVE_INFINITY;
   /** Told once. */
   #problem = '';
 
   constructor(options: JoiningPeersOptions) {
-    super();
+    super((error) => options.report({ error: messageOf(error) }, 'a controller failed'));
     this.#options = options;
   }
 

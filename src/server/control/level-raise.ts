@@ -4,10 +4,9 @@
 //     apply what would follow. It is upgraded or removed first.
 // V2. One command is in flight. One that fails is proposed again with a later tick.
 
-import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { View } from '../state/view.ts';
-import { LeaderSteps } from './leader-steps.ts';
+import { LeaderLoop } from './leader-loop.ts';
 
 export interface LevelRaiseOptions {
   readonly view: Pick<View, 'level'>;
@@ -19,26 +18,20 @@ export interface LevelRaiseOptions {
   readonly onError: (error: unknown) => void;
 }
 
-export class LevelRaise extends LeaderSteps {
+export class LevelRaise extends LeaderLoop {
   readonly #options: LevelRaiseOptions;
 
   constructor(options: LevelRaiseOptions) {
-    super();
+    super(options.onError);
     this.#options = options;
   }
 
-  protected next(term: number): (() => Promise<void>) | undefined {
+  protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, supportedLevel, members } = this.#options;
     if (view.level >= supportedLevel) return undefined;
     const level = members().reduce<number>((common, one) => Math.min(common, one ?? 0), supportedLevel); // V1
-    return level > view.level ? () => this.#propose(term, level) : undefined;
-  }
-
-  async #propose(term: number, level: number): Promise<void> {
-    try {
-      await this.#options.propose(term, { kind: 'level.raise', fence: { term }, level });
-    } catch (error) {
-      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
-    }
+    return level > view.level
+      ? () => this.#options.propose(term, { kind: 'level.raise', fence: { term }, level })
+      : undefined;
   }
 }

@@ -1,9 +1,8 @@
 // Proposes the command that bootstrap or restore left in the data directory, and deletes its file once the state reflects it.
 
-import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { type FirstCommand, readFirstCommand, removeFirstCommand } from '../../platform/pki/first-command.ts';
-import { LeaderSteps } from '../control/leader-steps.ts';
+import { LeaderLoop } from '../control/leader-loop.ts';
 import type { View } from '../state/view.ts';
 
 function isApplied(command: FirstCommand, { security }: Pick<View, 'security'>): boolean {
@@ -21,13 +20,13 @@ export interface FirstProposalOptions {
 }
 
 /** Proposes the command on the leader, from the feature level on that knows it. */
-export class FirstProposal extends LeaderSteps {
+export class FirstProposal extends LeaderLoop {
   readonly #options: FirstProposalOptions;
   #command: FirstCommand | undefined;
 
   /** Throws CONFIG_INVALID for a damaged file. */
   constructor(options: FirstProposalOptions) {
-    super();
+    super(options.onError);
     this.#options = options;
     this.#command = readFirstCommand(options.directory);
   }
@@ -41,17 +40,9 @@ export class FirstProposal extends LeaderSteps {
     super.tick();
   }
 
-  protected next(term: number): (() => Promise<void>) | undefined {
+  protected next(term: number): (() => Promise<unknown>) | undefined {
     const command = this.#command;
     if (command === undefined || this.#options.view.level < 2) return undefined;
-    return () => this.#propose(term, command);
-  }
-
-  async #propose(term: number, command: FirstCommand): Promise<void> {
-    try {
-      await this.#options.propose(term, command);
-    } catch (error) {
-      if (!isOrionError(error, ...passingCodes)) this.#options.onError(error);
-    }
+    return () => this.#options.propose(term, command);
   }
 }

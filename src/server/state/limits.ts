@@ -2,8 +2,6 @@
 
 export const stateLimits = {
   secretsMax: 1_000,
-  /** For hosts of routes. */
-  certificatesMax: 1_000,
   /** Access tokens that are not revoked. */
   tokensMax: 1_000,
   /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */

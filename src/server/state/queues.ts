@@ -1,5 +1,5 @@
 // The messages of all queues, with the indexes that delivery needs. A queue exists while it has messages.
-// Owns: the rows and their order. Does not own: the rules of delivery (apply/queue.ts).
+// Owns: the rows and their order. Does not own: the rules of delivery (src/features/queues/apply.ts).
 //
 // U1. Every index follows from the rows alone, so a peer that loaded a snapshot delivers in the same order as the others.
 // U2. Tombstones are rows too, but belong to no queue: they count towards no size, and the view does not show them.

@@ -5,7 +5,7 @@ import { queueLimits } from '../../../lib/limits.ts';
 import { retryDelaySeconds } from '../../../model/jobs/queue-records.ts';
 import type { Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
-import { failed, readyAfter } from './queue.ts';
+import { failed, readyAfter } from './delivery.ts';
 
 /** Exit codes above this one stand for signals. */
 const signalBase = 128;

@@ -1,6 +1,5 @@
 // Which family of commands applies what.
 
-import { unreachable } from '../../../lib/assert.ts';
 import type { Command, CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
 import {
@@ -13,14 +12,8 @@ import {
   stopAssignment,
 } from './assignment.ts';
 import { unbind } from './binding.ts';
-import {
-  deleteCertificate,
-  forgetCertificate,
-  putCertificate,
-  reportCertificate,
-  wantCertificate,
-} from './certificate.ts';
 import { recordEvents } from './event.ts';
+import { applyFeatureCommand } from './features.ts';
 import { endHook, giveHook, loseHook } from './hooks.ts';
 import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
@@ -29,9 +22,7 @@ import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState } from './node.ts';
-import { deletePlugin, reportPlugin } from './plugin.ts';
 import { setProxy } from './proxy.ts';
-import { applyQueueBatch } from './queue.ts';
 import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
 import { deleteRoute } from './route.ts';
 import { autoscaleService } from './scaling.ts';
@@ -54,7 +45,6 @@ import { endSession } from './session.ts';
 import { deleteSetting, putSetting } from './setting.ts';
 import { startService, stopService } from './stopping.ts';
 import { createToken, deleteToken } from './token.ts';
-import { consumeMessages, runHook } from './trigger.ts';
 import { stale } from './validate.ts';
 
 /** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
@@ -117,32 +107,12 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return resealSecrets(overlay, command);
     case 'secret.keep':
       return keepSecret(overlay, command);
-    case 'certificate.put':
-      return putCertificate(overlay, command);
-    case 'certificate.delete':
-      return deleteCertificate(overlay, command);
-    case 'certificate.want':
-      return wantCertificate(overlay, command);
-    case 'certificate.report':
-      return reportCertificate(overlay, command);
-    case 'certificate.forget':
-      return forgetCertificate(overlay, command);
-    case 'job.hook':
-      return runHook(overlay, command);
-    case 'job.consume':
-      return consumeMessages(overlay, command);
-    case 'queue.batch':
-      return applyQueueBatch(overlay, command);
     case 'session.end':
       return endSession(overlay, command);
     case 'token.create':
       return createToken(overlay, command);
     case 'token.delete':
       return deleteToken(overlay, command);
-    case 'plugin.report':
-      return reportPlugin(overlay, command);
-    case 'plugin.delete':
-      return deletePlugin(overlay, command);
     case 'event.record':
       return recordEvents(overlay, command);
     case 'level.raise':
@@ -210,6 +180,6 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
     case 'hook.end':
       return endHook(overlay, command);
     default:
-      return unreachable(command);
+      return applyFeatureCommand(overlay, command);
   }
 }

@@ -1,27 +1,15 @@
-// Starts the runs of webhooks and queue messages. A message is hidden in the entry that creates its run, so no failure separates the two.
+// Starts the runs of queue messages. A message is hidden in the entry that creates its run, so no failure separates the two.
 
 import { present } from '../../../lib/assert.ts';
 import { queueLimits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { dataText } from '../../../model/jobs/queue-records.ts';
-import { findHook, hasCapacityForMessage, queuesOf } from '../../../model/jobs/triggers.ts';
+import { hasCapacityForMessage, queuesOf } from '../../../model/jobs/triggers.ts';
 import type { Overlay } from '../overlay.ts';
 import { deliveryOrder } from '../queues.ts';
 import { createRun } from './job-run.ts';
 import { receiptOfRun } from './run-message.ts';
-import { type CommandOf, refused, stale } from './validate.ts';
-
-export function runHook(overlay: Overlay, command: CommandOf<'job.hook'>): CommandResult {
-  const { hook, delivery, event, input } = command;
-  const found = findHook(overlay.jobs(), hook);
-  if (found?.secret !== command.secret)
-    return refused('CONFLICT', `The hook "${hook}" has just changed: send the request again.`);
-  return createRun(overlay, found.job, {
-    startedBy: { kind: 'hook', name: hook, ...(delivery !== undefined && { id: delivery }) },
-    env: { ORION_HOOK: hook, ...(event !== undefined && { ORION_HOOK_EVENT: event }) },
-    input,
-  });
-}
+import { type CommandOf, stale } from './validate.ts';
 
 export function consumeMessages(overlay: Overlay, { job }: CommandOf<'job.consume'>): CommandResult {
   if (overlay.get('job', job) === undefined) return stale(`job "${job}" is gone`);

@@ -1,12 +1,24 @@
 // Plugins: the leader records the state of each one, and how far it has received events.
 
-import type { CommandResult } from '../../../model/command.ts';
-import type { Plugin } from '../../../model/objects.ts';
-import type { Overlay } from '../overlay.ts';
-import { recordEvent } from './event.ts';
-import { type CommandOf, notFound, stale, unmetPrecondition } from './validate.ts';
+import type { CommandResult } from '../../model/command.ts';
+import type { Plugin } from '../../model/objects.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import {
+  type Appliers,
+  type CommandOf,
+  notFound,
+  stale,
+  unmetPrecondition,
+} from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import type { PluginCommand } from './schema.ts';
 
-export function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {
+export const pluginAppliers: Appliers<PluginCommand> = {
+  'plugin.report': reportPlugin,
+  'plugin.delete': deletePlugin,
+};
+
+function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {
   const { name, uid, spec, status } = command;
   const existing = overlay.get('plugin', name);
   if (existing?.metadata.uid !== uid) return stale(`plugin ${name} was created or deleted meanwhile`);
@@ -29,7 +41,7 @@ function recordState(overlay: Overlay, { kind, metadata: { name, uid }, status }
   });
 }
 
-export function deletePlugin(overlay: Overlay, command: CommandOf<'plugin.delete'>): CommandResult {
+function deletePlugin(overlay: Overlay, command: CommandOf<'plugin.delete'>): CommandResult {
   const existing = overlay.get('plugin', command.name);
   if (existing === undefined) return notFound('Plugin', command.name);
   const unmet = unmetPrecondition(command, existing);

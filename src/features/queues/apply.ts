@@ -5,9 +5,9 @@
 // M3. A failed delivery returns the message to its old place, or makes it a dead letter when it has no retries left.
 // M4. A repeated push adds nothing, even if a consumer has deleted its message meanwhile: the message leaves a tombstone.
 
-import { unreachable } from '../../../lib/assert.ts';
-import { queueLimits } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import { unreachable } from '../../lib/assert.ts';
+import { queueLimits } from '../../lib/limits.ts';
+import type { CommandResult } from '../../model/command.ts';
 import {
   type MessageRow,
   type MessageStatus,
@@ -15,15 +15,23 @@ import {
   receiptOf,
   type StepOutcome,
   timerOf,
-} from '../../../model/jobs/queue-records.ts';
-import type { Overlay } from '../overlay.ts';
-import { bytesOf, type QueueSize } from '../queues.ts';
-import type { CommandOf } from './validate.ts';
+} from '../../model/jobs/queue-records.ts';
+import { failed, ready, readyAfter } from '../../server/state/apply/delivery.ts';
+import { consumeMessages } from '../../server/state/apply/trigger.ts';
+import type { Appliers, CommandOf } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { bytesOf, type QueueSize } from '../../server/state/queues.ts';
+import type { QueueCommand } from './schema.ts';
 
 type StepOf<Kind extends QueueStep['kind']> = Extract<QueueStep, { kind: Kind }>;
 type MessageStep = Exclude<QueueStep, StepOf<'push' | 'take'>>;
 
-export function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {
+export const queueAppliers: Appliers<QueueCommand> = {
+  'queue.batch': applyQueueBatch,
+  'job.consume': consumeMessages,
+};
+
+function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {
   return { kind: 'done', outcomes: steps.map((step) => applyStep(overlay, step)) };
 }
 
@@ -93,17 +101,6 @@ function changed(overlay: Overlay, row: MessageRow, step: MessageStep): MessageR
     default:
       return unreachable(step);
   }
-}
-
-/** M3. */
-export function failed(row: MessageRow, reason: string, retry: MessageStatus = ready): MessageRow {
-  return { ...row, reason, status: row.attempts > row.retries ? { state: 'dead' } : retry };
-}
-
-const ready: MessageStatus = { state: 'ready' };
-
-export function readyAfter({ index }: Overlay, seconds: number): MessageStatus {
-  return seconds === 0 ? ready : { state: 'delayed', timer: { index, seconds } };
 }
 
 function hidden({ index }: Overlay, { receipt, hideSeconds }: StepOf<'take' | 'extend'>): MessageStatus {

@@ -3,17 +3,33 @@
 // F1. Chain and private key change in one entry.
 // F2. A certificate that a route names is not deleted. The cluster keeps its own certificates itself.
 
-import type { CommandResult } from '../../../model/command.ts';
-import { certificateSecret } from '../../../model/network/network-rows.ts';
-import type { Certificate, Condition } from '../../../model/objects.ts';
-import type { SealedSecret } from '../../../model/security/security.ts';
-import { stateLimits } from '../limits.ts';
-import type { Overlay } from '../overlay.ts';
-import { routesNeeding } from './route.ts';
-import { unopenable } from './secret.ts';
-import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
+import type { CommandResult } from '../../model/command.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
+import type { Certificate, Condition } from '../../model/objects.ts';
+import type { SealedSecret } from '../../model/security/security.ts';
+import { routesNeeding } from '../../server/state/apply/route.ts';
+import { unopenable } from '../../server/state/apply/secret.ts';
+import {
+  type Appliers,
+  type CommandOf,
+  notFound,
+  refused,
+  stale,
+  unmetPrecondition,
+} from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { certificateLimits } from './limits.ts';
+import type { CertificateCommand } from './schema.ts';
 
-export function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
+export const certificateAppliers: Appliers<CertificateCommand> = {
+  'certificate.put': putCertificate,
+  'certificate.delete': deleteCertificate,
+  'certificate.want': wantCertificate,
+  'certificate.report': reportCertificate,
+  'certificate.forget': forgetCertificate,
+};
+
+function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
   const { name, sealed, hosts, chain, notBefore, notAfter } = command;
   const unopened = unopenable(overlay, sealed);
   if (unopened !== undefined) return unopened;
@@ -42,7 +58,7 @@ export function putCertificate(overlay: Overlay, command: CommandOf<'certificate
   return { kind: 'object', created: existing === undefined, object: certificate };
 }
 
-export function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.delete'>): CommandResult {
+function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.delete'>): CommandResult {
   const { name } = command;
   const existing = overlay.get('certificate', name);
   if (existing === undefined) return notFound('Certificate', name);
@@ -57,7 +73,7 @@ export function deleteCertificate(overlay: Overlay, command: CommandOf<'certific
   return { kind: 'deleted' };
 }
 
-export function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): CommandResult {
+function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): CommandResult {
   const { name, host, issuer } = command;
   if (overlay.get('certificate', name) !== undefined) return stale(`there is a certificate "${name}"`);
   if (isFull(overlay)) return refused('CONFLICT', tooMany);
@@ -73,7 +89,7 @@ export function wantCertificate(overlay: Overlay, command: CommandOf<'certificat
   return { kind: 'object', created: true, object: certificate };
 }
 
-export function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.report'>): CommandResult {
+function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.report'>): CommandResult {
   const { name, uid, status, conditions, sealed } = command;
   const existing = overlay.get('certificate', name);
   if (existing?.metadata.uid !== uid) return stale(`the certificate "${name}" is another one`);
@@ -90,7 +106,7 @@ export function reportCertificate(overlay: Overlay, command: CommandOf<'certific
   return { kind: 'object', created: false, object: certificate };
 }
 
-export function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.forget'>): CommandResult {
+function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.forget'>): CommandResult {
   const existing = overlay.get('certificate', command.name);
   if (existing?.metadata.uid !== command.uid)
     return stale(`the certificate "${command.name}" is another one`);
@@ -98,10 +114,10 @@ export function forgetCertificate(overlay: Overlay, command: CommandOf<'certific
   return { kind: 'deleted' };
 }
 
-const tooMany = `There are ${stateLimits.certificatesMax} certificates: delete those that no route uses.`;
+const tooMany = `There are ${certificateLimits.certificatesMax} certificates: delete those that no route uses.`;
 
 const isFull = (overlay: Overlay): boolean =>
-  overlay.sizeBefore('certificate') >= stateLimits.certificatesMax;
+  overlay.sizeBefore('certificate') >= certificateLimits.certificatesMax;
 
 const putKey = (overlay: Overlay, sealed: SealedSecret): void =>
   overlay.security.put({ kind: 'SealedSecret', ...sealed });

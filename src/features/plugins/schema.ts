@@ -1,7 +1,9 @@
 // The schema of a Plugin object: the leader's record of one [[plugin]] of cluster.toml, from which the next leader continues.
 
 import { z } from 'zod';
-import { roles } from './security/roles.ts';
+import type { Fenced, LevelsOf, Preconditions } from '../../model/command.ts';
+import type { Plugin } from '../../model/objects.ts';
+import { roles } from '../../model/security/roles.ts';
 
 export const pluginSpecSchema = z.strictObject({
   role: z.enum(roles).optional().describe('The role of its requests. Absent: it may send none.'),
@@ -16,3 +18,13 @@ export const pluginStatusSchema = z.strictObject({
   message: z.string().optional().describe('Why it is failing or missing.'),
   cursor: z.string().describe('Events with an id up to this one have been delivered.'),
 });
+
+export type PluginCommand =
+  /** The state and the cursor of a plugin. Without `uid` it creates the object; refused for another uid. */
+  | (Fenced & { readonly kind: 'plugin.report'; readonly name: string; readonly uid?: string } & Pick<
+        Plugin,
+        'spec' | 'status'
+      >)
+  | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions);
+
+export const pluginLevels: LevelsOf<PluginCommand> = { 'plugin.report': 2, 'plugin.delete': 2 };

@@ -1,0 +1,22 @@
+// Starts the run of a webhook.
+
+import type { CommandResult } from '../../model/command.ts';
+import { findHook } from '../../model/jobs/triggers.ts';
+import { createRun } from '../../server/state/apply/job-run.ts';
+import { type Appliers, type CommandOf, refused } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import type { WebhookCommand } from './schema.ts';
+
+export const webhookAppliers: Appliers<WebhookCommand> = { 'job.hook': runHook };
+
+function runHook(overlay: Overlay, command: CommandOf<'job.hook'>): CommandResult {
+  const { hook, delivery, event, input } = command;
+  const found = findHook(overlay.jobs(), hook);
+  if (found?.secret !== command.secret)
+    return refused('CONFLICT', `The hook "${hook}" has just changed: send the request again.`);
+  return createRun(overlay, found.job, {
+    startedBy: { kind: 'hook', name: hook, ...(delivery !== undefined && { id: delivery }) },
+    env: { ORION_HOOK: hook, ...(event !== undefined && { ORION_HOOK_EVENT: event }) },
+    input,
+  });
+}

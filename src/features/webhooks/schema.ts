@@ -1,0 +1,15 @@
+// The command of an incoming webhook.
+
+import type { LevelsOf } from '../../model/command.ts';
+
+/** Starts a run. `secret` names the secret with which the sender authenticated. */
+export type WebhookCommand = {
+  readonly kind: 'job.hook';
+  readonly hook: string;
+  readonly secret: string;
+  readonly delivery: string | undefined;
+  readonly event: string | undefined;
+  readonly input: { readonly data: string; readonly encoding?: 'base64' };
+};
+
+export const webhookLevels: LevelsOf<WebhookCommand> = { 'job.hook': 2 };
