@@ -4,13 +4,14 @@
 
 import { Option } from 'clipanion';
 import { collectionOf } from '../model/kinds.ts';
+import type { KindName } from '../views/kinds/kind-view.ts';
 import { printable } from '../views/text.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, type Word } from './commands.ts';
 import { shells } from './completion.ts';
 import { readContexts } from './connection/context-file.ts';
 import { findPeers } from './connection/find-peers.ts';
 import { openClient } from './connection/open-client.ts';
-import { type KindName, kinds, parseKind } from './kinds.ts';
+import { kinds, parseKind } from './kinds.ts';
 import { type CommandOption, OrionCli } from './orion-cli.ts';
 import { OrionCommand } from './orion-command.ts';
 import { outputFormats } from './output/output.ts';

@@ -1,12 +1,10 @@
 // Kinds as people write them: the one table that every command, and the completion of the shell, goes by.
 
 import { OrionError } from '../lib/errors.ts';
-import { kinds as objectFacts, objectKinds, type ObjectKind } from '../model/kinds.ts';
+import { kinds as objectFacts, objectKinds } from '../model/kinds.ts';
 import { namePattern } from '../model/names.ts';
+import type { KindName } from '../views/kinds/kind-view.ts';
 import { didYouMean } from '../views/nearest.ts';
-
-/** Peers have no route of their own: the cluster's view tells of them. */
-export type KindName = ObjectKind | 'Peer';
 
 export interface Kind {
   readonly name: KindName;

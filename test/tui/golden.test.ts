@@ -90,6 +90,7 @@ const screens: readonly Screen[] = [
   { name: 'settings', keys: '7' },
   { name: 'xray', keys: '8' },
   { name: 'routes', keys: ': r o u t e s enter', after: showRoutes },
+  withJobs('certificates', ':certificates'),
   withJobs('jobs', ':jobs'),
   withJobs('runs', ':runs'),
   withJobs('schedule', ':schedule', 'down', 'enter'),

@@ -305,9 +305,9 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     expect(await dialog().locator('textarea:invalid').count()).toBe(1);
     await dialog().getByLabel('Value').fill('new');
     await button(page, 'Save').click();
-    await expectText('bytes: 3');
+    await expectText(/^3B$/);
     await button(page, 'Delete').click();
-    await button(page, 'Delete secret').click();
+    await button(page, 'Delete 1 secret').click();
     await expectText('There is no secret/mail-key');
   });
 
@@ -348,7 +348,7 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await guest.keyboard.type('S:scale web 9');
     await expectText('Nothing matches', guest.getByRole('dialog'));
     await command('revoke guest');
-    await button(page, 'Revoke token').click();
+    await button(page, 'Revoke 1 token').click();
     await guest.getByLabel('Access token').waitFor();
     await guest.close();
   });

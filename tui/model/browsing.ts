@@ -1,5 +1,7 @@
 // Keys and the mouse while somebody looks around: moving, opening, sorting, marking, and the actions on rows.
 
+import { isKind } from '../../src/model/kinds.ts';
+import { kindView } from '../../src/views/kinds/list.ts';
 import { actions } from '../../src/views/model/actions.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
 import { pauseLog, scrollLog, searchLog } from '../../src/views/model/log-session.ts';
@@ -188,19 +190,8 @@ function open(state: State, shown: Shown | undefined): void {
   if (row.hasChildren) return toggle(state.place.list.toggled, row);
   const { ref } = row;
   if (ref === undefined) return;
-  switch (ref.kind) {
-    case 'Node':
-      return state.go('assignments', ref);
-    case 'Job':
-      return state.go('runs', ref);
-    case 'Setting':
-    case 'Revision':
-      return state.go('yaml', ref);
-    case 'Event':
-      return state.go('describe', regarding(state, ref) ?? ref);
-    default:
-      return state.go('describe', ref);
-  }
+  if (ref.kind === 'Revision') return state.go('yaml', ref);
+  state.go(kindView(ref.kind).opens ?? 'describe', (ref.kind === 'Event' && regarding(state, ref)) || ref);
 }
 
 /** What an event is about, while it is there. */
@@ -208,13 +199,10 @@ function regarding({ world }: State, ref: Ref): Ref | undefined {
   const event = world.events.get(ref.name);
   if (event === undefined) return undefined;
   const { kind, name } = event.spec.regarding;
-  const about = kinds.find((one) => one === kind);
-  if (about === undefined) return undefined;
-  const found = { kind: about, name };
+  if (!isKind(kind)) return undefined;
+  const found = { kind, name };
   return objectOf(world, found) === undefined ? undefined : found;
 }
-
-const kinds = ['Service', 'Assignment', 'Node', 'Setting', 'Job', 'Plugin'] as const;
 
 /** The action of `key` on the marked rows, else on the selected one, else on what the view is about. */
 function act(state: State, key: string): void {

@@ -1,10 +1,9 @@
 // The writes that the user's role allows on an object: one list for buttons, shortcuts and the palette. Keys, questions and effects are
 // those of the terminal UI.
 
-import { collectionOf, type ObjectKind } from '../../src/model/kinds.ts';
+import { kindView } from '../../src/views/kinds/list.ts';
 import { actions } from '../../src/views/model/actions.ts';
-import { span } from '../../src/views/model/cells.ts';
-import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
+import { objectOf, type Ref } from '../../src/views/model/refs.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { capitalized } from '../ui/text.tsx';
@@ -78,32 +77,18 @@ function candidatesFor(ref: Ref): readonly (Command | false)[] {
       return [shared('r'), shared('c'), remove];
     case 'Run':
       return [shared('r', 'Run again'), shared('c')];
-    case 'Route':
-      return [remove];
     case 'Setting':
       return [{ label: 'Set', key: 'e', run: () => editSetting(object) }, remove];
     case 'Secret':
-      return [
-        { label: 'Set', key: 'e', run: () => editSecret(object) },
-        deletion('Delete', object.kind, ref, 'its value is lost for good'),
-      ];
+      return [{ label: 'Set', key: 'e', run: () => editSecret(object) }, remove];
     case 'Certificate':
       return [
         object.spec.issuer === 'file' && { label: 'Replace', key: 'e', run: () => editCertificate(object) },
-        deletion('Delete', object.kind, ref, `proxies stop using it for ${object.spec.hosts.join(', ')}`),
+        remove,
       ];
     case 'Token':
-      return [deletion('Revoke', object.kind, ref, 'every user and program that has it loses access')];
+      return [shared(deleteKey, 'Revoke')];
     default:
-      return [];
+      return [object !== undefined && kindView(object.kind).remove !== undefined && remove];
   }
-}
-
-function deletion(label: string, kind: ObjectKind, ref: Ref, effect: string): Command {
-  const question = {
-    title: `${label} ${kind.toLowerCase()}`,
-    lines: [span(`${refText(ref)}: ${effect}`)],
-    writes: [{ kind: 'delete', collection: collectionOf(kind), name: ref.name }],
-  } as const;
-  return { label, key: deleteKey, run: () => settle({ kind: 'ask', question }) };
 }

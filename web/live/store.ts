@@ -5,6 +5,7 @@
 
 import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
 import type { PeerView } from '../../src/protocol/api/api.ts';
+import { kindView } from '../../src/views/kinds/list.ts';
 import { Feed } from '../../src/views/live/feed.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
 import { glyphsFor } from '../../src/views/model/glyphs.ts';
@@ -23,8 +24,7 @@ const pauseMs = { min: 100, perChange: 20, max: 1_000 };
 /** The page draws its own bars. */
 const glyphs = { ...glyphsFor(false), full: '', empty: '' };
 
-const mayRead = (kind: ObjectKind): boolean =>
-  may(kind === 'Token' ? 'admin' : kind === 'Secret' ? 'developer' : 'readonly');
+const mayRead = (kind: ObjectKind): boolean => may(kindView(kind).role ?? 'readonly');
 
 class Store {
   world = new World();

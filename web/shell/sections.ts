@@ -1,31 +1,23 @@
 // The sections of the dashboard: one table for the router, the sidebar, the shortcuts and the palette.
 
-import type { FunctionComponent } from 'preact';
+import { type FunctionComponent, h } from 'preact';
 import type { Role } from '../../src/model/security/roles.ts';
+import type { IconName } from '../../src/views/icons.ts';
+import type { KindName } from '../../src/views/kinds/kind-view.ts';
+import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { rebalance } from '../../src/views/model/node-questions.ts';
+import { listView } from '../../src/views/pages/kind-list.ts';
 import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
+import { sectionOf } from '../paths.ts';
 import { may } from '../session/session.ts';
-import type { IconName } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { Audit } from '../views/audit.tsx';
 import { Cluster } from '../views/cluster.tsx';
-import { Certificates, Secrets, Tokens } from '../views/credentials.tsx';
 import { Events } from '../views/events.tsx';
-import {
-  type About,
-  Jobs,
-  Nodes,
-  Plugins,
-  Replicas,
-  Routes,
-  Runs,
-  Services,
-  Settings,
-  Top,
-} from '../views/lists.tsx';
+import { type About, List, Nodes, Replicas, Runs, Services, Settings, Top } from '../views/lists.tsx';
 import { Overview } from '../views/overview.tsx';
 import { Queues } from '../views/queues.tsx';
 
@@ -47,59 +39,48 @@ export interface Section {
 
 const Apply = lazy(async () => (await import('../views/manifest.tsx')).Apply);
 
+/** What the dashboard adds to the descriptor of a kind: graphics and forms. */
+const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
+  Event: { View: Events, keys: ['5', '6'] },
+  Service: { View: Services },
+  Assignment: { title: 'Replicas', View: Replicas },
+  Run: { View: Runs },
+  Node: { View: Nodes, command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) } },
+  Peer: { title: 'Cluster', View: Cluster },
+  Certificate: { command: { label: 'New certificate', run: () => editCertificate() } },
+  Setting: { View: Settings, command: { label: 'New setting', run: () => editSetting() } },
+  Secret: { command: { label: 'New secret', run: () => editSecret() } },
+  Token: { command: { label: 'New token', run: addToken } },
+};
+
+function kindSection(kind: KindName): Section {
+  const { page, sidebar, role } = kindView(kind);
+  return {
+    id: sectionOf(kind),
+    title: page.title,
+    View: () => h(List, { view: listView(kind) }),
+    icon: sidebar.icon,
+    ...(page.digit && { keys: [page.digit] }),
+    ...(role && { role }),
+    ...additions[kind],
+  };
+}
+
+const kindsIn = (group: string): readonly Section[] =>
+  kindNames.filter((kind) => kindView(kind).sidebar.group === group).map(kindSection);
+
+/** The kinds of a group, the first one with the heading. */
+const groupOf = (group: string): readonly Section[] =>
+  kindsIn(group).map((section, at) => (at === 0 ? Object.assign(section, { group }) : section));
+
 export const sections: readonly Section[] = [
   { id: '', title: 'Overview', View: Overview, icon: 'overview', keys: ['0'] },
-  { id: 'events', title: 'Events', View: Events, icon: 'pulse', keys: ['5', '6'] },
-  { id: 'services', title: 'Services', View: Services, icon: 'box', keys: ['1'], group: 'Workloads' },
-  { id: 'replicas', title: 'Replicas', View: Replicas, icon: 'copies', keys: ['2'] },
-  { id: 'jobs', title: 'Jobs', View: Jobs, icon: 'clock' },
-  { id: 'runs', title: 'Runs', View: Runs, icon: 'play' },
+  ...kindsIn('Cluster'),
+  ...groupOf('Workloads'),
   { id: 'queues', title: 'Queues', View: Queues, icon: 'inbox' },
   { id: 'top', title: 'Top', View: Top, icon: 'bars' },
-  {
-    id: 'nodes',
-    title: 'Nodes',
-    View: Nodes,
-    icon: 'server',
-    keys: ['3'],
-    group: 'Infrastructure',
-    command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) },
-  },
-  { id: 'cluster', title: 'Cluster', View: Cluster, icon: 'peers', keys: ['4'] },
-  { id: 'routes', title: 'Routes', View: Routes, icon: 'route' },
-  {
-    id: 'certificates',
-    title: 'Certificates',
-    View: Certificates,
-    icon: 'shield',
-    command: { label: 'New certificate', run: () => editCertificate() },
-  },
-  {
-    id: 'settings',
-    title: 'Settings',
-    View: Settings,
-    icon: 'sliders',
-    keys: ['7'],
-    group: 'Administration',
-    command: { label: 'New setting', run: () => editSetting() },
-  },
-  {
-    id: 'secrets',
-    title: 'Secrets',
-    View: Secrets,
-    icon: 'lock',
-    role: 'developer',
-    command: { label: 'New secret', run: () => editSecret() },
-  },
-  {
-    id: 'tokens',
-    title: 'Tokens',
-    View: Tokens,
-    icon: 'key',
-    role: 'admin',
-    command: { label: 'New token', run: addToken },
-  },
-  { id: 'plugins', title: 'Plugins', View: Plugins, icon: 'plug' },
+  ...groupOf('Infrastructure'),
+  ...groupOf('Administration'),
   { id: 'audit', title: 'Audit', View: Audit, icon: 'file', role: 'developer' },
   { id: 'apply', title: 'Apply a manifest', View: Apply, role: 'developer' },
 ];

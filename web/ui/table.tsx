@@ -16,11 +16,8 @@ const pageRows = 25;
 const terminalWidth = 100;
 
 const longTitles: Readonly<Record<string, string>> = {
-  REV: 'Revision',
   REPL: 'Replicas',
   'MEM USED': 'Memory used',
-  FEED: 'Replication',
-  WHY: 'Reason',
 };
 const badgeColumns = new Set(['STATE', 'ROLE', 'RESULT', 'TYPE']);
 const proseColumns = new Set(['WHY', 'REASON', 'MESSAGE', 'LABELS', 'DRAIN', 'USED BY', 'HOSTS', 'REQUEST']);

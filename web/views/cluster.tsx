@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import { grouped } from '../../src/views/model/wording.ts';
+import { listView } from '../../src/views/pages/kind-list.ts';
 import { quorumSpans } from '../../src/views/pages/pulse.ts';
-import { raftView } from '../../src/views/pages/raft.ts';
 import { bytesOf, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { StandbyPeers } from '../session/standby.tsx';
@@ -47,7 +47,7 @@ export function Cluster(): VNode {
         </Tile>
       </div>
       <StandbyPeers />
-      <Table label="Peers" body={raftView.body(store.context())} />
+      <Table label="Peers" body={listView('Peer').body(store.context())} />
       <Panel title="Alarms">
         {alarms.length === 0 && <p class="dim">No peer reports an alarm.</p>}
         {alarms.map(({ kind, peer, message, sinceMs }) => (

@@ -1,5 +1,5 @@
 // The terminal UI's description of an object, as panels. Its fields start with a span in the tone `title`, and each further section with a
-// heading after an empty line. A plugin has YAML instead of fields.
+// heading after an empty line.
 
 import type { VNode } from 'preact';
 import type { Condition } from '../../src/model/objects.ts';
@@ -32,7 +32,7 @@ function localized(fields: readonly Line[]): readonly Line[] {
   let name = '';
   return fields.map((line) => {
     name = line[0]?.text.trim() || name;
-    return /tick|^Started$/i.test(name)
+    return /tick|^(Started|Created|Changed)$/i.test(name)
       ? line.map(({ text, tone }) => ({ text: withLocalTimes(text), tone }))
       : line;
   });
@@ -46,7 +46,7 @@ export function Details({ subject }: About): VNode {
   return (
     <div class="cards wide">
       <Panel title="Details">
-        {fields[0]?.[0]?.tone === 'title' ? <Fields fields={fields} /> : <Code lines={fields} />}
+        <Fields fields={fields} />
       </Panel>
       {conditions.length > 0 && <Conditions conditions={conditions} />}
       {sections.map(([heading = [], ...lines]) => {

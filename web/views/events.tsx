@@ -3,7 +3,8 @@
 import type { VNode } from 'preact';
 import type { Event } from '../../src/model/objects.ts';
 import { objectOf, type Ref, refOf, refText, serviceOf } from '../../src/views/model/refs.ts';
-import { eventsOf, eventsView, latestFirst, regardingText } from '../../src/views/pages/events.ts';
+import { eventsOf, latestFirst, regardingText } from '../../src/views/pages/events.ts';
+import { listView } from '../../src/views/pages/kind-list.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
@@ -12,6 +13,7 @@ import { Table } from '../ui/table.tsx';
 import { Link, minuteText, timeText } from '../ui/text.tsx';
 import type { About } from './lists.tsx';
 
+const eventsView = listView('Event');
 const lanesMax = 8;
 /** Events of one kind within one slot of a lane share a mark. */
 const slots = 200;

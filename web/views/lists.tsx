@@ -1,19 +1,12 @@
-// Lists whose columns come from the terminal UI, with bars in place of its glyphs.
+// Lists that replace some cells of their descriptor with graphics, or hide columns.
 
 import type { VNode } from 'preact';
 import { gpuModels } from '../../src/views/gpu-text.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { View } from '../../src/views/model/view.ts';
 import { pairs } from '../../src/views/model/wording.ts';
-import { assignmentsView } from '../../src/views/pages/assignments.ts';
-import { jobsView } from '../../src/views/pages/jobs.ts';
-import { nodesView } from '../../src/views/pages/nodes.ts';
+import { listView } from '../../src/views/pages/kind-list.ts';
 import { planView } from '../../src/views/pages/plan.ts';
-import { pluginsView } from '../../src/views/pages/plugins.ts';
-import { routesView } from '../../src/views/pages/routes.ts';
-import { runsView } from '../../src/views/pages/runs.ts';
-import { servicesView } from '../../src/views/pages/services.ts';
-import { settingsView } from '../../src/views/pages/settings.ts';
 import { topView } from '../../src/views/pages/top.ts';
 import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
 import { useResponse, useCurrentUsage } from '../live/responses.ts';
@@ -28,38 +21,36 @@ export interface About {
   readonly subject: Ref;
 }
 
-function List({ view, subject, ...rest }: { readonly view: View } & Partial<About & TableProps>): VNode {
+export function List({
+  view,
+  subject,
+  ...rest
+}: { readonly view: View } & Partial<About & TableProps>): VNode {
   return (
     <Table label={`All ${view.id}`} body={view.body(store.context(subject))} sort={view.sort} {...rest} />
   );
 }
 
 export const Services = (): VNode => (
-  <List view={servicesView} cells={{ ROLLOUT: (name) => <RolloutBar name={name} /> }} />
+  <List view={listView('Service')} cells={{ ROLLOUT: (name) => <RolloutBar name={name} /> }} />
 );
 
 export const Replicas = (about: Partial<About>): VNode => (
   <List
-    view={assignmentsView}
+    view={listView('Assignment')}
     label={about.subject ? 'Replicas' : 'All replicas'}
     cells={{ PID: null }}
     {...about}
   />
 );
 
-export const Jobs = (): VNode => <List view={jobsView} />;
-
 export const Runs = (about: Partial<About>): VNode => (
-  <List view={runsView} label={about.subject ? 'Runs' : 'All runs'} {...about} />
+  <List view={listView('Run')} label={about.subject ? 'Runs' : 'All runs'} {...about} />
 );
-
-export const Plugins = (): VNode => <List view={pluginsView} />;
-
-export const Routes = (): VNode => <List view={routesView} />;
 
 /** A read-only user gets no values, so their sizes are unknown. */
 export const Settings = (): VNode => (
-  <List view={settingsView} cells={may('developer') ? {} : { SIZE: null }} />
+  <List view={listView('Setting')} cells={may('developer') ? {} : { BYTES: null }} />
 );
 
 export function Top(about: Partial<About>): VNode {
@@ -106,5 +97,7 @@ export function Nodes(): VNode {
       </span>
     ),
   };
-  return <List view={nodesView} cells={cells} titles={{ CPU: 'CPU reserved', MEMORY: 'Memory reserved' }} />;
+  return (
+    <List view={listView('Node')} cells={cells} titles={{ CPU: 'CPU reserved', MEMORY: 'Memory reserved' }} />
+  );
 }

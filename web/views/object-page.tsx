@@ -2,14 +2,9 @@
 
 import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { OrionObject } from '../../src/model/objects.ts';
 import type { Role } from '../../src/model/security/roles.ts';
-import { shownState } from '../../src/model/services/replica.ts';
-import { type Span, span } from '../../src/views/model/cells.ts';
-import { jobSpan, runSpan } from '../../src/views/model/job-state.ts';
+import { kindView } from '../../src/views/kinds/list.ts';
 import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
-import { serviceState } from '../../src/views/model/service-state.ts';
-import { nodeSpan, stateSpan } from '../../src/views/model/wording.ts';
 import { replicaName } from '../../src/views/model/world.ts';
 import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { commandsFor } from '../actions/commands.ts';
@@ -83,23 +78,6 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   Peer: [summary(), events],
 };
 
-function stateOf(object: OrionObject | undefined): Span | undefined {
-  switch (object?.kind) {
-    case 'Service':
-      return span(serviceState(object).word, serviceState(object).tone);
-    case 'Assignment':
-      return stateSpan(shownState(object));
-    case 'Node':
-      return nodeSpan(object);
-    case 'Job':
-      return jobSpan(object);
-    case 'Run':
-      return runSpan(object);
-    default:
-      return undefined;
-  }
-}
-
 export function ObjectPage({ subject, tab }: About & { readonly tab: string }): VNode {
   if (find(subject) === undefined) {
     const isKnown = subject.kind !== 'Peer' || store.world.cluster !== undefined;
@@ -116,7 +94,7 @@ export function ObjectPage({ subject, tab }: About & { readonly tab: string }): 
   }
   const object = objectOf(store.world, subject);
   const replica = object?.kind === 'Assignment' ? object : undefined;
-  const state = stateOf(object);
+  const state = object && kindView(object.kind).state?.(object);
   const tabs = [...(tabsByKind[subject.kind] ?? [summary()]), yaml].filter(({ role }) =>
     may(role ?? 'readonly'),
   );

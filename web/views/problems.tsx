@@ -1,6 +1,7 @@
 // Everything that needs attention: the problems of the terminal UI, and those of routes and certificates.
 
 import type { VNode } from 'preact';
+import { certificateProblem } from '../../src/features/certificates/view.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
 import { routeProblem } from '../../src/views/explain/route-state.ts';
 import { span } from '../../src/views/model/cells.ts';
@@ -14,7 +15,6 @@ import { useParam } from '../router.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Panel } from '../ui/parts.tsx';
 import { Badge, Link } from '../ui/text.tsx';
-import { certificateProblem } from './credentials.tsx';
 
 const shownMax = 5;
 

@@ -3,7 +3,7 @@
 import type { OrionClient } from '../../client/index.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { isReady } from '../../model/services/replica.ts';
-import { renderPorts } from '../output/columns.ts';
+import { pairs } from '../../views/model/wording.ts';
 import { renderTable, type Column, type TableStyle } from '../output/table.ts';
 import type { Child } from './child.ts';
 import type { DevCluster } from './dev-cluster.ts';
@@ -27,7 +27,7 @@ const replicaColumns: readonly Column<Assignment>[] = [
   { title: 'NODE', cell: (one) => one.spec.node, leaves: 1 },
   { title: 'STATE', cell: (one) => one.status.state },
   { title: 'PID', cell: (one) => (one.status.pid === undefined ? '' : String(one.status.pid)) },
-  { title: 'PORTS', cell: (one) => renderPorts(one.status.ports) },
+  { title: 'PORTS', cell: (one) => pairs(one.status.ports) },
   { title: 'REASON', cell: (one) => one.status.reason ?? '', isCut: true },
 ];
 

@@ -3,6 +3,7 @@
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Condition } from '../../model/objects.ts';
 import { progressingType } from '../../model/services/progress.ts';
+import { removal } from '../kinds/list.ts';
 import * as jobs from './job-questions.ts';
 import * as maintenance from './node-questions.ts';
 import { type Outcome, say } from './outcome.ts';
@@ -245,24 +246,5 @@ function remove(targets: readonly Ref[], world: World): Outcome | undefined {
   const names = targets.map((one) => one.name);
   const kind = targets[0]?.kind;
   if (targets.some((one) => one.kind !== kind)) return say('mark rows of one kind only');
-  switch (kind) {
-    case 'Service':
-      return questions.deleteServices(world, names);
-    case 'Job':
-      return jobs.remove(world, names);
-    case 'Route':
-      return questions.deleteRoutes(names);
-    case 'Setting':
-      return questions.deleteSettings(names);
-    case 'Node':
-      return questions.deleteNodes(world, names);
-    case 'Peer':
-      return names.length === 1
-        ? questions.removePeer(world, names[0] ?? '')
-        : say('one peer at a time: each removal changes the quorum');
-    case 'Assignment':
-      return say('a replica follows from its service: scale or delete that');
-    default:
-      return undefined;
-  }
+  return kind && removal(world, kind, names);
 }

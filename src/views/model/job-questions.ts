@@ -42,7 +42,7 @@ export function cancel(world: World, targets: readonly Ref[]): Outcome {
   );
 }
 
-export function remove(world: World, names: readonly string[]): Outcome {
+export function deleteJobs(world: World, names: readonly string[]): Outcome {
   const lines = names.map((name) => {
     const active = world.objects.Job.get(name)?.status.active ?? 0;
     return line(`job/${name}: ${plural(active, 'active run')} will stop; all runs and logs are deleted`);

@@ -2,6 +2,7 @@
 // voters may be lost before and after.
 
 import type { RolloutAction } from '../../model/command.ts';
+import { collectionOf, type ObjectKind } from '../../model/kinds.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Tone } from './cells.ts';
 import type { Write } from './messages.ts';
@@ -103,21 +104,18 @@ export function deleteServices(world: World, names: readonly string[]): Outcome 
   );
 }
 
-export function deleteRoutes(names: readonly string[]): Outcome {
-  const lines = names.map((name) => line(`route/${name}: clients find nothing there any more`));
+/** `effect` describes the consequence for one object. */
+export function deleteObjects(
+  kind: ObjectKind,
+  names: readonly string[],
+  effect: (name: string) => string,
+  verb = 'Delete',
+): Outcome {
+  const noun = kind.toLowerCase();
   return ask(
-    `Delete ${plural(names.length, 'route')}`,
-    lines,
-    names.map((name) => ({ kind: 'delete', collection: 'routes', name })),
-  );
-}
-
-export function deleteSettings(names: readonly string[]): Outcome {
-  const lines = names.map((name) => line(`setting/${name}: its text is gone for good`));
-  return ask(
-    `Delete ${plural(names.length, 'setting')}`,
-    lines,
-    names.map((name) => ({ kind: 'delete', collection: 'settings', name })),
+    `${verb} ${plural(names.length, noun)}`,
+    names.map((name) => line(`${noun}/${name}: ${effect(name)}`)),
+    names.map((name) => ({ kind: 'delete', collection: collectionOf(kind), name })),
   );
 }
 

@@ -1,5 +1,6 @@
 // Command mode: views by name, and verbs with what they act on. Completion knows the same tables.
 
+import { removal } from '../kinds/list.ts';
 import * as jobs from './job-questions.ts';
 import * as maintenance from './node-questions.ts';
 import type { Outcome } from './outcome.ts';
@@ -337,19 +338,5 @@ export function objectNames(world: World): readonly Named[] {
   ];
 }
 
-function deletion(world: World, ref: Ref): Outcome {
-  switch (ref.kind) {
-    case 'Service':
-      return questions.deleteServices(world, [ref.name]);
-    case 'Job':
-      return jobs.remove(world, [ref.name]);
-    case 'Setting':
-      return questions.deleteSettings([ref.name]);
-    case 'Node':
-      return questions.deleteNodes(world, [ref.name]);
-    case 'Peer':
-      return questions.removePeer(world, ref.name);
-    default:
-      return say(`${ref.kind.toLowerCase()}/${ref.name} cannot be deleted`);
-  }
-}
+const deletion = (world: World, ref: Ref): Outcome =>
+  removal(world, ref.kind, [ref.name]) ?? say(`${refText(ref)} cannot be deleted`);

@@ -1,9 +1,12 @@
 // Names of the views: what places, memory and commands call them by.
 
-import { type Collection, firstKinds, kinds, type ObjectKind } from '../../model/kinds.ts';
+import { type Collection, objectKinds, kinds, type ObjectKind } from '../../model/kinds.ts';
+import { kindView } from '../kinds/list.ts';
 
-/** What the screen hears of. Peers of the first release know only the first kinds. */
-export const shownKinds: readonly ObjectKind[] = [...firstKinds, 'Route', 'Job', 'Run', 'Plugin'];
+/** The kinds that the terminal UI watches: those that every role may read. */
+export const shownKinds: readonly ObjectKind[] = objectKinds.filter(
+  (kind) => kindView(kind).role === undefined,
+);
 
 /** Beside the lists, of which each kind of objects has one. */
 const otherIds = [

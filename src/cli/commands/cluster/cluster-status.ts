@@ -8,7 +8,7 @@ import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { bytesOf, printable } from '../../../views/text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { peerColumns } from '../../output/columns.ts';
+import { columnsOf } from '../../output/columns.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
 
 export class ClusterStatusCommand extends OutputCommand {
@@ -39,7 +39,7 @@ function renderCluster(view: ClusterView, style: TableStyle): string {
     style.paint(printable(`ALARM ${kind} of ${peer}: ${message}`), 'bad'),
   );
   const lines = [`${leader}; ${renderQuorum(view)}`, log, renderLog(view), ...alarms];
-  return `${renderTable(peerColumns, view.peers, style)}\n${lines.join('\n')}\n`;
+  return `${renderTable(columnsOf('Peer', Date.now), view.peers, style)}\n${lines.join('\n')}\n`;
 }
 
 /** `log of pi-1: entries 5001 to 17250, 4.2Mi` */

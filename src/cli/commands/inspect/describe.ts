@@ -9,7 +9,7 @@ import { printable } from '../../../views/text.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { columnsOf, inOrder } from '../../output/columns.ts';
-import { factsOf, peerFacts, renderFacts } from '../../output/facts.ts';
+import { factsOf, renderFacts } from '../../output/facts.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
 
@@ -59,7 +59,7 @@ export class DescribeCommand extends OutputCommand {
     const description = { object, alarms: alarms.filter(({ peer }) => peer === id) };
     await this.show(format, description, {
       table: (value, style) =>
-        renderFacts(peerFacts(value.object), style) +
+        renderFacts(factsOf('Peer', value.object, { nowMs: Date.now() }), style) +
         value.alarms
           .map(({ kind, message }) => `${style.paint(printable(`ALARM ${kind}: ${message}`), 'bad')}\n`)
           .join(''),
@@ -110,7 +110,7 @@ function renderDescription(
     services.find(({ metadata }) => metadata.name === name);
   const conditions = 'conditions' in object.status ? object.status.conditions : [];
   const sections = [
-    renderFacts(factsOf(object, Date.now(), serviceOf), style),
+    renderFacts(factsOf(object.kind, object, { nowMs: Date.now(), serviceOf }), style),
     section('Conditions', conditions, (items) =>
       renderTable(
         [

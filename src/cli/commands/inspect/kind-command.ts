@@ -3,9 +3,11 @@
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { List } from '../../../protocol/api/api.ts';
 import type { ServiceOf } from '../../../views/explain/route-state.ts';
+import type { Listed } from '../../../views/kinds/kind-view.ts';
+import { kindView, nameOf } from '../../../views/kinds/list.ts';
 import { type Kind, objectName } from '../../kinds.ts';
 import { ListCommand } from '../../orion-command.ts';
-import { columnsOf, inOrder, type Listed, nameOf } from '../../output/columns.ts';
+import { columnsOf, inOrder } from '../../output/columns.ts';
 import type { OutputFormat, Views } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { followObjects } from './follow.ts';
@@ -35,9 +37,10 @@ export abstract class KindCommand extends ListCommand {
     this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' like that' : ''}`);
   }
 
-  /** What a table of routes tells of services; undefined for anything else. */
+  /** Lists the services if the table needs them. */
   protected async servicesFor(format: OutputFormat, kind: ObjectKind): Promise<ServiceOf | undefined> {
-    if (kind !== 'Route' || (format !== 'table' && format !== 'wide')) return undefined;
+    const isNeeded = kindView(kind).columns.some((column) => 'needsServices' in column);
+    if (!isNeeded || (format !== 'table' && format !== 'wide')) return undefined;
     const { items } = await this.client().listAll('services');
     const byName = new Map(items.map((one) => [one.metadata.name, one]));
     return (name) => byName.get(name);

@@ -1,0 +1,55 @@
+// The view of the certificates for hosts of routes.
+
+import type { Certificate } from '../../model/objects.ts';
+import { nameColumn, ageColumn } from '../../views/kinds/columns.ts';
+import type { KindView, Fact } from '../../views/kinds/kind-view.ts';
+import { deleteObjects } from '../../views/model/questions.ts';
+
+export const certificateView: KindView<Certificate> = {
+  page: {
+    id: 'certificates',
+    title: 'Certificates',
+    aliases: ['certificate', 'cert'],
+    description: 'certificates of routes, and when they expire',
+  },
+  sidebar: { icon: 'shield', group: 'Infrastructure' },
+  empty: 'no certificates: a route with "tls: auto" gets one',
+  columns: [
+    nameColumn,
+    { title: 'HOSTS', cell: ({ spec }) => spec.hosts.join(','), leaves: 3 },
+    { title: 'ISSUER', cell: ({ spec }) => spec.issuer, leaves: 2 },
+    {
+      title: 'EXPIRES',
+      cell: ({ status }) => status.notAfter?.slice(0, 10) ?? '',
+      tone: ({ status }, { nowMs }) => (Date.parse(status.notAfter ?? '') <= nowMs ? 'bad' : undefined),
+    },
+    { ...ageColumn(), leaves: 1 },
+    { title: 'NEXT ORDER', cell: ({ status }) => status.retryAt ?? '', isWide: true, ui: { from: 130 } },
+    { title: 'REASON', cell: (one) => certificateProblem(one) ?? '', tone: () => 'bad', isCut: true },
+  ],
+  facts: certificateFacts,
+  remove: (world, names) =>
+    deleteObjects(
+      'Certificate',
+      names,
+      (name) => `proxies stop using it for ${world.objects.Certificate.get(name)?.spec.hosts.join(', ')}`,
+    ),
+};
+
+/** Why the certificate is missing, or is not renewed. */
+export const certificateProblem = (one: Certificate): string | undefined =>
+  one.status.conditions.findLast(({ status }) => status === 'False')?.message;
+
+function certificateFacts({ spec, status }: Certificate): readonly Fact[] {
+  return [
+    { title: 'Hosts', value: spec.hosts.join(', ') },
+    { title: 'Issuer', value: spec.issuer },
+    {
+      title: 'Valid',
+      value: status.notAfter === undefined ? '' : `${status.notBefore} to ${status.notAfter}`,
+    },
+    { title: 'Failed', value: status.attempts === undefined ? '' : `${status.attempts} times in a row` },
+    { title: 'Next order', value: status.retryAt ?? '' },
+    { title: 'Unused since', value: status.unusedSince ?? '' },
+  ];
+}

@@ -1,0 +1,40 @@
+// The view of plugins.
+
+import type { Plugin } from '../../model/objects.ts';
+import { nameColumn, ageColumn } from '../../views/kinds/columns.ts';
+import type { KindView } from '../../views/kinds/kind-view.ts';
+
+export const pluginView: KindView<Plugin> = {
+  page: {
+    id: 'plugins',
+    title: 'Plugins',
+    aliases: ['plugin'],
+    description: 'plugins of cluster.toml, and why one fails',
+  },
+  sidebar: { icon: 'plug', group: 'Administration' },
+  empty: 'no plugins: add a [[plugin]] to cluster.toml',
+  columns: [
+    nameColumn,
+    {
+      title: 'STATE',
+      cell: ({ status }) => status.state,
+      tone: ({ status }) => (status.state === 'running' ? 'good' : 'bad'),
+    },
+    { title: 'PEER', cell: ({ status }) => status.peer, leaves: 1 },
+    { title: 'ROLE', cell: ({ spec }) => spec.role ?? '', leaves: 2 },
+    {
+      title: 'SCHEDULING',
+      cell: ({ spec }) => (spec.scheduling ? 'yes' : 'no'),
+      isWide: true,
+      ui: { from: 100 },
+    },
+    { ...ageColumn(100), leaves: 3 },
+    { title: 'REASON', cell: ({ status }) => status.message ?? '', tone: () => 'bad', isCut: true },
+  ],
+  facts: ({ spec, status }) => [
+    { title: 'State', value: `${status.state} on ${status.peer}` },
+    { title: 'Reason', value: status.message ?? '', tone: 'bad' },
+    { title: 'Role', value: spec.role ?? '' },
+    { title: 'Scheduling', value: spec.scheduling ? 'yes' : 'no' },
+  ],
+};

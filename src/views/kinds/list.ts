@@ -1,0 +1,51 @@
+// The view descriptors of all kinds. A new kind adds its descriptor here; the compiler reports a missing one.
+
+import { certificateView } from '../../features/certificates/view.ts';
+import { pluginView } from '../../features/plugins/view.ts';
+import type { ObjectOf } from '../../model/objects.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
+import type { Outcome } from '../model/outcome.ts';
+import type { Ref } from '../model/refs.ts';
+import type { World } from '../model/world.ts';
+import { assignmentView } from './assignment.ts';
+import { eventView } from './event.ts';
+import { jobView } from './job.ts';
+import type { KindView, KindName, Listed } from './kind-view.ts';
+import { nodeView } from './node.ts';
+import { peerView } from './peer.ts';
+import { routeView } from './route.ts';
+import { runView } from './run.ts';
+import { secretView } from './secret.ts';
+import { serviceView } from './service.ts';
+import { settingView } from './setting.ts';
+import { tokenView } from './token.ts';
+
+type ItemOf = ObjectOf & { readonly Peer: PeerView };
+
+/** In the order of the sidebar. */
+const kindViews: { readonly [Kind in KindName]: KindView<ItemOf[Kind]> } = {
+  Event: eventView,
+  Service: serviceView,
+  Assignment: assignmentView,
+  Job: jobView,
+  Run: runView,
+  Node: nodeView,
+  Peer: peerView,
+  Route: routeView,
+  Certificate: certificateView,
+  Setting: settingView,
+  Secret: secretView,
+  Token: tokenView,
+  Plugin: pluginView,
+};
+
+export const kindNames = Object.keys(kindViews) as readonly KindName[];
+
+/** The caller must pass the descriptor only items of `kind`. */
+export const kindView = (kind: KindName): KindView<Listed> => kindViews[kind] as KindView<Listed>;
+
+export const nameOf = (item: Listed): string => ('metadata' in item ? item.metadata.name : item.id);
+
+/** Asks to confirm the deletion. Undefined if the UIs cannot delete the kind. */
+export const removal = (world: World, kind: Ref['kind'], names: readonly string[]): Outcome | undefined =>
+  kind === 'Revision' ? undefined : kindView(kind).remove?.(world, names);

@@ -1,0 +1,238 @@
+// The view of services. In the terminal UI a row unfolds to its replicas.
+
+import { servicePorts } from '../../model/network/published-ports.ts';
+import type { Assignment, Condition, Service, ServiceSpec } from '../../model/objects.ts';
+import { bindingLines } from '../../model/services/binding.ts';
+import { shownState } from '../../model/services/replica.ts';
+import { rolloutOf } from '../../model/services/rollout.ts';
+import { sleepingReason } from '../../model/services/sleep.ts';
+import { everyNodeText, requestsOf } from '../explain/service-text.ts';
+import { span, type Span, type Line } from '../model/cells.ts';
+import { bar, type Glyphs } from '../model/glyphs.ts';
+import { deleteServices } from '../model/questions.ts';
+import { refOf } from '../model/refs.ts';
+import { reasonText, serviceState, whyOfService } from '../model/service-state.ts';
+import { lineRow, type Row } from '../model/table.ts';
+import type { ViewContext } from '../model/view.ts';
+import { age, pairs, stateSpan, plural } from '../model/wording.ts';
+import { serviceUsageLines } from '../pages/usage-lines.ts';
+import { nameColumn, ageColumn, countColumn, ownerColumn, labelsColumn } from './columns.ts';
+import { factOf, placementFact, workloadFacts, healthFacts, field, heading } from './facts.ts';
+import type { KindView, Fact, LiveContext } from './kind-view.ts';
+
+const barWidth = 10;
+
+export const serviceView: KindView<Service> = {
+  page: {
+    id: 'services',
+    title: 'Services',
+    digit: '1',
+    aliases: ['service', 'svc', 'deploy'],
+    description: 'services and their rollouts; Enter unfolds the replicas',
+  },
+  sidebar: { icon: 'box', group: 'Workloads' },
+  empty: 'no services: orion apply -f orion.yaml',
+  columns: [
+    nameColumn,
+    { title: 'RUNTIME', cell: (one) => one.spec.runtime, leaves: 5, ui: { from: 120 } },
+    { title: 'DESIRED', cell: (one) => String(one.status.desired), leaves: 1, ui: false },
+    { title: 'RUNNING', cell: (one) => String(one.status.running), leaves: 4, ui: false },
+    {
+      title: 'READY',
+      cell: (one) => String(one.status.ready),
+      tone: ({ status }) => (status.ready >= status.desired || restText(status.conditions) ? 'good' : 'warn'),
+      ui: {
+        cell: ({ status }) => `${status.ready}/${status.desired}`,
+        sort: (one) => readyShare(one),
+        align: 'right',
+        rigid: true,
+      },
+    },
+    {
+      title: 'ROLLOUT',
+      ui: {
+        cell: (one, { glyphs }) => rolloutBar(one, glyphs),
+        sort: (one) => readyShare(one),
+        rigid: true,
+        max: barWidth,
+        from: 60,
+      },
+    },
+    { title: 'STATE', ui: { cell: (one) => [stateOf(one)], max: 22 } },
+    { ...countColumn('REVISION', (one: Service) => one.status.revision, 90), leaves: 3 },
+    {
+      title: 'RESTARTS',
+      ui: {
+        cell: (one, { world }) => restarts(world.assignmentsOfService(one.metadata.name)),
+        align: 'right',
+        from: 100,
+      },
+    },
+    { ...ageColumn(90), leaves: 2 },
+    ownerColumn,
+    labelsColumn,
+    {
+      title: 'REASON',
+      cell: ({ spec, status: { conditions } }) =>
+        spec.stopped === true ? 'stopped' : whatIsWrong(conditions) || (restText(conditions) ?? ''),
+      tone: ({ spec, status }) =>
+        spec.stopped === true || whatIsWrong(status.conditions) === '' ? undefined : 'bad',
+      isCut: true,
+      ui: { cell: (one, { world }) => [span(whyOfService(one, world), 'dim')] },
+    },
+  ],
+  children: ({ metadata: { name } }, context) =>
+    context.world.hasReplicas(name)
+      ? () => context.world.assignmentsOfService(name).map((one) => replicaRow(one, context))
+      : undefined,
+  state: stateOf,
+  facts: serviceFacts,
+  liveFacts: (one, context) => [
+    ...rolloutLines(one, context),
+    ...serviceUsageLines(one.metadata.name, context),
+    ...(one.spec.dependsOn === undefined ? [] : [field('Dependencies', ...dependencySpans(one, context))]),
+  ],
+  sections: (one, context) => [
+    ...heading('Replicas'),
+    ...context.world
+      .assignmentsOfService(one.metadata.name)
+      .map((replica) => replicaSummary(replica, context)),
+  ],
+  remove: deleteServices,
+};
+
+function stateOf(service: Service): Span {
+  const { word, tone } = serviceState(service);
+  return span(word, tone);
+}
+
+function rolloutLines(service: Service, { world, glyphs }: LiveContext): readonly Line[] {
+  const { state, revision, updated, desired, old, message } = rolloutOf(
+    service,
+    world.assignmentsOfService(service.metadata.name),
+  );
+  if (state === 'complete') return [];
+  const left = old === 0 ? '' : `; ${plural(old, 'older replica')} left`;
+  return [
+    field(
+      'Progress',
+      ...rolloutBar(service, glyphs),
+      ` revision ${revision} on ${updated} of ${plural(desired, 'replica')}${left}`,
+    ),
+    field('', span(message, state === 'failed' ? 'bad' : 'warn')),
+  ];
+}
+
+/** Why a healthy service runs no replica: they have completed, or it is scaled to zero. */
+const restText = (conditions: readonly Condition[]): string | undefined =>
+  conditions.find(({ reason }) => reason === 'ReplicasCompleted' || reason === sleepingReason)?.message;
+
+/** The first line of the most relevant failed condition. */
+function whatIsWrong(conditions: readonly Condition[]): string {
+  const wrong = ['Placed', 'Progressing', 'Available'].flatMap((type) =>
+    conditions.filter((one) => one.type === type && one.status === 'False'),
+  );
+  return wrong[0]?.message.split('\n')[0] ?? '';
+}
+
+function serviceFacts(service: Service): readonly Fact[] {
+  const { metadata, spec, status } = service;
+  const { desired, running, ready, revision, observedGeneration } = status;
+  const isSeen = observedGeneration === metadata.generation;
+  return [
+    {
+      title: 'Replicas',
+      value: `${desired} desired, ${running} running, ${ready} ready${isSeen ? '' : ' (not yet of this generation)'}`,
+      tone: isSeen && ready >= desired ? 'good' : 'warn',
+    },
+    { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
+    { title: 'Revision', value: String(revision) },
+    placementFact(spec.placement),
+    { title: 'Data', value: bindingLines(service).join('\n') },
+    ...workloadFacts(spec),
+    { title: 'Published', value: publishedText(spec) },
+    ...healthFacts(spec.health),
+    ...requestsOf(spec).map(factOf),
+  ];
+}
+
+/** `http on port 3000 of every node`. */
+const publishedText = (spec: ServiceSpec): string =>
+  servicePorts(spec)
+    .filter(({ publish }) => publish !== undefined)
+    .map(({ name, publish, protocol }) => {
+      const kind = protocol === 'udp' ? 'UDP port' : 'port';
+      return `${name} on ${kind} ${publish} of every node`;
+    })
+    .join('\n');
+
+const readyShare = ({ status }: Service): number =>
+  status.desired === 0 ? 1 : status.ready / status.desired;
+
+function restarts(replicas: readonly Assignment[]): string {
+  return String(replicas.reduce((sum, one) => sum + one.status.restarts, 0));
+}
+
+/** Ready replicas of the current revision, then those that run already, then what is missing. */
+function rolloutBar({ status }: Service, glyphs: Glyphs): Line {
+  const { desired, ready, running } = status;
+  if (desired === 0) return [span('-', 'dim')];
+  if (ready >= desired) return bar(glyphs, 1, 1, barWidth, 'good');
+  const done = Math.floor((Math.min(ready, desired) / desired) * barWidth);
+  const begun = Math.max(
+    0,
+    Math.min(barWidth, Math.floor((Math.min(running, desired) / desired) * barWidth)) - done,
+  );
+  return [
+    span(glyphs.full.repeat(done), 'good'),
+    span(glyphs.full.repeat(begun), 'warn'),
+    span(glyphs.empty.repeat(barWidth - done - begun), 'dim'),
+  ];
+}
+
+function replicaRow(replica: Assignment, context: ViewContext): Row {
+  const { name, labels } = replica.metadata;
+  return lineRow({ key: name, ref: refOf(replica), labels }, () => replicaLine(replica, context));
+}
+
+/** `hello/0  running  pi-1  http=20413  r4  3m  CRASH_LOOP` */
+function replicaLine(replica: Assignment, { now, glyphs }: ViewContext): Line {
+  const { spec, status } = replica;
+  const restarted: Span[] = status.restarts > 0 ? [span(`  ${status.restarts} restarts`, 'warn')] : [];
+  const reason = reasonText(replica);
+  const why = reason === '' ? [] : [span(`  ${reason}`, 'warn')];
+  const state = stateSpan(shownState(replica));
+  return [
+    span(`${spec.service}/${spec.index}`.padEnd(16)),
+    span(' '),
+    { text: state.text.padEnd(9), tone: state.tone },
+    span(` ${glyphs.arrow} ${spec.node.padEnd(10)} r${spec.revision}`),
+    span(`  ${age(status.startedAt, now.wallMs).padStart(4)}`),
+    span(`  ${pairs(status.ports)}`, 'dim'),
+    ...restarted,
+    ...why,
+  ];
+}
+
+/** `db, cache (not ready)` */
+function dependencySpans({ spec }: Service, { world }: LiveContext): readonly Span[] {
+  return (spec.dependsOn ?? []).flatMap((name, index) => {
+    const dependency = world.services.get(name);
+    const { word, tone } =
+      dependency === undefined ? ({ word: 'missing', tone: 'bad' } as const) : serviceState(dependency);
+    return [span(`${index === 0 ? '' : ', '}${name}`), span(word === 'ready' ? '' : ` (${word})`, tone)];
+  });
+}
+
+function replicaSummary(one: Assignment, { glyphs, now }: LiveContext): Line {
+  const state = stateSpan(shownState(one));
+  return [
+    span(`  ${String(one.spec.index).padStart(3)}  `),
+    { ...state, text: state.text.padEnd(9) },
+    span(
+      ` ${glyphs.arrow} ${one.spec.node}  r${one.spec.revision}  ${age(one.status.startedAt, now.wallMs)}`,
+    ),
+    span(one.status.restarts > 0 ? `  ${one.status.restarts} restarts` : '', 'warn'),
+    span(one.status.reason === undefined ? '' : `  ${one.status.reason}`, 'warn'),
+  ];
+}

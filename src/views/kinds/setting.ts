@@ -1,0 +1,50 @@
+// The view of settings. Lists never show their values.
+
+import { utf8Bytes } from '../../lib/utf8.ts';
+import type { Setting } from '../../model/objects.ts';
+import { settingsOf } from '../../model/services/references.ts';
+import { span } from '../model/cells.ts';
+import { deleteObjects } from '../model/questions.ts';
+import type { World } from '../model/world.ts';
+import { bytesOf } from '../text.ts';
+import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
+import { field, heading } from './facts.ts';
+import type { KindView } from './kind-view.ts';
+
+export const settingView: KindView<Setting> = {
+  page: {
+    id: 'settings',
+    title: 'Settings',
+    digit: '7',
+    aliases: ['setting', 'set', 'cfg', 'config'],
+    description: 'settings and the services that use them; y shows a value',
+  },
+  sidebar: { icon: 'sliders', group: 'Administration' },
+  empty: 'no settings: orion setting set NAME',
+  columns: [
+    nameColumn,
+    { ...countColumn('BYTES', (one: Setting) => utf8Bytes(one.spec.data)), leaves: 1 },
+    { ...ageColumn(), leaves: 2 },
+    { ...changedColumn, isWide: true },
+    { title: 'VERSION', cell: (one) => one.metadata.resourceVersion, isWide: true, ui: false },
+    {
+      title: 'USED BY',
+      ui: { cell: (one, { world }) => usersOf(world, one.metadata.name).join(', ') || '-' },
+    },
+  ],
+  facts: ({ spec }) => [{ title: 'Size', value: bytesOf(utf8Bytes(spec.data)) }],
+  liveFacts: (one, { world }) => [
+    field('Used by', usersOf(world, one.metadata.name).join(', ') || 'no service'),
+  ],
+  sections: ({ spec }) => [...heading('Text'), ...spec.data.split('\n').map((line) => [span(`  ${line}`)])],
+  opens: 'yaml',
+  remove: (_, names) => deleteObjects('Setting', names, () => 'its value is lost permanently'),
+};
+
+/** The services whose environment or files name the setting. */
+function usersOf(world: World, setting: string): readonly string[] {
+  return [...world.services.values()]
+    .filter(({ spec }) => settingsOf(spec).has(setting))
+    .map((one) => one.metadata.name)
+    .sort();
+}

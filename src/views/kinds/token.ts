@@ -1,0 +1,36 @@
+// The view of access tokens.
+
+import type { Token } from '../../model/objects.ts';
+import { machineOfToken } from '../../model/security/machine-tokens.ts';
+import { deleteObjects } from '../model/questions.ts';
+import { nameColumn, ageColumn } from './columns.ts';
+import type { KindView } from './kind-view.ts';
+
+export const tokenView: KindView<Token> = {
+  page: {
+    id: 'tokens',
+    title: 'Tokens',
+    aliases: ['token', 'tok'],
+    description: 'access tokens and their roles',
+  },
+  sidebar: { icon: 'key', group: 'Administration' },
+  empty: 'no tokens: only a secure cluster has them',
+  columns: [
+    nameColumn,
+    { title: 'ROLE', cell: (one) => one.spec.role },
+    {
+      title: 'EXPIRES',
+      cell: ({ spec }) => spec.expiresAt?.slice(0, 10) ?? 'never',
+      tone: ({ spec }, { nowMs }) => (Date.parse(spec.expiresAt ?? '') <= nowMs ? 'bad' : undefined),
+    },
+    { ...ageColumn(), leaves: 1 },
+    { title: 'MACHINE', cell: (one) => machineOfToken(one) ?? '-' },
+  ],
+  role: 'admin',
+  facts: ({ spec }) => [
+    { title: 'Role', value: spec.role },
+    { title: 'Expires', value: spec.expiresAt ?? 'never' },
+  ],
+  remove: (_, names) =>
+    deleteObjects('Token', names, () => 'every user and program that has it loses access', 'Revoke'),
+};
