@@ -1,5 +1,5 @@
 // The kinds of objects, one table. Rows, tables of the state, routes, watches, the client, the command line and the terminal UI derive from
-// it. A new kind needs an entry here and its schema in objects.ts; src/cli/output/columns.ts may give it columns of its own.
+// it. A new kind needs an entry here and its schema in objects.ts; its view descriptor goes into src/views/kinds/list.ts.
 // Without zod: the command line, which starts in a moment, goes by this table, too.
 
 import type { ObjectOf } from './objects.ts';

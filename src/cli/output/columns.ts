@@ -24,11 +24,10 @@ export function columnsOf(
 ): readonly Column<Listed>[] {
   return kindView(kind).columns.flatMap((column) => {
     if (!('cell' in column) || (column.needsServices === true && serviceOf === undefined)) return [];
-    return {
-      ...column,
+    return Object.assign({}, column, {
       cell: (one: Listed) => column.cell(one, { nowMs: nowMs(), serviceOf }),
       tone: (one: Listed) => terminalTone(column.tone?.(one, { nowMs: nowMs(), serviceOf })),
-    };
+    });
   });
 }
 

@@ -60,6 +60,7 @@ export const assignmentView: KindView<Assignment> = {
     if (subject?.kind === 'Service') return world.assignmentsOfService(subject.name);
     return subject?.kind === 'Node' ? world.assignmentsOfNode(subject.name) : world.sortedAssignments;
   },
+  alias: (one) => ({ title: 'Replica', value: replicaName(one) }),
   state: (one) => stateSpan(shownState(one)),
   facts: assignmentFacts,
   liveFacts: assignmentUsageLines,

@@ -85,6 +85,8 @@ export interface KindView<T> {
   readonly items?: (context: ViewContext) => readonly T[];
   /** The rows that unfold below a row in the terminal UI. */
   readonly children?: (item: T, context: ViewContext) => (() => readonly Row[]) | undefined;
+  /** How users refer to an object whose name is generated, such as `Replica web/0`. */
+  readonly alias?: (item: T) => Fact;
   /** One word next to the name. */
   readonly state?: (item: T) => Span;
   /** What `describe` shows in addition to the metadata. */

@@ -34,8 +34,10 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   if (item === undefined || ref.kind === 'Revision') return [[span(` ${refText(ref)} is gone`, 'bad')]];
   const view = kindView(ref.kind);
   const metadata = object === undefined ? [] : metadataFacts(object, now.wallMs);
+  const alias = view.alias?.(item);
   return [
-    field(ref.kind, span(ref.name, 'strong'), '  ', view.state?.(item) ?? ''),
+    field(alias?.title ?? ref.kind, span(alias?.value ?? ref.name, 'strong'), '  ', view.state?.(item) ?? ''),
+    ...(alias === undefined ? [] : [field('Name', ref.name)]),
     ...(view.liveFacts?.(item, context) ?? []),
     ...[...view.facts(item, kindContext(context)), ...metadata].flatMap(factLines),
     ...conditionLines(
