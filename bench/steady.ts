@@ -40,6 +40,6 @@ function stallsOf(peer: Peer): number[] {
   const lines = readFileSync(peer.logFile, 'utf8').split('\n').filter(Boolean);
   return lines.flatMap((line) => {
     const { msg, ms } = JSON.parse(line) as { readonly msg: string; readonly ms?: number };
-    return msg === 'this process stood still' && ms !== undefined ? [ms] : [];
+    return msg === 'this process was paused' && ms !== undefined ? [ms] : [];
   });
 }

@@ -105,7 +105,10 @@ function writeOrWait({ self, founders, heard }: GenesisQuestion): GenesisDecisio
   );
   if (missing.length > 0) return { kind: 'wait', reason: `not heard yet: ${missing.join(', ')}` };
   if (present.length !== founders.length - 1) {
-    return { kind: 'wait', reason: 'a founder is heard with two disks: its older connection must end first' };
+    return {
+      kind: 'wait',
+      reason: 'a founder is connected with two disks: waiting for its older connection to close',
+    };
   }
   const members = [self, ...present].map(({ peerId, storeId }) => ({ peerId, storeId }));
   return { kind: 'write', founders: members.sort(byStoreId) };

@@ -5,7 +5,7 @@ import { clusterViewSchema } from '../../src/protocol/api/api.ts';
 import { buildWaitingApi } from '../../src/server/api/waiting.ts';
 
 const reason =
-  'opening /data failed: no space left. Make room on that disk (df): this peer goes on by itself.';
+  'opening /data failed: no space left. Free up space on that disk (df): this peer resumes automatically.';
 const peers = ['pi-1', 'pi-2', 'pi-3'].map((id, i) => ({
   id,
   api: `http://10.0.0.${i + 1}:6060`,

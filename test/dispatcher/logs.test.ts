@@ -98,7 +98,7 @@ describe('logs', () => {
   test('lines cannot be selected by an agent that does not know how, and the error names its node', async () => {
     await joined('n1');
     expect(() => gateway.open({ ...request, select: { since: 1 } }, new Reader())).toThrow(
-      'The agent of node n1 cannot select lines of logs: upgrade it',
+      'The agent of node n1 cannot filter logs: upgrade it',
     );
   });
 

@@ -53,7 +53,7 @@ test('a follower whose log rotted says so, is mended, and makes a majority again
 
   victim.start();
   await cluster.until('it says so', () =>
-    readFileSync(victim.logFile, 'utf8').includes('entries of this disk were lost'),
+    readFileSync(victim.logFile, 'utf8').includes('this disk lost entries'),
   );
   await cluster.ready();
   await untilMore();
@@ -71,7 +71,7 @@ test('a follower whose log rotted says so, is mended, and makes a majority again
 
   await victim.kill('SIGTERM');
   const mended = debugLog(victim);
-  expect(mended.stdout).not.toContain('waits to be mended');
+  expect(mended.stdout).not.toContain('awaiting repair');
   expect(mended.stdout).toContain('.log.damaged: set aside by a start that found a loss');
   expect(mended.status).toBe(0);
 });

@@ -73,7 +73,7 @@ test('a peer whose state differs is named by all and serves nothing; with the st
   });
   expect([write.status, write.body.code]).toEqual([503, 'NO_LEADER']);
   const ready = await request<{ reasons: string[] }>(`${bad.api}/readyz`);
-  expect([ready.status, ready.body.reasons[0]]).toEqual([503, expect.stringContaining('serves no more')]);
+  expect([ready.status, ready.body.reasons[0]]).toEqual([503, expect.stringContaining('stopped serving')]);
   const given = await request<Problem>(`${leader.api}/api/cluster/transfer`, {
     method: 'POST',
     body: { to: bad.id },

@@ -157,7 +157,7 @@ test.skipIf(!canMountTmpfs)(
     const giveBack = fillUp(small.dataDir, nothingLeft);
     const untilItWaited = (times: number): Promise<true> =>
       cluster.until('it says that it waits', () =>
-        Promise.resolve(small.logTail().split('once there is room').length > times),
+        Promise.resolve(small.logTail().split('there is free space').length > times),
       );
     small.start();
     await untilItWaited(1);
@@ -169,7 +169,7 @@ test.skipIf(!canMountTmpfs)(
     expect(await alarmsOf(small)).toEqual([`disk-full ${small.id}`]);
     expect(await request(`${small.api}/readyz`)).toMatchObject({
       status: 503,
-      body: { reasons: [expect.stringContaining('Make room on that disk')] },
+      body: { reasons: [expect.stringContaining('Free up space')] },
     });
     expect((await request(`${small.api}/api/settings`)).status).toBe(503);
     giveBack();

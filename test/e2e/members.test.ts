@@ -158,7 +158,7 @@ test('what can not be done is refused with its reason, and changes nothing', asy
   expect([alive.status, alive.body.code]).toEqual([409, 'CONFLICT']);
   const silent = await add({ id: 'peer-9', ...address });
   expect([silent.status, silent.body.code]).toEqual([409, 'CONFLICT']);
-  expect(silent.body.detail).toContain('does not answer at 127.0.0.1:1');
+  expect(silent.body.detail).toContain('does not respond at 127.0.0.1:1');
   const voter = await request<Problem>(`${peers}/peer-1/promote`, { method: 'POST' });
   expect([voter.status, voter.body.code]).toEqual([409, 'ALREADY_MEMBER']);
   const bent = await add({ id: 'Peer 9', api: 'nowhere', raft: '', extra: 1 });

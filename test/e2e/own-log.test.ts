@@ -10,7 +10,7 @@ let cluster: Cluster | undefined;
 afterEach(() => cluster?.stop());
 
 test.skipIf(!canMountTmpfs)(
-  'a cluster works while the disk of its own logs is full, and tells what happened once there is room',
+  'a cluster works while the disk of its own logs is full, and tells what happened there is free space',
   async () => {
     cluster = await Cluster.create({ peers: 1 });
     const logs = join(cluster.directory, 'logs');

@@ -58,8 +58,8 @@ test.each([
       const match = peers.find(({ id }) => id === rotten.id)?.match ?? 0;
       return standing.length === 0 && match >= commitIndex - 10;
     });
-    expect(count(rotten, '"an alarm is raised"')).toBe(alarms);
-    expect(count(rotten, '"an alarm is over"')).toBe(alarms);
+    expect(count(rotten, '"alarm raised"')).toBe(alarms);
+    expect(count(rotten, '"alarm cleared"')).toBe(alarms);
     await other.kill(); // of two that are left, both are needed
     await untilMore(load, 20);
     await load.stop();

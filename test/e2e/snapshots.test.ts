@@ -42,7 +42,7 @@ async function writeBulk(api: string): Promise<void> {
 function receptionsOf(peer: Peer): { readonly index: number; readonly parts: number }[] {
   const lines = readFileSync(peer.logFile, 'utf8').split('\n');
   return lines
-    .filter((line) => line.includes('a snapshot comes in'))
+    .filter((line) => line.includes('receiving a snapshot'))
     .map((line) => JSON.parse(line) as { index: number; parts: number });
 }
 
@@ -69,7 +69,7 @@ test('under load a new peer takes over the state of a log that was cut, and goes
   expect(added.status).toBe(202);
   await cluster.until('some of the state has come', async () => {
     const { body } = await request<{ reasons: string[] }>(`${joiner.api}/readyz`);
-    const parts = /(\d+) parts have come/.exec(body.reasons[0] ?? '')?.[1];
+    const parts = /(\d+) chunks so far/.exec(body.reasons[0] ?? '')?.[1];
     return Number(parts ?? 0) >= 10;
   });
   const replicationOf = (peers: readonly PeerView[]): unknown =>

@@ -182,7 +182,7 @@ test.skipIf(!canHost)(
     const twin = await box.orion(...join2, '--id', 'pi-1', '--address', `${box.address}:6061`);
     expect([twin.exitCode, twin.stderr]).toEqual([
       5,
-      expect.stringContaining('"pi-1" runs: name this box with --id'),
+      expect.stringContaining('"pi-1" is running: name this machine with --id'),
     ]);
     expect(readdirSync(other)).toEqual([]);
     const again = ['cluster', 'init', '--foreground', '--data-dir', box.directory];

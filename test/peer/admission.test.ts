@@ -177,7 +177,7 @@ test('a second process under the name of a peer does not end the links of the fi
   await second.start();
   await vi.waitFor(() => expect(second.transport.stats().refusals).toBeGreaterThan(3), 10_000);
   expect(b.turns(a)).toEqual(once);
-  expect(second.of('refused')[0]?.reason).toContain('end one of the two processes');
+  expect(second.of('refused')[0]?.reason).toContain('stop one of the two processes');
   await a.transport.stop();
   await second.until(() => second.isUp(b));
 });

@@ -42,7 +42,7 @@ test('an alarm is told to everybody when it is raised, and when it is over; it k
     [],
   ]);
   expect(sent.filter(({ to }) => to === storeC)).toHaveLength(3);
-  expect(reports).toEqual(['an alarm is raised', 'an alarm is raised', 'an alarm is over']);
+  expect(reports).toEqual(['alarm raised', 'alarm raised', 'alarm cleared']);
 });
 
 test('whoever is linked later hears of what stands, and of nothing when nothing does', () => {

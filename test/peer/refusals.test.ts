@@ -56,7 +56,7 @@ test('too much at once is BUSY; disks of a majority that are full are NO_QUORUM,
   expect(tooBusy(lifeWith({ full: ['a'] }))).toMatchObject({ code: 'BUSY' });
   expect(tooBusy(lifeWith({ full: ['a', 'b'] }))).toMatchObject({
     code: 'NO_QUORUM',
-    message: 'the disks of a, b are full: make room on them',
+    message: 'the disks of a, b are full: free up space on them',
   });
 });
 
@@ -98,10 +98,10 @@ test('a peer whose state differs is not ready, and serves nothing; with no major
 
 test('a peer that takes over a state says how far that is', () => {
   expect(notReady(lifeWith({ caughtUp: false, received: 7 }), true)).toEqual([
-    'this peer takes over the state of another one: 7 parts have come',
+    'this peer is receiving a snapshot: 7 chunks so far',
   ]);
   expect(notReady(lifeWith({ caughtUp: false }), true)).toEqual([
-    'this peer has not yet applied what was committed when it came back',
+    'this peer is still applying the entries that were committed when it restarted',
   ]);
 });
 
@@ -110,5 +110,5 @@ test('what needs a higher level names the peers that hold it back', () => {
   const level = { active: 1, supported: 2 };
   expect(() => assertLevel(1, { level, peers })).not.toThrow();
   expect(() => assertLevel(2, { level, peers })).toThrow(/level 2.*at 1: upgrade orion on pi-2, pi-3/u);
-  expect(() => assertLevel(2, { level, peers: peers.slice(0, 1) })).toThrow(/send it again/u);
+  expect(() => assertLevel(2, { level, peers: peers.slice(0, 1) })).toThrow(/try again/u);
 });

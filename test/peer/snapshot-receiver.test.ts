@@ -77,7 +77,7 @@ test('an offer of an older term, or with a full disk, is refused; one that ends 
   rig.request(follower);
   await rig.run();
   expect(rig.saidOf('snapshotFailed').map(({ reason }) => reason)).toEqual([
-    'term 3 is over: this is 4',
+    'term 3 is over: the current term is 4',
     'the disk of the receiver is full',
   ]);
   follower.isFull = false;
@@ -121,7 +121,7 @@ test('the offer of a new leader takes the place of one under way only once nothi
   follower.receiver.onMessage(other, offer(3));
   await turns();
   expect(rig.saidOf('snapshotFailed')).toMatchObject([
-    { transfer: 1, reason: 'the state of another peer still comes in' },
+    { transfer: 1, reason: 'still receiving a snapshot from another peer' },
     { transfer: 2 },
   ]);
   expect(rig.saidOf('snapshotAccept').at(-1)).toMatchObject({ transfer: 3, from: 1 });

@@ -18,7 +18,7 @@ test('a peer that differs from a majority is named by all, and serves no more; t
   const peers = new Peers(['a', 'b', 'c']);
   peers.apply(every, { a: 'x', b: 'x', c: 'y' });
   expect(peers.alarmed()).toEqual({ a: ['c'], b: ['c'], c: ['c'] });
-  expect(peers.alarms['a']?.get('c')).toContain('move the folder "state"');
+  expect(peers.alarms['a']?.get('c')).toContain('move the directory "state"');
   expect(peers.of('c').refusesAll).toMatchObject({ code: 'NO_LEADER' });
   expect(peers.of('c').refusesAll?.message).toContain('The state of c at entry 1000 ');
   expect(peers.of('a').refusesAll).toBeUndefined();
@@ -54,13 +54,13 @@ test('people are told which peer comes first, and to mend only one at a time: tw
   const peers = new Peers(['a', 'b', 'c']);
   peers.apply(every, { a: 'x', b: 'y', c: 'z' });
   const message = peers.alarms['a']?.get('b') ?? '';
-  const steps = ['First', '(orion cluster transfer)', 'one peer after the other', 'only once no alarm names'];
+  const steps = ['First', '(orion cluster transfer)', 'one at a time', 'only when no alarm names'];
   const places = steps.map((step) => message.indexOf(step));
   expect(places).not.toContain(-1);
   expect(places).toEqual(places.toSorted((a, b) => a - b));
   expect(message.length).toBeLessThanOrEqual(limits.linkTextCharsMax);
   peers.apply(2 * every, { a: 'x', b: 'x', c: 'z' });
-  expect(peers.alarms['a']?.get('c')).toContain('only once no alarm names the one before');
+  expect(peers.alarms['a']?.get('c')).toContain('only when no alarm names the previous one');
 });
 
 test('one that is linked and never tells is waited for only so long', () => {

@@ -8,8 +8,8 @@ test.each([
   ['IO error: /data/LOCK/LOCK: Permission denied', /must own its data directory/],
   ['IO error: /data/LOCK/LOCK: Read-only file system', /mounted read-only/],
   ["EMFILE: too many open files, open '/data/log'", /ulimit -n/],
-  ["EEXIST: file already exists, mkdir '/data'", /no directory stands in the way/],
-  ['EIO: i/o error, write', /what its disk holds now is not known/],
+  ["EEXIST: file already exists, mkdir '/data'", /is not a directory/],
+  ['EIO: i/o error, write', /contents of its disk are unknown/],
 ])('%s', (words, remedy) => {
   const error = diskFailed('opening /data', new Error(words));
   expect(error).toMatchObject({ code: 'DISK_FAILED', message: expect.stringMatching(remedy) });

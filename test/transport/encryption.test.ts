@@ -70,7 +70,7 @@ test.each<[string, () => Promise<readonly [Secured, Secured]>, RegExp]>([
   [
     "another peer's certificate",
     () => pair([home, home], { names: [peerOf('c'), peerOf('b')] }),
-    /it says that it is a, with the certificate of c/,
+    /it claims to be a, with the certificate of c/,
   ],
 ])('a peer with %s is refused', async (_, start, reason) => {
   const [a, b] = await start();

@@ -72,7 +72,7 @@ test('whoever connects and says nothing is let go in time', async () => {
     await new Promise((resolve) => setImmediate(resolve)); // the peer may not have accepted it yet
   }
   await end;
-  expect(b.logs).toEqual([expect.stringContaining('no link in time')]);
+  expect(b.logs).toEqual([expect.stringContaining('handshake timed out')]);
 });
 
 test('connections above the limit are dropped, and those below it still served', async () => {

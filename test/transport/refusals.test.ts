@@ -99,7 +99,7 @@ test('a peer whose address is that of another is refused by name', async () => {
   expect(a.of('refused')[0]).toEqual({
     kind: 'refused',
     peerId: 'b',
-    reason: 'c answers where b should: check the raft addresses',
+    reason: 'expected b, but reached c: check the raft addresses',
   });
 });
 
@@ -108,7 +108,7 @@ test('a peer that dials itself is refused', async () => {
   const a = await new TestPeer({ id: 'a', ports: new Map([...ports, ['b', ports.get('a') ?? 0]]) }).start();
   await a.until(() => a.of('refused').length >= 2);
   expect(a.of('refused').map((event) => event.reason)).toContain(
-    'a met itself: check ids and raft addresses in cluster.toml',
+    'a connected to itself: check ids and raft addresses in cluster.toml',
   );
   expect(a.of('up')).toEqual([]);
 });

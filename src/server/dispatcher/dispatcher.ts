@@ -233,7 +233,7 @@ export class Dispatcher implements LogSource, SessionHost {
 
   open(request: LogRequest, sink: LogSink): () => void {
     if (this.#term === undefined)
-      throw new OrionError('NO_LEADER', 'The agents are not here: ask the leader.');
+      throw new OrionError('NO_LEADER', 'Agents connect to the leader: send the request there.');
     return this.#logs.open(request, sink);
   }
 
@@ -286,7 +286,7 @@ export class Dispatcher implements LogSource, SessionHost {
     if (session.capabilities.has('network') && this.controlPlane.view.level >= 2) {
       for (const part of this.#network) part.begin(session, node);
     }
-    this.log({ node }, 'an agent has a session');
+    this.log({ node }, 'agent connected');
     this.#logs.refresh();
   }
 
@@ -324,7 +324,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.demand.forget(agent.nodeId);
     this.tunnels.endNode(agent.nodeId);
     this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
-    this.log({ node: agent.nodeId }, 'an agent has no session any more');
+    this.log({ node: agent.nodeId }, 'agent disconnected');
   }
 
   // ── What the control plane tells ───────────────────────────────────────────────────────────────────────
@@ -333,7 +333,7 @@ export class Dispatcher implements LogSource, SessionHost {
     if (term === this.#term) return;
     this.#term = term;
     // First, so that no reader takes the end of the sessions for that of the logs.
-    this.#logs.endAll(new OrionError('NO_LEADER', 'This peer does not lead any more.'));
+    this.#logs.endAll(new OrionError('NO_LEADER', 'This peer is no longer the leader.'));
     this.tunnels.endAll('The leader of the cluster has changed.');
     for (const session of this.#sessions) session.redirect(); // G2
     for (const part of this.#network) part.reset();

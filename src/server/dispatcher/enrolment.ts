@@ -81,7 +81,7 @@ export class AgentEnrolment {
         crosses: [...crosses],
       });
     } catch (error) {
-      log({ node, error: messageOf(error) }, 'an agent got no credentials');
+      log({ node, error: messageOf(error) }, 'failed to issue credentials to an agent');
     }
   }
 }

@@ -77,7 +77,7 @@ export async function reportHook(
       await controlPlane.proposeAsLeader(term, command);
       return;
     } catch (error) {
-      log({ node, run, error: messageOf(error) }, 'the end of a hook waits for a retry');
+      log({ node, run, error: messageOf(error) }, 'failed to record the result of a hook; will retry');
       await new Promise<void>((resolve) => clock.after(backoffMs(attempt, 0, retryMs), resolve));
     }
   }

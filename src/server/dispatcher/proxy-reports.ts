@@ -43,7 +43,7 @@ export class ProxyReports {
     try {
       await controlPlane.proposeAsLeader(term, { kind: 'node.proxy', fence: { term }, node, proxy });
     } catch (error) {
-      log({ node, error: messageOf(error) }, 'the proxy of a node waits for a retry');
+      log({ node, error: messageOf(error) }, 'failed to record the proxy status of a node; will retry');
       this.#waiting ??= proxy;
     }
     clock.after(dispatcherLimits.proxyReportMs, () => {

@@ -80,7 +80,7 @@ export class ReportQueue {
       this.#failures = 0;
       this.#resume();
     } catch (error) {
-      log({ node, error: messageOf(error) }, 'reports of an agent wait for a retry');
+      log({ node, error: messageOf(error) }, 'failed to record the reports of an agent; will retry');
       this.#putBack(batch); // P3
       const delayMs = backoffMs(this.#failures, 0, retryMs);
       this.#failures += 1;

@@ -29,7 +29,7 @@ export function deliverer(options: {
       return { version, data, key: passOnKey(sealed, opened.keys.box, box) };
     } catch (error) {
       if (!isOrionError(error, 'FORBIDDEN')) throw error;
-      log({ secret: name }, 'the keys of the cluster do not open a secret: set it again');
+      log({ secret: name }, 'cannot decrypt a secret with the cluster keys: set it again');
       return undefined;
     }
   };

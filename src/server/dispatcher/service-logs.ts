@@ -42,7 +42,7 @@ export class ServiceLogs {
   /** As {@link LogSource.open}, on a peer that has the agents. */
   open(request: LogRequest, sink: LogSink): () => void {
     if (this.#readers.size >= limits.logStreamsMax) {
-      throw new OrionError('BUSY', 'Too many readers of logs: close one.');
+      throw new OrionError('BUSY', 'Too many open log streams: close one.');
     }
     this.#assertSelectable(request);
     const reader = new Reader(this.#options, request, {
@@ -86,7 +86,7 @@ export class ServiceLogs {
 const cannotSelect = (node: string): OrionError =>
   new OrionError(
     'LEVEL_TOO_LOW',
-    `The agent of node ${node} cannot select lines of logs: upgrade it, or ask without since, until, grep and level.`,
+    `The agent of node ${node} cannot filter logs: upgrade it, or omit since, until, grep and level.`,
   );
 
 interface OpenStream {
@@ -180,7 +180,7 @@ class Reader {
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
     if (streams === undefined) return this.#tellMissing(id, target);
     if (this.#options.openStreams() >= limits.logStreamsMax) {
-      this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} cannot be had now.`);
+      this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} are currently unavailable.`);
       return;
     }
     this.#missing.delete(id);

@@ -309,10 +309,10 @@ export class Session {
   #onMessage(data: Buffer, isBinary: boolean): void {
     if (this.#state.kind === 'closed') return;
     const message = isBinary ? undefined : parseUp(data);
-    if (message === undefined) return this.#drop('a message that is none of the protocol'); // S4
+    if (message === undefined) return this.#drop('invalid message'); // S4
     if (message === 'unknown') return; // of a later version
     if (message.type === 'status' && data.length > dispatcherLimits.agentStatusBytesMax) {
-      return this.#drop('a report that no command holds');
+      return this.#drop('a report is too large for a command');
     }
     this.#heardMs = this.#host.clock.monotonicMs();
     this.#handle(message);
@@ -381,7 +381,7 @@ export class Session {
 
   async #register(hello: Hello): Promise<void> {
     if (hello.protocol !== agentProtocolVersion) {
-      return this.refuse(`protocol ${hello.protocol} is not spoken here: use ${agentProtocolVersion}`);
+      return this.refuse(`protocol ${hello.protocol} is not supported: use ${agentProtocolVersion}`);
     }
     if (this.node !== undefined && this.node !== hello.nodeId) {
       const remedy = 'start it with that --node-id, or let this machine join again';

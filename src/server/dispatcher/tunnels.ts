@@ -92,7 +92,9 @@ export class Tunnels {
     const tunnel: Tunnel = { client, target, isOver: false };
     this.#open.add(tunnel);
     noticeEnd(client);
-    const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => fail(tunnel, 'No request came.'));
+    const cancel = this.#options.clock.after(limits.tunnelOpenMs, () =>
+      fail(tunnel, 'No request was received.'),
+    );
     client.once('close', () => {
       cancel();
       this.#open.delete(tunnel);
@@ -101,7 +103,7 @@ export class Tunnels {
     client.once('message', (data: Buffer, isBinary: boolean) => {
       cancel();
       const request = isBinary ? undefined : parsedRequest(data);
-      if (request === undefined) return fail(tunnel, 'This is no request of a tunnel.');
+      if (request === undefined) return fail(tunnel, 'Invalid tunnel request.');
       this.#tell(target, request, caller);
       this.#ask(tunnel, request);
     });
@@ -111,7 +113,7 @@ export class Tunnels {
   accept(id: string, node: string | undefined, [request, socket, head]: Parameters<Upgrade>): void {
     const awaited = this.#awaited.get(id);
     if (awaited === undefined || (node !== undefined && awaited.node !== node)) {
-      throw new OrionError('NOT_FOUND', 'Nobody waits for this tunnel.');
+      throw new OrionError('NOT_FOUND', 'No client is waiting for this tunnel.');
     }
     this.#awaited.delete(id);
     this.#server.handleUpgrade(request, socket, head, awaited.join);
@@ -137,7 +139,7 @@ export class Tunnels {
   /** J4 */
   #tell({ service, index, node }: TunnelTarget, request: TunnelRequest, caller: string): void {
     const what = deedOf(request);
-    this.#options.log({ caller, service, index, node, what }, 'a client is connected with a replica');
+    this.#options.log({ caller, service, index, node, what }, 'client connected to a replica');
     const row = this.#options.view.services.get(service);
     if (row === undefined || request.kind === 'forward') return;
     const { name, uid } = row.metadata;
@@ -193,7 +195,7 @@ function join(tunnel: Tunnel, agent: WebSocket): void {
   passMessages(agent, client, limits.tunnelQueueBytesMax);
   agent.on('close', () => {
     const { node } = tunnel.target;
-    if (!tunnel.isOver) fail(tunnel, `The connection to node ${node} broke off.`);
+    if (!tunnel.isOver) fail(tunnel, `The connection to node ${node} was lost.`);
     else client.close();
   });
 }

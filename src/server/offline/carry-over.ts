@@ -41,10 +41,7 @@ export async function carryOver(
     }
   }
   if (hashOf(found) !== inherited.hash) {
-    throw new OrionError(
-      'MALFORMED',
-      'The rows are not those that the state is said to have: take another backup.',
-    );
+    throw new OrionError('MALFORMED', 'The rows do not match the hash of the state: take another backup.');
   }
   return { hash: hashOf(kept), chunks: rewritten(chunks(), added) };
 }

@@ -44,7 +44,7 @@ function describe(item: LogItem): string {
   switch (item.kind) {
     case 'superblock': {
       const { peerId, storeId, clusterId = 'none yet', incarnation, runs, epoch, retired } = item.identity;
-      const trust = item.impaired ? ', lost entries: waits to be mended' : '';
+      const trust = item.impaired ? ', lost entries: awaiting repair' : '';
       const age = retired ? ', has gone back in time: takes part in nothing' : '';
       return (
         `${basename(item.file)}: peer ${peerId}, store ${storeId}, cluster ${clusterId}, ` +

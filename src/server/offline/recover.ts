@@ -54,7 +54,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
         inherited: { hash: source.snapshot.hash, chunks: () => chunksOf(source) },
         told: {
           path: 'orion cluster recover',
-          message: `${peerId} began anew behind index ${restored.lastIndex}, in epoch ${epoch}.`,
+          message: `${peerId} restarted the log after index ${restored.lastIndex}, in epoch ${epoch}.`,
           members: {
             before: namesOf(newestConfiguration(restored, genesis)),
             after: { learners: [], voters: [peerId] },

@@ -62,7 +62,7 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
         inherited: { hash: header.hash, chunks: () => chunksOf(options.backupFile) },
         told: {
           path: 'orion restore',
-          message: `${peerId} began a new cluster with index ${header.index} of ${header.clusterId}.`,
+          message: `${peerId} bootstrapped a new cluster from index ${header.index} of ${header.clusterId}.`,
         },
       });
       const others = config.peers.map(({ id }) => id).filter((id) => id !== listed.id);

@@ -16,11 +16,11 @@ import type { Alarm, PeerMessage } from './ports.ts';
 /** What a peer finds wrong with itself, in words for people. */
 export const ownTroubles = {
   corruption:
-    'Entries that it may have acknowledged were lost from its disk: it neither votes nor counts until the others have mended ' +
-    'its log. Look after the disk.',
-  'disk-full':
-    'Its disk is full: it takes in no new entries until there is room again. Make room on that disk.',
-  'disk-stalled': 'A write to its log takes too long: it hands over what it leads. Look after the disk.',
+    'Its disk lost entries that it may have acknowledged: it neither votes nor counts towards a quorum until the leader has repaired ' +
+    'its log. Check the disk.',
+  'disk-full': 'Its disk is full: it accepts no new entries. Free up space on that disk.',
+  'disk-stalled':
+    'A write to its log is taking too long: if it is the leader, it transfers leadership. Check the disk.',
 } as const;
 
 export interface AlarmsOptions {
@@ -51,11 +51,11 @@ export class Alarms {
     const { clock, report } = this.#options;
     if (message === undefined) {
       this.#own.delete(key);
-      report({ alarm: kind, peer }, 'an alarm is over');
+      report({ alarm: kind, peer }, 'alarm cleared');
     } else {
       const sinceMs = before?.sinceMs ?? Math.floor(clock.wallMs());
       this.#own.set(key, { kind, peer, message: message.slice(0, limits.linkTextCharsMax), sinceMs });
-      report({ alarm: kind, peer, what: message }, 'an alarm is raised');
+      report({ alarm: kind, peer, what: message }, 'alarm raised');
     }
     for (const storeId of this.#options.linked()) this.#tell(storeId);
   }

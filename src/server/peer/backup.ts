@@ -16,7 +16,7 @@ export async function openBackup(
   const { core, genesis } = life;
   if (core === undefined || genesis === undefined) throw noLeader(life);
   if (!(await core.applier.flush())) {
-    throw new OrionError('BUSY', 'the disk of this peer has no room for its state: ask another peer');
+    throw new OrionError('BUSY', 'the disk of this peer has no space to flush its state: use another peer');
   }
   const source = await stateStore.openSnapshot();
   const { index, term, time, hash } = source.snapshot;

@@ -23,7 +23,7 @@ export function certificateAlarms(
   };
   const ofMachines = security.credentials().flatMap(({ role, name, expires }) => {
     const remedy = role === 'peer' ? `orion cluster remove ${name}` : `orion node remove ${name}`;
-    const message = `The certificate of the ${role} "${name}" ends on ${dayOf(expires)}: start it, and it gets another one, or remove it with \`${remedy}\`.`;
+    const message = `The certificate of the ${role} "${name}" expires on ${dayOf(expires)}: start the ${role} to renew it, or remove it with \`${remedy}\`.`;
     return alarmOf(name, expires, message);
   });
   const ofRoutes = [...certificates].flatMap(({ metadata: { name }, spec, status }) => {
@@ -31,15 +31,15 @@ export function certificateAlarms(
     if (notBefore === undefined || notAfter === undefined || unusedSince !== undefined) return [];
     const remedy =
       spec.issuer === 'file'
-        ? `set another one with \`orion cert set ${name}\``
-        : `it is not renewed, and \`orion describe certificate ${name}\` says why`;
-    const message = `The certificate "${name}" for ${spec.hosts.join(', ')} ends on ${dayOf(notAfter)}: ${remedy}.`;
+        ? `replace it with \`orion cert set ${name}\``
+        : `it is not being renewed, and \`orion describe certificate ${name}\` shows why`;
+    const message = `The certificate "${name}" for ${spec.hosts.join(', ')} expires on ${dayOf(notAfter)}: ${remedy}.`;
     const beforeMs = Math.min(monthMs, (Date.parse(notAfter) - Date.parse(notBefore)) / 3);
     return alarmOf('cluster', notAfter, message, beforeMs);
   });
   const authority = cluster.authorities.at(-1);
   if (authority === undefined) return [...ofMachines, ...ofRoutes];
-  const message = `The authority of the cluster ends on ${dayOf(authority.expires)}: replace it with \`orion cert rotate\`.`;
+  const message = `The cluster CA expires on ${dayOf(authority.expires)}: replace it with \`orion cert rotate\`.`;
   return [...ofMachines, ...ofRoutes, ...alarmOf('cluster', authority.expires, message)];
 }
 

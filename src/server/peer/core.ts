@@ -312,7 +312,7 @@ export class Core implements WriteParts {
   async #install(snapshot: Snapshot): Promise<void> {
     const { clusterId, onReset, report } = this.#options;
     await this.applier.install(snapshot, clusterId);
-    report({ index: snapshot.index }, 'a snapshot took the place of the state');
+    report({ index: snapshot.index }, 'snapshot installed');
     this.proposals.onJump(snapshot);
     this.members.onJump(snapshot);
     this.barriers.onApplied();

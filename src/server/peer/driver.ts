@@ -207,7 +207,7 @@ export class Driver {
   /** D3. */
   #watchDisk(): void {
     if (this.#installingTicks !== undefined && (this.#installingTicks += 1) >= installTicks) {
-      this.#giveUp('the switch to the state of another peer', peerLimits.installGiveUpMs);
+      this.#giveUp('installing a snapshot', peerLimits.installGiveUpMs);
     }
     if (this.#writingTicks === undefined || this.#isFull) return;
     this.#writingTicks += 1;
@@ -220,7 +220,7 @@ export class Driver {
   }
 
   #giveUp(what: string, afterMs: number): void {
-    const message = `${what} has not ended within ${afterMs} ms: look after the disk, then start this peer again`;
+    const message = `${what} did not finish within ${afterMs} ms: check the disk, then restart this peer`;
     this.#fail(new OrionError('DISK_FAILED', message));
   }
 

@@ -50,7 +50,7 @@ export class LeaderCalls {
         case 'unknown':
           throw new OrionError(
             'OUTCOME_UNKNOWN',
-            'it was not seen to end in time, and may still come true: look at "orion cluster status" before you try again',
+            'timed out; the change may still be applied: check "orion cluster status" before you retry',
           );
         case 'refused':
           await leadership.changed(Math.min(limits.leaderRetryMs, withinMs));

@@ -51,7 +51,7 @@ export class Lifecycle {
   readonly #founding: Founding;
   readonly #readdressing: Readdressing;
   readonly #events: LifecycleEvents;
-  #phase: Phase = { kind: 'founding', reason: 'it has heard nobody yet' };
+  #phase: Phase = { kind: 'founding', reason: 'no other peer has connected yet' };
   /** While genesis is being written: what is heard meanwhile is judged again after it. */
   #writing: Promise<void> | undefined;
   #isDiskFull = false;
@@ -217,7 +217,7 @@ export class Lifecycle {
       },
       ...this.#events,
       onTrusted: (isTrusted) => this.leadership.onTrusted(isTrusted),
-      onStall: (ms) => report({ ms }, 'this process stood still'),
+      onStall: (ms) => report({ ms }, 'this process was paused'),
       report,
       onFatal: (error) => void this.#fail(error),
     });
@@ -253,7 +253,7 @@ export class Lifecycle {
   #wait(phase: Phase & { kind: 'founding' | 'foreign' }): void {
     if (this.#phase.kind === phase.kind && this.#phase.reason === phase.reason) return;
     this.#phase = phase;
-    this.#options.report({ reason: phase.reason }, 'this peer has no part in a cluster yet');
+    this.#options.report({ reason: phase.reason }, 'this peer is not a member of a cluster yet');
   }
 
   #found(genesis: Genesis, epoch = this.links.epochOf(genesis.clusterId)): Promise<void> {

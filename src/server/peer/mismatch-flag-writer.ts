@@ -54,7 +54,7 @@ export class MismatchFlagWriter {
           this.#options.onFatal(error);
           break;
         }
-        this.#options.report({ differs }, 'that cannot be kept for the next start yet');
+        this.#options.report({ differs }, 'cannot persist the state mismatch flag yet');
         this.#wanted ??= differs;
         this.#cancelTimer = this.#options.clock.after(limits.flushRetryMs, () => void this.#write()); // N2
         break;

@@ -210,7 +210,7 @@ export class Peer implements ControlPlane {
       const cancelTimer = clock.after(Math.max(0, deadlineMs - clock.monotonicMs()), resolve); // E3
       this.propose({ kind: 'leadership.moved', before, after }, origin)
         .catch((error: unknown) =>
-          report({ before, after, error: messageOf(error) }, 'a transfer of leadership was not written down'),
+          report({ before, after, error: messageOf(error) }, 'failed to record a leadership transfer'),
         )
         .finally(() => (cancelTimer(), resolve()));
     });

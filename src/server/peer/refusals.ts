@@ -33,7 +33,7 @@ export function assertLevel(level: number, { level: at, peers }: Pick<ClusterVie
   const behind = peers.filter((peer) => (peer.level ?? 0) < level);
   const remedy =
     behind.length === 0
-      ? 'it rises in a moment: send it again'
+      ? 'the level is about to be raised: try again'
       : `upgrade orion on ${behind.map(({ id }) => id).join(', ')}, or remove what will not come back`;
   throw new OrionError(
     'LEVEL_TOO_LOW',
@@ -59,7 +59,7 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
   if (have < need) {
     return new OrionError(
       'NO_QUORUM',
-      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or mend the network`,
+      `this peer reaches ${have} of ${voters} voters, and ${need} are needed: start the others, or fix the network`,
     );
   }
   const lost = alarms
@@ -73,11 +73,11 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
   if (sound.have < sound.need) {
     return new OrionError(
       'NO_QUORUM',
-      `entries were lost from the disks of ${lost.join(', ')}, so that they may not elect a leader, and without them no majority is here: ` +
-        'start the others, put a sound disk back, or decide what may be forgotten (orion cluster recover)',
+      `entries were lost from the disks of ${lost.join(', ')}, so they cannot vote, and there is no quorum without them: ` +
+        'start the other peers, restore an intact disk, or accept possible data loss (orion cluster recover)',
     );
   }
-  return new OrionError('NO_LEADER', 'no leader was found in time: an election is under way, try again');
+  return new OrionError('NO_LEADER', 'no leader was found in time: an election is in progress, try again');
 }
 
 /** The error for a request that this peer cannot accept now: full disks need another remedy than too many requests. */
@@ -92,7 +92,7 @@ function withoutRoom({ core, alarms }: Lifecycle): OrionError | undefined {
   const names = full.map(({ peer }) => peer);
   const { need, have } = countQuorum(core.status.configuration, ({ peerId }) => !names.includes(peerId));
   if (have >= need) return undefined;
-  return new OrionError('NO_QUORUM', `the disks of ${names.join(', ')} are full: make room on them`);
+  return new OrionError('NO_QUORUM', `the disks of ${names.join(', ')} are full: free up space on them`);
 }
 
 /** Why this peer cannot serve yet, or any more; empty when it can. `isLed`: a leader was heard lately. */
@@ -119,5 +119,5 @@ export function notReady(life: Lifecycle, isLed: boolean): readonly string[] {
 
 const catchingUp = (chunks: number | undefined): string =>
   chunks === undefined
-    ? 'this peer has not yet applied what was committed when it came back'
-    : `this peer takes over the state of another one: ${chunks} parts have come`;
+    ? 'this peer is still applying the entries that were committed when it restarted'
+    : `this peer is receiving a snapshot: ${chunks} chunks so far`;

@@ -154,9 +154,9 @@ function messageOf(member: Member, standing: Standing): string | undefined {
       return undefined;
     case 'differs':
       return (
-        `${differs(member, standing.index)} Look after its memory and disk; then stop it, move the folder "state" of its ` +
-        'data directory away, and start it again: it takes over the state of the others. If there are several such peers, mend one after ' +
-        'the other, each only once no alarm names the one before.'
+        `${differs(member, standing.index)} Check its memory and disk. Then stop it, move the directory "state" out of its ` +
+        'data directory, and restart it: it gets the state from the other peers. If several peers differ, repair one at a time, ' +
+        'and continue only when no alarm names the previous one.'
       );
     case 'undecided':
       return undecided(standing.index);
@@ -166,11 +166,11 @@ function messageOf(member: Member, standing: Standing): string | undefined {
 }
 
 const differs = ({ peerId }: Member, index: LogIndex): string =>
-  `The state of ${peerId} at entry ${index} is not the one that a majority has, and it serves no more.`;
+  `The state of ${peerId} at entry ${index} differs from the majority's, so it has stopped serving requests.`;
 
 const undecided = (index: LogIndex): string =>
-  `The peers have different states at entry ${index}, no majority has the same, and so nothing is written any more. ` +
-  'First find out which peer is right, and have it lead (orion cluster transfer). Then mend the others, one peer after the ' +
-  'other: stop it, move the folder "state" of its data directory away, and start it again; it takes over the ' +
-  'state of the leader. Go on to the next peer only once no alarm names this one any more: until then it may not count, ' +
-  'and two such peers may be too many.';
+  `The peers have different states at entry ${index} and no majority agrees, so writes are refused. ` +
+  'First find out which peer is right, and make it the leader (orion cluster transfer). Then repair the others, one at a ' +
+  'time: stop the peer, move the directory "state" out of its data directory, and restart it; it gets the ' +
+  'state from the leader. Continue with the next peer only when no alarm names this one: until then it may not count ' +
+  'towards a quorum, and two such peers may cost the cluster its quorum.';

@@ -26,10 +26,10 @@ export async function transferLeadership(
   const { configuration } = core.status;
   const target = to === undefined ? undefined : voterOf(configuration, to);
   if (target !== undefined && target.storeId === core.status.leader) {
-    throw new OrionError('CONFLICT', `${target.peerId} leads already`);
+    throw new OrionError('CONFLICT', `${target.peerId} is already the leader`);
   }
   if (target !== undefined && core.stateCheck.foundToDiffer(target.storeId)) {
-    throw new OrionError('CONFLICT', `${target.peerId} could not lead: its state is not that of a majority`);
+    throw new OrionError('CONFLICT', `${target.peerId} cannot lead: its state differs from the majority's`);
   }
   const preferred = transferTargetOf(core.status, {
     differs: core.stateCheck.foundToDiffer,
@@ -60,22 +60,22 @@ function voterOf(configuration: Configuration, id: string): Member {
 function refusal(reason: Exclude<TransferSettlement, 'ended'>, id: string): OrionError {
   switch (reason) {
     case 'NOT_LEADER':
-      return new OrionError('NO_LEADER', 'this peer leads no more: try again');
+      return new OrionError('NO_LEADER', 'this peer is no longer the leader: try again');
     case 'UNKNOWN_TARGET':
-      return new OrionError('CONFLICT', `${id} does not vote any more: look at the cluster again`);
+      return new OrionError('CONFLICT', `${id} is no longer a voter: check the cluster status`);
     case 'NO_TARGET':
-      return new OrionError('CONFLICT', 'no other voter answers: bring one back first');
+      return new OrionError('CONFLICT', 'no other voter is reachable: bring one back first');
     case 'UNFIT_TARGET':
       return new OrionError(
         'CONFLICT',
-        `${id} could not lead: it is being sent the whole state, or its disk is full or lost entries; name another, or wait`,
+        `${id} cannot lead: it is receiving a snapshot, or its disk is full or lost entries; choose another peer, or wait`,
       );
     case 'TRANSFERRING':
-      return new OrionError('CHANGE_IN_PROGRESS', 'leadership is being handed over already');
+      return new OrionError('CHANGE_IN_PROGRESS', 'a leadership transfer is already in progress');
     case 'TIMED_OUT':
-      return new OrionError('LAGGING', `${id} did not catch up in time, and the leader goes on`);
+      return new OrionError('LAGGING', `${id} did not catch up in time; the leader is unchanged`);
     case 'unknown':
-      return new OrionError('OUTCOME_UNKNOWN', 'it was not seen in time who leads now');
+      return new OrionError('OUTCOME_UNKNOWN', 'timed out waiting for the new leader');
     default:
       return unreachable(reason);
   }

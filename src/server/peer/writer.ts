@@ -111,19 +111,19 @@ export class Writer {
 }
 
 export function busy(): OrionError {
-  return new OrionError('BUSY', 'too many requests wait for their commit: back off and try again');
+  return new OrionError('BUSY', 'too many requests are waiting to be committed: back off and try again');
 }
 
 function unknownCommand(): OrionError {
   return new OrionError(
     'CONFLICT',
-    'the leader is of an older version and does not know this command: upgrade every peer first',
+    'the leader runs an older version that does not support this command: upgrade every peer first',
   );
 }
 
 export function outcomeUnknown(): OrionError {
   return new OrionError(
     'OUTCOME_UNKNOWN',
-    'the leader did not say in time how this ended: it may have been applied; read the object before you try again',
+    'timed out waiting for the leader; the write may have been applied: read the object before you try again',
   );
 }

@@ -72,7 +72,7 @@ export class Conversion {
     try {
       if (await enrolment.look()) await renewal.look(); // which tells the cluster
     } catch (error) {
-      report({ error: messageOf(error) }, 'this peer cannot take its credentials');
+      report({ error: messageOf(error) }, 'this peer cannot install its credentials');
     }
   }
 

@@ -257,7 +257,7 @@ export class Locking {
     this.#problem = problem;
     this.#options.report(
       { peer: id, api, error: messageOf(error) },
-      'a peer gives no keys for its certificate',
+      'a peer did not provide keys for its certificate',
     );
     return undefined;
   }

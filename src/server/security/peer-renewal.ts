@@ -90,7 +90,7 @@ export class PeerRenewal {
       const subject = { identity, publicKey, addresses: addresses() };
       ({ certificate } = await certify(signer, subject, { nowMs: clock.wallMs(), issue }));
       leaf = new X509Certificate(certificate);
-      report({ expires: leaf.validTo }, 'this peer has another certificate');
+      report({ expires: leaf.validTo }, 'peer certificate renewed');
     }
     const next = withTrust(current, trustOf(cluster), certificate);
     if (next !== current) credentials.replace(next);

@@ -218,7 +218,7 @@ export class Registrar {
     if (cluster === undefined || isInFlight) {
       const late = this.status().machines.filter(({ renewed }) => !renewed);
       const names = late.map(({ role, name }) => `${role} ${name}`).join(', ');
-      const message = `The authority is being replaced already. These have not renewed their certificates yet: ${names}. Start or remove them, or forget the earlier authority now with \`orion cert rotate --finish\`.`;
+      const message = `The CA is already being rotated. These have not renewed their certificates yet: ${names}. Start or remove them, or drop the old CA now with \`orion cert rotate --finish\`.`;
       throw new OrionError('CONFLICT', message);
     }
     const { domain } = signer;
@@ -311,7 +311,7 @@ export class Registrar {
       const heardMs = peers.find(({ id }) => id === name)?.lastContactMs ?? Infinity;
       if (heardMs > limits.nodeDownMs) return;
     } else if ((controlPlane.view.nodes.get(name)?.status.state ?? 'down') === 'down') return;
-    const message = `Another ${role} "${name}" runs: name this box with --id, or stop that one, wait ten seconds, and try again.`;
+    const message = `Another ${role} "${name}" is running: name this machine with --id, or stop the other one, wait ten seconds, and try again.`;
     throw new OrionError('CONFLICT', message);
   }
 

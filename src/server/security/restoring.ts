@@ -50,4 +50,4 @@ function opened(cluster: SecurityRow, recoveryKey: string): readonly OpenSecret[
 }
 
 const foreignKey = (): OrionError =>
-  new OrionError('FORBIDDEN', 'This is the recovery key of another cluster: it does not open this backup.');
+  new OrionError('FORBIDDEN', 'This recovery key belongs to another cluster: it cannot decrypt this backup.');

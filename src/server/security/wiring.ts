@@ -99,7 +99,7 @@ export function createPeerSecurity(options: {
         directory: dataDir,
         propose,
         onError: (error) =>
-          log({ error: messageOf(error) }, 'the state does not take the security of this cluster'),
+          log({ error: messageOf(error) }, 'failed to record the security settings in the state'),
       }),
       new JoiningPeers({
         view,

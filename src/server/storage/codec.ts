@@ -15,7 +15,7 @@ export function createCommandCodec(): CommandCodec {
     encode: (command) => pack(packr, isInOrder(command) ? command : canonical(command)),
     decode(data) {
       const command = unpack(packr, data);
-      if (!isKnown(command)) throw unknownCommand('its schema or kind is not one of this version');
+      if (!isKnown(command)) throw unknownCommand('this version does not support its schema or kind');
       return command;
     },
   };

@@ -79,7 +79,7 @@ export class EntryReader {
     }
     const found = entries.filter(({ index }) => index <= last);
     if (found.at(-1)?.index !== last)
-      throw logCorrupt(segment.path, offset, 'batches that were here are gone');
+      throw logCorrupt(segment.path, offset, 'batches are missing from the file');
     assert(found[0]?.index === first, 'an extent begins with its first entry');
     return found;
   }

@@ -12,19 +12,19 @@ export function diskFailed(what: string, cause: unknown): OrionError {
 /** By the words of the system: LevelDB tells its errors in words alone. */
 function hintOf(text: string): string {
   if (/EACCES|EPERM|Permission denied|Operation not permitted/.test(text)) {
-    return 'The user that runs this peer must own its data directory and everything in it (ls -l, chown -R): mend that, then start the peer again.';
+    return 'The user that runs this peer must own its data directory and everything in it (ls -l, chown -R): fix that, then start the peer again.';
   }
   if (/EROFS|Read-only file system/.test(text)) {
     return 'The file system is mounted read-only: find out why (dmesg), mount it for writing, then start the peer again.';
   }
   if (/EMFILE|ENFILE|Too many open files/.test(text)) {
-    return 'This process may not open so many files: raise that limit (ulimit -n, LimitNOFILE=), then start the peer again.';
+    return 'This process has too many open files: raise the limit (ulimit -n, LimitNOFILE=), then start the peer again.';
   }
   if (/ENOTDIR|EEXIST|Not a directory/.test(text)) {
-    return 'Something that is no directory stands in the way: give this peer another data directory, or move that away.';
+    return 'Part of the path is not a directory: move that file away, or give this peer another data directory.';
   }
   return (
-    'This peer stops, since what its disk holds now is not known. ' +
+    'This peer stops because the contents of its disk are unknown. ' +
     'Check that the disk is neither full nor failing (df, dmesg), then start the peer again.'
   );
 }
@@ -33,7 +33,7 @@ function hintOf(text: string): string {
 export function diskFull(what: string, cause: unknown): OrionError {
   return new OrionError(
     'DISK_FULL',
-    `${what} failed: ${messageOf(cause)}. Make room on that disk (df): this peer goes on by itself.`,
+    `${what} failed: ${messageOf(cause)}. Free up space on that disk (df): this peer resumes automatically.`,
     { cause },
   );
 }
@@ -42,8 +42,8 @@ export function diskFull(what: string, cause: unknown): OrionError {
 export function logCorrupt(path: string, offset: number, why: string): OrionError {
   return new OrionError(
     'LOG_CORRUPT',
-    `${path} is damaged at byte ${offset}: ${why}. Check the disk, then start this peer again: it keeps what is sound, ` +
-      `and does not count until the others have given it the rest.`,
+    `${path} is damaged at byte ${offset}: ${why}. Check the disk, then start this peer again: it keeps the intact entries, ` +
+      `and does not count towards a quorum until the leader has sent it the rest.`,
   );
 }
 
@@ -51,8 +51,8 @@ export function logCorrupt(path: string, offset: number, why: string): OrionErro
 export function identityLost(path: string, why: string): OrionError {
   return new OrionError(
     'LOG_CORRUPT',
-    `${path} is damaged: ${why}. What this peer promised the others is not known any more, so its disk cannot be ` +
-      `trusted. Move the data directory away, check the disk, and have this peer replaced by an empty one ` +
+    `${path} is damaged: ${why}. This peer's votes and acknowledgements are lost, so its disk cannot be ` +
+      `trusted. Move the data directory away, check the disk, and replace this peer with an empty one ` +
       `(orion cluster add --replace).`,
   );
 }
@@ -74,8 +74,8 @@ export function formatTooNew(path: string, found: unknown, known: number): Orion
 export function stateTooOld(path: string, found: number, known: number): OrionError {
   return new OrionError(
     'FORMAT_TOO_OLD',
-    `${path} has format ${found}, and this version of orion reads format ${known} alone. Start the version that wrote it on ` +
-      `every peer, take a backup (orion backup FILE), and let this version begin from that (orion restore FILE).`,
+    `${path} has format ${found}, and this version of orion reads only format ${known}. Start the version that wrote it on ` +
+      `every peer, take a backup (orion backup FILE), and restore it with this version (orion restore FILE).`,
   );
 }
 

@@ -97,7 +97,7 @@ export async function* inspectLog(options: {
       const identity = { peerId, storeId, incarnation, runs, clusterId, epoch, retired };
       yield { kind: 'superblock', file, identity, impaired };
     } else {
-      yield { kind: 'damage', file, offset: 0, why: 'this copy of the superblock is not sound' };
+      yield { kind: 'damage', file, offset: 0, why: 'this copy of the superblock is damaged' };
     }
   }
   const record = yield* inspectBases({ disk, directory, names });

@@ -11,7 +11,7 @@ import { diskFailed, diskFull, isOutOfSpace, onDisk } from './faults.ts';
 
 const fileName = 'differs';
 const text =
-  'The state in this folder is not the one that the other peers have: see docs/operations/runbook.md.\n';
+  'The state in this directory differs from that of the other peers: see docs/operations/runbook.md.\n';
 
 /** Implements the port in src/server/peer/mismatch-flag.ts. */
 export interface OpenMismatchFlag {

@@ -75,7 +75,7 @@ export async function openStorageWhenSpaceIsFree(
   }
 }
 
-const waiting = 'the disk is full: this peer starts by itself once there is room';
+const waiting = 'the disk is full: this peer will start as soon as there is free space';
 
 /** Resolves once there is room, once nobody can tell how much there is, or soon after `signal` aborts. */
 async function roomAt(options: {
@@ -97,7 +97,7 @@ async function roomAt(options: {
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const { directory, peerId, report } = options;
-  await onDisk(`making ${directory}`, () => nodeDisk.makeDirectory(directory));
+  await onDisk(`creating ${directory}`, () => nodeDisk.makeDirectory(directory));
   const lock = await lockDirectory(directory);
   const opened: { close(): Promise<void> }[] = [{ close: () => lock.release() }];
   const close = async (): Promise<void> => {

@@ -40,7 +40,7 @@ export async function openSeenRuns(options: Options): Promise<OpenSeenRuns> {
   if (bytes === undefined) return new SeenRunsFile(options, []);
   const found = unframe(magic, bytes) as { readonly format: number; readonly runs: Runs } | undefined;
   if (found === undefined) {
-    options.report?.({ path }, 'which runs of other peers were seen cannot be read: it is learned anew');
+    options.report?.({ path }, 'cannot read the recorded runs of other peers; starting with none');
     return new SeenRunsFile(options, []);
   }
   if (found.format > format) throw formatTooNew(path, found.format, format);

@@ -66,12 +66,12 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
   const record = baseFile.record ?? firstRecord(superblock.identity.storeId);
   const onLoss: OnLoss = async (fields) => {
     await superblock.setImpaired(true); // L4
-    report?.(fields, 'entries of this disk were lost: the others have to give them back');
+    report?.(fields, 'this disk lost entries: waiting for the leader to repair the log');
   };
   const sound = await recoverIntact({ disk, directory, record, onLoss });
   const { index, last, segments } = sound.recovered;
   if (superblock.identity.clusterId !== undefined && index.lastIndex === 0 && index.genesis === undefined) {
-    throw identityLost(directory, 'nothing of the log can be read, not even who founded the cluster');
+    throw identityLost(directory, 'no part of the log is readable, not even the genesis record');
   }
   const segmentBytesMax = options.segmentBytesMax ?? limits.segmentBytesMax;
   const writer = new SegmentWriter({

@@ -59,10 +59,10 @@ export function readChunk(chunk: SnapshotChunk): EncodedRow[] {
   if (crc32(bytes) !== chunk.checksum) throw badChunk(chunk, 'it does not match its checksum');
   const rows: EncodedRow[] = [];
   for (let at = 0; at < bytes.length;) {
-    if (at + rowHeaderBytes > bytes.length) throw badChunk(chunk, 'it ends within a row');
+    if (at + rowHeaderBytes > bytes.length) throw badChunk(chunk, 'it ends in the middle of a row');
     const keyEnd = at + rowHeaderBytes + bytes.readUInt32LE(at);
     const end = keyEnd + bytes.readUInt32LE(at + 4);
-    if (end > bytes.length) throw badChunk(chunk, 'it ends within a row');
+    if (end > bytes.length) throw badChunk(chunk, 'it ends in the middle of a row');
     rows.push({
       key: bytes.toString('utf8', at + rowHeaderBytes, keyEnd) as RowKey,
       text: bytes.subarray(keyEnd, end),
@@ -73,5 +73,5 @@ export function readChunk(chunk: SnapshotChunk): EncodedRow[] {
 }
 
 export function badChunk({ number }: SnapshotChunk, why: string): OrionError {
-  return new OrionError('MALFORMED', `Chunk ${number} of a snapshot cannot be taken in: ${why}.`);
+  return new OrionError('MALFORMED', `Chunk ${number} of a snapshot was rejected: ${why}.`);
 }

@@ -52,7 +52,7 @@ export class LevelSnapshotSink implements SnapshotSink {
 
   async write(chunk: SnapshotChunk): Promise<void> {
     const { chunks, finished } = this.#staged;
-    if (finished || chunk.number !== chunks) throw badChunk(chunk, `chunk ${chunks} is the next`);
+    if (finished || chunk.number !== chunks) throw badChunk(chunk, `expected chunk ${chunks}`);
     const rows = readChunk(chunk).map(({ key, text }): [RowKey, Buffer] => [key, text]);
     await this.#record({ chunks: chunks + 1, finished: false }, rows); // I1
   }
@@ -67,8 +67,8 @@ export class LevelSnapshotSink implements SnapshotSink {
     await this.#drop();
     throw new OrionError(
       'MALFORMED',
-      `The snapshot at ${this.#snapshot.index} was taken in whole, and its rows are not those that were offered. ` +
-        `It is dropped, and asked for anew.`,
+      `The snapshot at ${this.#snapshot.index} was received completely, but its rows do not match the offered hash. ` +
+        `It is discarded and will be transferred again.`,
     );
   }
 

@@ -146,7 +146,7 @@ export class StateDatabase {
       const names = await this.#disk.list(this.path);
       if (!names.includes('CURRENT') && names.some((name) => /\.(ldb|log)$/.test(name))) {
         throw new StateDamaged(
-          `${this.path} has lost its file CURRENT: LevelDB would begin anew beside the rest`,
+          `${this.path} has lost its file CURRENT: LevelDB would ignore the other files and start empty`,
         );
       }
       await this.#level.open();

@@ -155,7 +155,7 @@ export class StateLayout {
       const ended = name === basename(path) ? Number(count) : 0;
       if (ended >= storageLimits.stateReadsMax && (await this.#crashesReader(path))) {
         await this.#disk.unlink(opening);
-        throw new StateDamaged(`reading ${path} ended one process after the other`);
+        throw new StateDamaged(`several processes in a row crashed while reading ${path}`);
       }
       await this.#replace(openingName, `${basename(path)} ${ended + 1} `);
     });

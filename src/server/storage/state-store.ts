@@ -90,7 +90,8 @@ export async function openStateStore(options: {
 /** Larger steps of V8's heap did not make this faster, nor did a shorter way to add up the digests. */
 async function readState(database: StateDatabase): Promise<OpenedState> {
   const record = await database.record();
-  if (record?.staged?.finished === false) throw new StateDamaged(`${database.path} was never received whole`);
+  if (record?.staged?.finished === false)
+    throw new StateDamaged(`${database.path} was not received completely`);
   const rows = new Map<RowKey, Row>();
   const digests = new RowDigests();
   for await (const some of database.rows()) {
@@ -248,6 +249,6 @@ class LevelStateStore implements StateStore {
 function damagedInstall(path: string): OrionError {
   return diskFailed(
     `installing ${path}`,
-    new Error('it was read back whole before, and does not match its checksums now'),
+    new Error('it passed verification earlier, but no longer matches its checksums'),
   );
 }

@@ -96,7 +96,7 @@ export class Superblock {
 
     if (newer.kind === 'bad') {
       if (options.hasLog || newer.begun || (older.kind === 'bad' && older.begun)) {
-        throw identityLost(a.path, 'neither this copy of the superblock nor the other is sound');
+        throw identityLost(a.path, 'both copies of the superblock are damaged');
       }
       const storeId = asStoreId(hex(options.random(16)));
       assert(storeId.length === 32, 'a store id has 128 bits');

@@ -51,7 +51,7 @@ export class Metrics {
   constructor({ about, metrics }: MetricsOptions) {
     const requests: HistogramMetric = {
       name: 'http_request_duration_seconds',
-      help: 'From the head of a request to the end of its answer.',
+      help: 'Time from receiving the request headers to the end of the response.',
       kind: 'histogram',
       labels: ['method', 'route', 'status'],
       bounds: requestBuckets,

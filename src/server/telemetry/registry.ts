@@ -16,7 +16,7 @@ export async function openRegistry({ about, metrics }: MetricsOptions): Promise<
   addProcess(registry);
   const info = new Gauge({
     name: 'orion_info',
-    help: 'Which peer this is, and what it runs.',
+    help: 'Identity and version of this peer.',
     labelNames: Object.keys(about),
     registers: [registry],
   });

@@ -34,10 +34,10 @@ export class Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#handlers = handlers;
-    this.#cancelDeadline = clock.after(transportLimits.dialMs, () => this.close('no link in time'));
+    this.#cancelDeadline = clock.after(transportLimits.dialMs, () => this.close('handshake timed out'));
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
-    socket.on('end', () => this.#close('ended by the other side', 'them'));
+    socket.on('end', () => this.#close('closed by the other side', 'them'));
     socket.on('error', (error) => this.#close(error.message, 'them'));
     socket.on('close', () => this.#close('closed', 'them'));
   }

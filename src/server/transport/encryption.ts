@@ -63,7 +63,7 @@ export class Encryption {
       return canEncrypt && this.isReady ? 'both sides have credentials: speak TLS' : undefined; // N3
     }
     const { name } = verdict.identity;
-    return name === peerId ? undefined : `it says that it is ${peerId}, with the certificate of ${name}`;
+    return name === peerId ? undefined : `it claims to be ${peerId}, with the certificate of ${name}`;
   }
 
   // N2

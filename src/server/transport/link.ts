@@ -113,12 +113,12 @@ export class Link {
   #onFrame(value: unknown): void {
     if (asFields(value)?.['kind'] === 'ping') return;
     const message = value instanceof Uint8Array ? this.#expanded(value) : parsePeerMessage(value);
-    if (message === undefined) return this.close('sent something that is no message');
+    if (message === undefined) return this.close('sent an invalid message');
     if (message === 'unknown') return; // of a later version
     if (message.kind === 'raft') {
       const { from, to } = message.message;
       if (from !== this.identity.storeId || to !== this.#options.self) {
-        return this.close('sent a message of or for somebody else');
+        return this.close('sent a message with the wrong sender or recipient');
       }
     }
     this.#options.onMessage(message);

@@ -79,7 +79,7 @@ export class Opening {
 
   #onFrame(value: unknown): void {
     const frame = parseHandshake(value);
-    if (frame === undefined) return this.#refuse(this.#peerId, 'sent something that is no handshake');
+    if (frame === undefined) return this.#refuse(this.#peerId, 'sent an invalid handshake');
     switch (frame.kind) {
       case 'hello':
         return this.#onHello(frame);
@@ -97,7 +97,7 @@ export class Opening {
 
   #onHello(hello: Hello): void {
     const { dial, admit } = this.#options;
-    if (this.#state.kind !== 'awaitingHello') return this.connection.close('said hello twice');
+    if (this.#state.kind !== 'awaitingHello') return this.connection.close('sent hello twice');
     const mismatch = this.#options.mismatch(hello);
     if (mismatch === undefined) this.#options.onHello(hello.identity);
     const reason = mismatch ?? this.#mismatch(hello) ?? admit(hello.identity);
@@ -134,7 +134,7 @@ export class Opening {
     const { dial } = this.#options;
     if (dial === undefined) return undefined;
     if (identity.peerId !== dial.peerId) {
-      return `${identity.peerId} answers where ${dial.peerId} should: check the raft addresses`;
+      return `expected ${dial.peerId}, but reached ${identity.peerId}: check the raft addresses`;
     }
     return purpose === dial.purpose && attempt === dial.attempt ? undefined : 'answered another hello';
   }

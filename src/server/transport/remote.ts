@@ -87,7 +87,7 @@ export class Remote {
     if (newest === undefined || newest.storeId !== storeId || incarnation >= newest.incarnation) {
       return undefined;
     }
-    return `run ${incarnation} of ${this.peerId} is older than its run ${newest.incarnation}: end the older process`;
+    return `run ${incarnation} of ${this.peerId} is older than its run ${newest.incarnation}: stop the older process`;
   }
 
   /**

@@ -188,7 +188,7 @@ class TcpPeerTransport implements TcpTransport {
     this.#servers.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error) => {
-        const remedy = 'end what listens there, or give this peer another raft address';
+        const remedy = 'stop the process that listens there, or give this peer another raft address';
         const message = `cannot listen on ${listen}: ${error.message}; ${remedy}`;
         reject(new OrionError('CONFIG_INVALID', message, { cause: error }));
       });
@@ -306,7 +306,8 @@ class TcpPeerTransport implements TcpTransport {
     if (clusterName !== own.clusterName) {
       return `cluster ${clusterName} is not cluster ${own.clusterName}: check [cluster] name in cluster.toml`;
     }
-    if (peerId === this.#peerId) return `${peerId} met itself: check ids and raft addresses in cluster.toml`;
+    if (peerId === this.#peerId)
+      return `${peerId} connected to itself: check ids and raft addresses in cluster.toml`;
     const isListed = this.#listed.has(peerId);
     if (!isListed && isWelcome?.(identity) !== true) {
       return `${peerId} is not in the configuration of ${this.#peerId}`;

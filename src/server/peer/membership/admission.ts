@@ -90,7 +90,7 @@ export function refusalOf(facts: AdmissionFacts, identity: PeerIdentity): string
   if (isOwn && identity.epoch < facts.epoch) return `EPOCH: ${identity.peerId} ${formerly}`;
   const linked = facts.linked(identity.peerId);
   if (linked !== undefined && linked !== identity.storeId && isLess(facts, identity.storeId, linked)) {
-    return `${identity.peerId} is linked already, with the disk that is a member: end one of the two processes`;
+    return `${identity.peerId} is already connected with the disk that is a member: stop one of the two processes`;
   }
   const isForeign = facts.clusterId !== undefined && theirs !== undefined && facts.clusterId !== theirs;
   if (isForeign && !facts.pristine && identity.settled) {

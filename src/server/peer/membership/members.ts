@@ -63,7 +63,7 @@ export async function changeMembers(
       case 'refused':
         throw refusal(settlement.reason, request.id);
       case 'unknown':
-        throw new OrionError('OUTCOME_UNKNOWN', 'the change was not seen to end in time');
+        throw new OrionError('OUTCOME_UNKNOWN', 'timed out waiting for the change');
       default:
         return unreachable(settlement);
     }
@@ -118,11 +118,11 @@ async function findDisk(
       if (answering.length > 0) {
         throw new OrionError(
           'CONFLICT',
-          `${id} answers with the disk that is a member: there is nothing to replace`,
+          `${id} runs with the disk that is already a member: there is nothing to replace`,
         );
       }
       const why = links.refusal(asPeerId(id)) ?? `start it there with "orion peer start --join URL,..."`;
-      throw new OrionError('CONFLICT', `${id} does not answer at ${raft}, or not as is needed: ${why}`);
+      throw new OrionError('CONFLICT', `${id} does not respond at ${raft}, or cannot join: ${why}`);
     }
     await leadership.changed(Math.min(limits.leaderRetryMs, withinMs));
   }
@@ -187,7 +187,7 @@ export function unknownMember(configuration: Configuration, id: string): OrionEr
   const ids = new Set(membersOf(configuration).map(({ peerId }) => peerId));
   return new OrionError(
     'NOT_FOUND',
-    `${id} is no peer of this cluster: it has ${[...ids].toSorted().join(', ')}`,
+    `${id} is not a peer of this cluster; its peers are ${[...ids].toSorted().join(', ')}`,
   );
 }
 
@@ -195,13 +195,13 @@ type Reason = ChangeRefusal | 'BUSY' | 'OVERTAKEN';
 
 const refusals: Readonly<Record<Reason, { readonly code: ErrorCode; readonly say: (id: string) => string }>> =
   {
-    NOT_LEADER: { code: 'NO_LEADER', say: () => 'this peer leads no more: try again' },
+    NOT_LEADER: { code: 'NO_LEADER', say: () => 'this peer is no longer the leader: try again' },
     TRANSFERRING: { code: 'NO_LEADER', say: () => 'this peer is handing over its leadership: try again' },
     OVERTAKEN: {
       code: 'NO_LEADER',
-      say: () => 'this peer leads no more, and nothing has changed: try again',
+      say: () => 'this peer is no longer the leader, and nothing has changed: try again',
     },
-    BUSY: { code: 'BUSY', say: () => 'too many changes wait: try again' },
+    BUSY: { code: 'BUSY', say: () => 'too many pending changes: try again' },
     NO_OP_NOT_COMMITTED: {
       code: 'BUSY',
       say: () => 'the leader has just been elected, and has not committed anything yet: try again',
@@ -209,38 +209,38 @@ const refusals: Readonly<Record<Reason, { readonly code: ErrorCode; readonly say
     CHANGE_IN_PROGRESS: {
       code: 'CHANGE_IN_PROGRESS',
       say: () =>
-        'another change of members is under way: look at `orion cluster status`, and try again when it is done',
+        'another membership change is in progress: check `orion cluster status`, and try again when it is done',
     },
     CONFIGURATION_MOVED: {
       code: 'CHANGE_IN_PROGRESS',
-      say: () => 'the members have just changed: look at `orion cluster status`, and decide anew',
+      say: () => 'the membership has just changed: check `orion cluster status` before you retry',
     },
-    UNKNOWN_MEMBER: { code: 'NOT_FOUND', say: (id) => `${id} is no peer of this cluster` },
+    UNKNOWN_MEMBER: { code: 'NOT_FOUND', say: (id) => `${id} is not a peer of this cluster` },
     ALREADY_MEMBER: {
       code: 'ALREADY_MEMBER',
-      say: (id) => `${id} is a member already: choose another id, or give --replace if its disk was lost`,
+      say: (id) => `${id} is already a member: choose another id, or use --replace if its disk was lost`,
     },
     REMOVED: {
       code: 'REMOVED',
       say: (id) =>
-        `the disk of ${id} was removed from this cluster for good: start it with an empty data directory`,
+        `the disk of ${id} was permanently removed from this cluster: start it with an empty data directory`,
     },
     TOO_MANY_MEMBERS: {
       code: 'CONFLICT',
-      say: () => 'the cluster has as many members as it may: remove one first',
+      say: () => 'the cluster has the maximum number of members: remove one first',
     },
     LAGGING: {
       code: 'LAGGING',
       say: (id) =>
-        `${id} does not hold yet what was committed a moment ago, has no room, lacks files of services, or is not heard: wait until it has caught up`,
+        `${id} lacks committed entries or service files, has a full disk, or is unreachable: wait until it has caught up`,
     },
     LAST_VOTER: {
       code: 'LAST_VOTER',
-      say: (id) => `${id} is the last voter: nobody could decide anything any more`,
+      say: (id) => `${id} is the last voter and cannot be removed`,
     },
     QUORUM_AT_RISK: {
       code: 'QUORUM_AT_RISK',
-      say: () => 'no majority of the voters that would remain answers: bring them back first',
+      say: () => 'a majority of the remaining voters would be unreachable: bring them back first',
     },
   };
 

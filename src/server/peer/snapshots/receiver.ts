@@ -150,7 +150,7 @@ export class SnapshotReceiver {
       it.sink = await this.#options.store.stage(snapshot);
       it.next = it.sink.received; // V3
       it.waiting -= 1;
-      this.#options.report({ index: snapshot.index, parts: it.next }, 'a snapshot comes in');
+      this.#options.report({ index: snapshot.index, parts: it.next }, 'receiving a snapshot');
       this.#say(it, { kind: 'snapshotAccept', transfer, from: it.next, index: held });
     }, it);
   }
@@ -158,12 +158,12 @@ export class SnapshotReceiver {
   /** V1. */
   #refusal(from: StoreId, { term }: Offer, ownTerm: Term): string | undefined {
     if (this.#state.kind === 'stopped') return 'the receiver is stopping';
-    if (this.#state.kind === 'handedOver') return 'the receiver is still busy with another state';
+    if (this.#state.kind === 'handedOver') return 'the receiver is still installing another snapshot';
     const it = this.#state.kind === 'receiving' ? this.#state.it : undefined;
     const newest = Math.max(ownTerm, it?.offer.term ?? 0);
-    if (term < newest) return `term ${term} is over: this is ${newest}`;
+    if (term < newest) return `term ${term} is over: the current term is ${newest}`;
     if (it !== undefined && it.from !== from && this.#isAlive(it))
-      return 'the state of another peer still comes in';
+      return 'still receiving a snapshot from another peer';
     return this.#options.isFull() ? diskIsFull : undefined;
   }
 
@@ -174,7 +174,7 @@ export class SnapshotReceiver {
 
   #onChunk(it: Receiving, chunk: SnapshotChunk): void {
     if (it.sink === undefined || chunk.number !== it.next || it.waiting >= peerLimits.snapshotWindowChunks) {
-      return this.#fail(it, `chunk ${chunk.number} came where ${it.next} was due`);
+      return this.#fail(it, `received chunk ${chunk.number}, expected ${it.next}`);
     }
     const { sink, offer } = it;
     const { number, bytes, checksum } = chunk;
@@ -191,7 +191,7 @@ export class SnapshotReceiver {
   #onEnd(it: Receiving, chunks: number): void {
     const { sink, offer } = it;
     if (sink === undefined || chunks !== it.next) {
-      return this.#fail(it, `${chunks} chunks are all, but ${it.next} came`);
+      return this.#fail(it, `expected ${chunks} chunks, received ${it.next}`);
     }
     it.waiting += 1;
     this.#do(async () => {

@@ -78,7 +78,8 @@ export class SnapshotSender {
   onStatus({ role, term }: RaftStatus): void {
     for (const [to, sending] of this.#sendings) {
       const isOver = role !== 'leader' || sending.term !== term;
-      if (isOver && sending.transfer === undefined) this.#stopSending(to, 'this peer leads no more');
+      if (isOver && sending.transfer === undefined)
+        this.#stopSending(to, 'this peer is no longer the leader');
     }
     if (role !== 'leader' && this.#sendings.size === 0) this.#kept.drop();
   }
@@ -129,7 +130,7 @@ export class SnapshotSender {
       onEnd: (end) => this.#finish(to, end),
     });
     sending.transfer = { id, run };
-    report({ to, index: source.snapshot.index }, 'a snapshot is offered');
+    report({ to, index: source.snapshot.index }, 'offering a snapshot');
     run.start();
   }
 
@@ -146,8 +147,8 @@ export class SnapshotSender {
     this.#running.delete(to);
     sending.lease?.release();
     const { onSent, report } = this.#options;
-    if (end.kind === 'held') report({ to, index: end.index }, 'a snapshot was taken in');
-    else report({ to, reason: end.reason }, 'a snapshot was not taken in');
+    if (end.kind === 'held') report({ to, index: end.index }, 'snapshot transfer completed');
+    else report({ to, reason: end.reason }, 'snapshot transfer failed');
     onSent(to, end.kind === 'held' ? end.index : undefined);
     this.#startNext();
   }

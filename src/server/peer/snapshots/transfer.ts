@@ -90,7 +90,7 @@ export class SnapshotTransfer {
   }
 
   #spare(index: LogIndex): void {
-    this.#cancel('the receiver holds enough');
+    this.#cancel('the receiver does not need the snapshot');
     this.#end({ kind: 'held', index });
   }
 
@@ -129,13 +129,13 @@ export class SnapshotTransfer {
   #awaitWord(): void {
     this.#cancelSilence();
     this.#cancelSilence = this.#options.clock.after(limits.snapshotSilenceMs, () =>
-      this.stop('the receiver was silent for too long'),
+      this.stop('timed out waiting for the receiver'),
     );
   }
 
   #send(message: SnapshotSenderMessage): void {
     if (this.#state.kind === 'ended' || this.#options.send(message)) return;
-    this.#end({ kind: 'failed', reason: 'the link takes no more' });
+    this.#end({ kind: 'failed', reason: 'the link cannot accept more data' });
   }
 
   #end(end: TransferEnd): void {
