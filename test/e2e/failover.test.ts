@@ -114,7 +114,7 @@ test.skipIf(!canTrace)('a leader whose disk hangs hands over, and ends itself wh
   expect(leader.logTail()).toContain('disk-stalled');
   expect([200, 201]).toContain(await put(next, 'after'));
   await cluster.until('the old leader says why it ends', () =>
-    /^error: .*a write to the log has not ended/mu.test(leader.logTail()),
+    /^error: .*a write to the log did not finish/mu.test(leader.logTail()),
   );
   await endTracer(tracer);
   expect(await leader.exited).toBe('SIGKILL');
