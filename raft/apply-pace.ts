@@ -1,7 +1,8 @@
-// When a follower applies what is committed. No write waits for the state of a follower, but every write waits for an acknowledgement.
-// And many entries at once cost much less than each alone.
-// A1. The first `promptCommitsMax` entries after a tick are applied at once, so a quiet cluster never waits.
-// A2. Further ones wait until a whole portion has gathered and no acknowledgement is due.
+// Paces apply on a follower. Writes wait for a follower's acknowledgement but never for its state, and
+// applying a batch costs much less than applying each entry alone.
+// A1. The first `promptCommitsMax` entries after a tick are applied immediately, so a quiet cluster never
+//     waits.
+// A2. Later entries wait until a full batch has accumulated and no acknowledgement is due.
 // A3. No entry waits beyond the next tick, or while a read needs it.
 
 import type { Shared } from './shared.ts';
@@ -10,7 +11,7 @@ import { asIndex, type LogIndex } from './types.ts';
 export class ApplyPace {
   readonly #shared: Shared;
   #promptLeft: number;
-  /** Entries up to here wait no longer. */
+  /** Entries up to this index are not delayed. */
   #due = asIndex(0);
 
   constructor(shared: Shared) {
@@ -33,7 +34,9 @@ export class ApplyPace {
     this.#promptLeft -= count;
   }
 
-  /** Whether these entries, both included, should wait. Those that have to be read from disk are late already. */
+  /**
+   * Whether the entries in `[from, to]` should wait. Entries that must be read from disk are already late.
+   */
   holds({ from, to }: { readonly from: LogIndex; readonly to: LogIndex }): boolean {
     const { config, durability, log } = this.#shared;
     if (this.#promptLeft > 0 || from <= this.#due || from < log.firstCached) return false;

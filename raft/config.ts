@@ -1,18 +1,18 @@
-// Time-outs and bounds of the consensus core, with the relations that make them safe.
+// Timeouts and limits of the consensus core, and the relations between them that safety depends on.
 
 import { assert } from '../src/lib/assert.ts';
 
 export interface RaftConfig {
-  /** Between two ticks of the driver, at most, while nothing holds it up, in milliseconds. Default 20. */
+  /** Longest interval between two ticks of a driver that is not blocked, in milliseconds. Default 20. */
   readonly tickMs: number;
   /**
-   * `low`: it campaigns later than all others, by one range of time-outs and a heartbeat, and so leads only when none of them
-   * can. Default `normal`.
+   * `low`: the peer campaigns one timeout range and a heartbeat later than the others, so it leads only when
+   * none of them can. Default `normal`.
    */
   readonly priority: 'normal' | 'low';
-  /** Between two heartbeats of a leader, in milliseconds. Default 100. */
+  /** Heartbeat interval, in milliseconds. Default 100. */
   readonly heartbeatMs: number;
-  /** An election starts after `[min, max)` milliseconds without a leader, drawn anew each time. Default 500. */
+  /** The election timeout is drawn from `[min, max)` milliseconds each time. Default 500. */
   readonly electionMinMs: number;
   /** Default 1,000. */
   readonly electionMaxMs: number;
@@ -20,26 +20,26 @@ export interface RaftConfig {
   readonly failoverMinMs: number;
   /** Default 50. */
   readonly failoverMaxMs: number;
-  /** Entry bytes in one append message, and handed out at once to be applied. Default 1 MiB; an entry that is larger goes alone. */
+  /** Entry bytes per append message and per apply batch. Default 1 MiB; a larger entry goes alone. */
   readonly appendBytesMax: number;
   /** Append messages in flight to one follower. Default 64; 1, 2 and 4 gave the same throughput. */
   readonly inflightMessagesMax: number;
   /** Entry bytes in flight to one follower. Default 8 MiB. */
   readonly inflightBytesMax: number;
   /**
-   * Between two ticks: commits that a follower is told of at once, entries that it applies at once, and appends that it is sent at once
-   * though no commit needs it. Further ones wait for the next tick at most. Default 2.
+   * Per tick and follower: how many commit notices are sent, entries applied, and appends that no commit
+   * needs sent without delay. The rest wait until the next tick at most. Default 2.
    */
   readonly promptCommitsMax: number;
-  /** Entries that a leader holds uncommitted or not applied; the next proposal is refused. Default 8,192. */
+  /** Uncommitted or unapplied entries on a leader; further proposals are rejected. Default 8,192. */
   readonly uncommittedMax: number;
-  /** Entry bytes that a leader holds uncommitted or not applied. Default 32 MiB. */
+  /** Bytes of uncommitted or unapplied entries on a leader. Default 32 MiB. */
   readonly uncommittedBytesMax: number;
   /** Committed entries handed out and not yet reported applied. Default 4,096. */
   readonly applyingMax: number;
   /** Reads that wait for a heartbeat round. Default 8,192. */
   readonly readsMax: number;
-  /** Bytes of entries kept in memory behind the last one, at most; older ones are read from disk again. Default 16 MiB. */
+  /** Bytes of recent entries cached in memory; older ones are read from disk. Default 16 MiB. */
   readonly cacheBytesMax: number;
 }
 
@@ -64,7 +64,7 @@ export const raftDefaults: RaftConfig = {
   cacheBytesMax: 16 * MiB,
 };
 
-/** Crashes on a configuration under which an election could not be safe or could not end. */
+/** Crashes on a configuration under which elections would be unsafe or might never finish. */
 export function assertRaftConfig(config: RaftConfig): void {
   assert(config.heartbeatMs > 0, 'heartbeats are sent');
   assert(config.heartbeatMs * 3 <= config.electionMinMs, 'two heartbeats may be lost without an election');

@@ -1,8 +1,11 @@
-// The configurations in a log: the members of the cluster from each configuration entry on (§4.1).
-// Owns: the newest configuration, and those to which a truncation may go back. Does not own: which change is allowed (membership.ts).
-// F1. The newest configuration in the log is in effect, committed or not; a truncation brings back the one before.
-// F2. Never empty: the first is that of genesis or, once the log was cut short, of its base. It stays when entries go.
-// F3. Configurations before the newest committed one can never come back, and are dropped.
+// The cluster configurations in a log (§4.1).
+// Owns: the latest configuration, and those that a truncation can restore. Does not own: validation of
+// changes (membership.ts).
+// F1. The latest configuration in the log is in effect, committed or not; a truncation restores the previous
+//     one.
+// F2. The history is never empty: it starts with the configuration of genesis or, after compaction, of the
+//     log's base. That one outlives its entry.
+// F3. Configurations older than the latest committed one can never be restored, and are dropped.
 // F4. The configuration of a snapshot replaces all those of the log, committed or not (openraft #1808).
 
 import { assert, present } from '../src/lib/assert.ts';
@@ -16,17 +19,20 @@ import {
   type StoreId,
 } from './types.ts';
 
-/** The configuration that genesis makes: its founders vote. */
+/** The initial configuration: every founder is a voter. */
 export function firstConfiguration(genesis: Genesis): Configuration {
   return { index: asIndex(1), voters: genesis.founders, outgoing: [], learners: [], removed: [] };
 }
 
 export class Configurations {
   readonly #quorum: Quorum;
-  /** Indexes rise; the last is in effect. */
+  /** In index order; the last is in effect. */
   #history: Configuration[];
 
-  /** `later`: every configuration in the log behind `first`, in order. `quorum` is that of `first`, and follows. */
+  /**
+   * `later`: the configurations in the log after `first`, in order. `quorum` starts at `first` and is kept in
+   * step.
+   */
   constructor(options: {
     readonly first: Configuration;
     readonly later: readonly Configuration[];
@@ -42,9 +48,9 @@ export class Configurations {
   }
 
   /**
-   * Whether it may be needed as a candidate: it votes by the configuration in effect, or by one before it, as long as
-   * that is the newest known to be committed or newer. Who was removed by an entry that is not committed may be the only
-   * one who can commit it: the others may lack it, and vote for no shorter log (§4.2.2).
+   * Whether the store is a voter in the latest configuration known to be committed, or in a later one. A peer
+   * that an uncommitted entry removes may be the only one that can commit it: the others may lack the entry,
+   * and it does not vote for a shorter log (§4.2.2).
    */
   mayCampaign(storeId: StoreId): boolean {
     return this.#history.some(({ voters, outgoing }) =>
@@ -58,14 +64,14 @@ export class Configurations {
     this.#push({ ...entry.payload.membership, index: entry.index });
   }
 
-  /** Everything at and above `from` left the log. */
+  /** The entries at and above `from` were truncated. */
   onTruncated(from: LogIndex): void {
     if (this.current.index < from) return;
     this.#history = this.#history.filter((configuration) => configuration.index < from);
     this.#quorum.adopt(this.current); // F1
   }
 
-  /** The log begins anew behind a snapshot that has this one. */
+  /** The log restarts after a snapshot with this configuration. */
   onInstalled(configuration: Configuration): void {
     this.#history = [configuration];
     this.#quorum.adopt(configuration); // F4

@@ -1,8 +1,9 @@
-// Durability: hard state, numbered persist operations, and messages that may be sent only once their basis is durable.
+// Hard state, numbered persist operations, and messages that may be sent only once their basis is durable.
 // Owns: R1–R4 on the sending side. Does not own: which entries are durable (log.ts).
-// D1. One operation is in flight; the next gathers everything that changed meanwhile, in one record (R1).
-// D2. A held message leaves when the operation that makes its basis durable has been reported, never by an index.
-// D3. Of one kind to one receiver at most one message waits for each operation: held messages are bounded.
+// D1. One operation is in flight; the next one carries every change made meanwhile, in one record (R1).
+// D2. A held message is released when the operation that makes its basis durable is reported, never by log
+//     index.
+// D3. At most one message per kind, recipient and operation is held, so held messages are bounded.
 
 import { assert } from '../src/lib/assert.ts';
 import type { Log } from './log.ts';
@@ -15,7 +16,7 @@ import {
   type PersistOperation,
 } from './types.ts';
 
-/** `term`: the hard state as it is now. `log`: that, and every entry as the log is now. */
+/** What must be durable. `term`: the current hard state. `log`: the hard state and the whole current log. */
 export type Basis = 'term' | 'log';
 
 interface Held {
@@ -23,14 +24,14 @@ interface Held {
   readonly message: Message;
 }
 
-/** Of two such messages that leave at the same moment, one is enough. */
+/** Of two alike messages that are released together, one is enough. */
 function areAlike(a: Message, b: Message): boolean {
   if (a.to !== b.to) return false;
   if (a.kind === 'appendResponse' && b.kind === 'appendResponse') return a.outcome.kind === b.outcome.kind;
   return a.kind === b.kind;
 }
 
-/** The older of two that are alike covers the newer: an append that came twice, out of order. */
+/** Whether the older of two alike messages subsumes the newer, as after a duplicated or reordered append. */
 function saysMore(older: Message, newer: Message): boolean {
   if (older.kind !== 'appendResponse' || newer.kind !== 'appendResponse') return false;
   if (older.term !== newer.term) return false;
@@ -71,7 +72,7 @@ export class Durability {
     this.#hardStateOperation = this.#issued + 1;
   }
 
-  /** An operation was given out and is not reported durable. */
+  /** An operation is in flight. */
   get isWriting(): boolean {
     return this.#issued !== this.#completed;
   }
@@ -81,7 +82,7 @@ export class Durability {
     return !this.isWriting && (this.#hardStateDirty || this.#log.hasUnwritten || this.#disk.isRepairDue);
   }
 
-  /** Keeps `message` until its basis is durable; false, and nothing kept, when it is already (D2). */
+  /** Holds `message` until its basis is durable. Returns false, and holds nothing, if it already is (D2). */
   hold(message: Message, basis: Basis): boolean {
     const logOperation = this.#log.hasUnwritten ? this.#issued + 1 : this.#issued;
     const operation =
@@ -110,7 +111,9 @@ export class Durability {
     };
   }
 
-  /** `operation` is durable. Answers with the messages that waited for it, in the order in which they were held. */
+  /**
+   * `operation` is durable. Returns the messages that waited for it, in the order in which they were held.
+   */
   onPersisted(operation: OperationId): readonly Message[] {
     assert(operation === this.#issued, 'only the operation in flight becomes durable');
     assert(operation === this.#completed + 1, 'an operation becomes durable once');

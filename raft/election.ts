@@ -9,16 +9,16 @@ import { asTerm, type HardState, type Message, type StoreId } from './types.ts';
 
 export type VoteRequest = Extract<Message, { kind: 'voteRequest' }>;
 
-/** A log may be voted for if it holds everything that this one could have acknowledged (§5.4.1). */
+/** Whether the candidate's log is at least as up to date as this one (§5.4.1). */
 function isUpToDate(request: VoteRequest, log: Log): boolean {
   if (request.lastTerm !== log.lastTerm) return request.lastTerm > log.lastTerm;
   return request.lastIndex >= log.lastIndex;
 }
 
 /**
- * Whether whoever asks would be voted for in earnest: promises nothing (§9.6). A death is noticed by all at the same moment, and
- * so pre-candidates meet: of two with equal logs the lower store id goes first and the other gives way, or both would be
- * granted, and split the votes.
+ * Whether the sender would get a real vote; a pre-vote promises nothing (§9.6). All followers detect a dead
+ * leader at the same moment, so pre-candidates collide. Of two with equal logs, the lower store id goes first
+ * and the other yields; otherwise both would win the pre-vote and split the vote.
  */
 export function decidePreVote(
   request: VoteRequest,
@@ -37,7 +37,7 @@ function deservesPreVote(request: VoteRequest, hardState: HardState, log: Log): 
   return request.term > hardState.term && isUpToDate(request, log);
 }
 
-/** Gets this peer's one vote of the term (§5.2). The hard state is that of the request's term. */
+/** Whether to grant this peer's one vote of the term (§5.2). The hard state must be at the request's term. */
 export function deservesVote(
   request: VoteRequest,
   { log, durability: { hardState }, disk }: Pick<Shared, 'log' | 'durability' | 'disk'>,
@@ -47,7 +47,7 @@ export function deservesVote(
   return isFree && isUpToDate(request, log) && !disk.isImpaired;
 }
 
-/** What a campaign says to every other voter. */
+/** The vote requests of a campaign, one for every other voter. */
 export function voteRequests(
   { self, quorum, log }: Pick<Shared, 'self' | 'quorum' | 'log'>,
   campaign: Pick<VoteRequest, 'term' | 'preVote' | 'cause'>,
@@ -67,7 +67,7 @@ export function voteRequests(
   }));
 }
 
-/** Begins a campaign of the next term: what it says leaves when that, the own vote and the log are durable. */
+/** Starts a campaign in the next term. Its messages are held until the term, own vote and log are durable. */
 export function campaign(shared: Shared, cause: VoteRequest['cause']): Ballot {
   const { self, durability, quorum, timer } = shared;
   const term = asTerm(durability.hardState.term + 1);
@@ -80,7 +80,7 @@ export function campaign(shared: Shared, cause: VoteRequest['cause']): Ballot {
   return new Ballot(quorum);
 }
 
-/** The votes of one campaign. A vote that was granted stands, whatever older refusal arrives behind it. */
+/** The votes of one campaign. A granted vote stands even if an older rejection arrives after it. */
 export class Ballot {
   readonly #quorum: Quorum;
   readonly #votes = new Map<StoreId, boolean>();
@@ -89,7 +89,7 @@ export class Ballot {
     this.#quorum = quorum;
   }
 
-  /** Counts a voter's answer; one from outside the configuration changes nothing. */
+  /** Counts a voter's response; responses from outside the configuration are ignored. */
   count(from: StoreId, granted: boolean): Tally {
     if (this.#quorum.has(from)) this.#votes.set(from, granted || this.#votes.get(from) === true);
     return this.#quorum.tally(this.#votes);

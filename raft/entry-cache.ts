@@ -1,15 +1,15 @@
-// The newest entries of the log, in memory.
-// Owns: the entries and their size. Does not own: which of them may go (log.ts decides).
-// C1. Contiguous, up to the last entry of the log: the entry at position i has index first + i. It may be empty.
-// C2. The data of a command shares its memory with nothing else: a few bytes out of a message or a file would keep all of it.
+// In-memory cache of the latest log entries.
+// Owns: the entries and their size. Does not own: which of them may be evicted (log.ts).
+// C1. The cache is contiguous up to the last log entry: position i has index first + i. It may be empty.
+// C2. A command's data never shares its buffer: a small view would retain the whole message or file.
 
 import { assert, present, unreachable } from '../src/lib/assert.ts';
 import { asIndex, type Entry, type LogIndex } from './types.ts';
 
-/** What an entry costs beside its data, in memory and on the wire; also keeps count of empty ones. */
+/** Overhead per entry in memory and on the wire; it also makes empty entries count against limits. */
 const entryOverheadBytes = 32;
 
-/** Bytes by which an entry counts against every bound; of a configuration about, and rather too many. */
+/** The size of an entry for all limits. That of a configuration is an overestimate. */
 export function entryBytes({ payload }: Entry): number {
   switch (payload.kind) {
     case 'command':
@@ -26,7 +26,7 @@ export function entryBytes({ payload }: Entry): number {
 
 export class EntryCache {
   #entries: Entry[] = [];
-  /** Entries before it were evicted; cut off in bulk, so that eviction costs nothing on average. */
+  /** Entries before this position are evicted. They are removed in bulk, to amortise the cost. */
   #head = 0;
   #bytes = 0;
   #next: LogIndex;
@@ -51,7 +51,7 @@ export class EntryCache {
     return this.#bytes;
   }
 
-  /** The entry at `index`; undefined when it left memory. */
+  /** The entry at `index`; undefined if it was evicted. */
   get(index: LogIndex): Entry | undefined {
     const position = this.#head + index - this.first;
     return position < this.#head ? undefined : this.#entries[position];
@@ -64,7 +64,7 @@ export class EntryCache {
     this.#bytes += entryBytes(entry);
   }
 
-  /** Puts `entry` in the place of everything at and above its index. */
+  /** Replaces all entries at and above the index of `entry` with it. */
   replaceFrom(entry: Entry): void {
     const kept = entry.index - this.first;
     if (kept <= 0) {
@@ -76,7 +76,7 @@ export class EntryCache {
     this.push(entry);
   }
 
-  /** Forgets everything; the entry to be pushed next has index `next`. */
+  /** Clears the cache; the next entry pushed has index `next`. */
   restart(next: LogIndex): void {
     this.#entries = [];
     this.#head = 0;
@@ -84,7 +84,7 @@ export class EntryCache {
     this.#next = next;
   }
 
-  /** Forgets entries at and below `upTo`, oldest first, while they all take more than `bytesMax`; answers with them. */
+  /** Evicts entries up to `upTo`, oldest first, while the cache exceeds `bytesMax`. Returns them. */
   evict(range: { readonly upTo: LogIndex; readonly bytesMax: number }): readonly Entry[] {
     const head = this.#head;
     while (this.#bytes > range.bytesMax && this.first <= range.upTo) {
@@ -99,10 +99,7 @@ export class EntryCache {
     return evicted;
   }
 
-  /**
-   * Entries from `from` to `to`, both included, as many as fit `bytesMax` but at least one. Undefined when the one at
-   * `from` left memory.
-   */
+  /** Entries in `[from, to]`, as many as fit `bytesMax` but at least one. Undefined if `from` was evicted. */
   slice(range: {
     readonly from: LogIndex;
     readonly to: LogIndex;

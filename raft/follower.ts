@@ -1,5 +1,5 @@
-// The follower's side of replication: it takes a leader's entries and commit index into the log (§5.3), and answers leaders of earlier
-// terms.
+// The follower's side of replication: accepts the leader's entries and commit index (§5.3), and responds to
+// leaders of earlier terms.
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import type { Basis } from './durability.ts';
@@ -13,8 +13,8 @@ type HeartbeatRequest = Extract<Message, { kind: 'heartbeatRequest' }>;
 type AppendOutcome = Extract<Message, { kind: 'appendResponse' }>['outcome'];
 
 /**
- * Takes in what the leader of this term sends; what it is told of that, and what saying so rests on. Undefined: there is no
- * room for it, and nothing to say.
+ * Handles a request from the current leader. Returns the response and what must be durable before it is sent,
+ * or undefined if the disk is too full to accept the request.
  */
 export function replyToLeader(
   message: AppendRequest | HeartbeatRequest,
@@ -36,14 +36,14 @@ export function replyToLeader(
   };
 }
 
-/** Taking it in would need room: the log lacks some of the entries, and they can follow what it holds. */
+/** Whether accepting the request needs disk space: its entries match the log, and some of them are new. */
 function isNews(log: Log, request: AppendRequest): boolean {
   const { previousIndex, previousTerm, entries } = behindBase(log, request);
   const follows = log.termAt(previousIndex) === previousTerm;
   return follows && entries.some((entry) => log.termAt(entry.index) !== entry.term);
 }
 
-/** What the leader of this term is told, once it is durable, of a log that begins anew behind a snapshot (R10). */
+/** The acknowledgement of an installed snapshot, to be sent to the leader once it is durable (R10). */
 export function replyInstalled(
   leader: StoreId,
   { self, log, disk, durability }: Pick<Shared, 'self' | 'log' | 'disk' | 'durability'>,
@@ -53,7 +53,7 @@ export function replyInstalled(
   return { kind: 'appendResponse', from: self, to: leader, term, impairment: disk.impairment, outcome };
 }
 
-/** Takes over what the leader sent, if the log holds what should stand before it; and what saying so rests on. */
+/** Appends the entries if the previous entry matches. Returns the outcome and its basis. */
 function acceptAppend(
   log: Log,
   request: AppendRequest,
@@ -73,7 +73,7 @@ function mergeAppend(log: Log, request: AppendRequest): AppendOutcome {
   return { kind: 'accepted', match };
 }
 
-/** What was cut off is committed, and so the same in every leader's log: only what is behind it is looked at. */
+/** Skips compacted entries: they are committed, and so identical in every leader's log. */
 function behindBase(log: Log, request: AppendRequest): AppendRequest {
   if (request.previousIndex >= log.base) return request;
   const previousTerm = log.termAt(log.base);
@@ -82,7 +82,7 @@ function behindBase(log: Log, request: AppendRequest): AppendRequest {
   return { ...request, previousIndex: log.base, previousTerm, entries };
 }
 
-/** The leader skips every index at which its term is higher than the hint's: one probe a term (§5.3). */
+/** The leader skips every index at which its term is higher than the hint's: one probe per term (§5.3). */
 function rejection(log: Log, request: AppendRequest): AppendOutcome {
   const hintIndex = log.highestWithTermAtMost({ index: request.previousIndex, term: request.previousTerm });
   const hintTerm = log.termAt(hintIndex);
@@ -91,15 +91,15 @@ function rejection(log: Log, request: AppendRequest): AppendOutcome {
 }
 
 /**
- * The commit index of a heartbeat: the leader names none above what this peer has acknowledged. Whoever does not hold that
- * has forgotten it.
+ * A heartbeat never carries a commit index above what this peer acknowledged. If the log is shorter, the disk
+ * has lost entries.
  */
 function acceptCommit(log: Log, disk: OwnDisk, commit: LogIndex): void {
   if (commit > log.lastIndex) disk.onLoss();
   else log.advanceCommit(commit);
 }
 
-/** A leader or reader of a past term learns this one; answers and orders of a past term are only late. */
+/** Sends the current term to a stale leader or reader. Other stale messages are ignored. */
 export function staleResponse(
   message: Exclude<Message, { kind: 'voteRequest' }>,
   term: Term,
@@ -109,7 +109,7 @@ export function staleResponse(
   const { impairment, isFull: full } = disk;
   switch (message.kind) {
     case 'appendRequest':
-    case 'heartbeatRequest': // Its sender may lead this term by now: round 0 claims no round of this one.
+    case 'heartbeatRequest': // The sender may lead the current term by now: round 0 confirms none of its rounds.
       return { kind: 'heartbeatResponse', ...common, round: 0, impairment, full };
     case 'readRequest':
       return { kind: 'readResponse', ...common, requestId: message.requestId, index: undefined };

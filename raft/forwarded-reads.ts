@@ -1,8 +1,9 @@
-// Reads on a follower: it asks the leader for a read index, with one request for all reads that arrived together.
-// Owns: the reads that wait for the leader's answer. Does not own: whether the state has applied the index in that answer.
-// F1. A request's number is never used again, not even by a later run of this peer: a delayed answer must not confirm a read that
-//     began after it (etcd #20418).
-// F2. Each read is answered exactly once; a request without an answer for `electionMaxMs` is refused.
+// Reads on a follower: it requests a read index from the leader, once for all reads that arrived together.
+// Owns: the reads that wait for the leader's response. Does not own: waiting until the state has applied that
+// index.
+// F1. A request id is never reused, not even after a restart: a delayed response must not confirm a read that
+//     started after it (etcd #20418).
+// F2. Each read gets exactly one outcome; it is rejected after `electionMaxMs` without a response.
 // F3. At most `readsMax` reads wait.
 
 import type { Prng } from '../src/lib/prng.ts';
@@ -10,7 +11,7 @@ import type { ApplyPace } from './apply-pace.ts';
 import type { Shared } from './shared.ts';
 import { asRequestId, type LogIndex, type RequestId, type StoreId } from './types.ts';
 
-/** Requests of one run; times 2^32 starting points it stays within whole numbers. */
+/** Request ids per run. With 2^32 starting points, ids remain safe integers. */
 const requestsOfRun = 2 ** 20;
 
 interface Asked {
@@ -37,7 +38,7 @@ export class ForwardedReads {
     return this.#waiting.length > 0;
   }
 
-  /** False, and nothing kept, when it is full (F3). */
+  /** Returns false, and adds nothing, if the queue is full (F3). */
   tryAdd(requestId: RequestId): boolean {
     if (this.#count >= this.#shared.config.readsMax) return false;
     this.#count += 1;
@@ -45,7 +46,7 @@ export class ForwardedReads {
     return true;
   }
 
-  /** Everything that waits goes into one request to `leader`. */
+  /** Sends one request to `leader` for all waiting reads. */
   flush(leader: StoreId): void {
     if (!this.hasWaiting) return;
     const requestId = asRequestId(this.#firstRequest + this.#requests);
@@ -57,7 +58,7 @@ export class ForwardedReads {
     outbox.send({ kind: 'readRequest', from: self, to: leader, term, requestId });
   }
 
-  /** The leader's answer; `undefined` refuses. */
+  /** The leader's response; `undefined` is a rejection. */
   onAnswer(requestId: RequestId, index: LogIndex | undefined): void {
     const asked = this.#asked.get(requestId);
     if (asked === undefined) return;
@@ -69,7 +70,7 @@ export class ForwardedReads {
       this.#shared.outbox.handleRead({ kind: 'confirmed', requestId: read, index });
   }
 
-  /** Refuses what has waited too long (F2). */
+  /** Rejects reads that timed out (F2). */
   expire(now: number): void {
     for (const [requestId, asked] of this.#asked) {
       if (now - asked.askedMs < this.#shared.config.electionMaxMs) break; // oldest first
@@ -77,7 +78,7 @@ export class ForwardedReads {
     }
   }
 
-  /** Whoever was asked leads no more. */
+  /** The peer that was asked is no longer the leader. */
   refuseAll(): void {
     for (const requestId of this.#asked.keys()) this.onAnswer(requestId, undefined);
     this.#count -= this.#waiting.length;

@@ -1,10 +1,14 @@
-// Founding a cluster: when a founder may write the genesis record, and whose it takes over (docs/internals/architecture.md, "Identity of peers").
-// Pure: the driver passes in the handshakes of open connections, asks again after every change, and acts on the answer.
+// Bootstrap: when a founder may write the genesis record, and when it adopts another peer's
+// (docs/internals/architecture.md, "Identity of peers").
+// Pure: the driver passes in the handshakes of open connections after every change, and acts on the decision.
 // N1. A founder writes genesis only while it is connected to every founder, and none of them has a genesis.
-// N2. A founder works only under a genesis that names its own store: a new disk is a new member, whatever its name.
-// N3. A genesis is dropped only by a founder that never voted nor acknowledged, for one that a majority of its founders holds.
-// N4. A store that founded nothing takes over the genesis of a leader that sends it entries or heartbeats: a leader does
-//     so only to stores that its configuration names. It campaigns only once its log has made it a voter (roles.ts).
+// N2. A founder accepts only a genesis that names its own store: a new disk is a new member, whatever its
+//     name.
+// N3. A founder drops its genesis only if it never voted or acknowledged, and only for one that a majority of
+//     that genesis's founders holds.
+// N4. A store that is not a founder adopts the genesis of a leader that sends it entries or heartbeats, which
+//     a leader does only to stores in its configuration. It campaigns only once its log makes it a voter
+//     (roles.ts).
 
 import { assert } from '../src/lib/assert.ts';
 import { asClusterId, type Genesis, type Member, type PeerId, type StoreId } from './types.ts';
@@ -25,23 +29,23 @@ export interface GenesisQuestion {
   /** The peers that cluster.toml lists, this one among them; none for a peer that joins a cluster. */
   readonly founders: readonly PeerId[];
   readonly own: Genesis | undefined;
-  /** Hard state of term 1 without a vote, and nothing behind genesis: this peer never voted nor acknowledged. */
+  /** Term 1, no vote and no entry after genesis: this peer never voted or acknowledged. */
   readonly pristine: boolean;
   readonly heard: readonly HeardPeer[];
-  /** What a leader holds that has sent this store an append or a heartbeat in this run (N4). */
+  /** The genesis of a leader that sent this store an append or a heartbeat in this run (N4). */
   readonly followed: Genesis | undefined;
 }
 
 export type GenesisDecision =
-  /** `reason` is a sentence for people. */
+  /** `reason` is shown to operators. */
   | { readonly kind: 'wait'; readonly reason: string }
-  /** Make genesis from these, sorted by store id, with the addresses at which they were heard. */
+  /** Create genesis from these founders, sorted by store id, with the addresses from their handshakes. */
   | { readonly kind: 'write'; readonly founders: readonly Identity[] }
-  /** Write this one, in the place of one's own if there is one. */
+  /** Write this genesis, replacing the local one if there is any. */
   | { readonly kind: 'adopt'; readonly genesis: Genesis }
-  /** This store is no member of the cluster that it hears; `reason` says so and what to do. */
+  /** This store is not a member of the cluster that it reaches; `reason` tells the operator what to do. */
   | { readonly kind: 'foreign'; readonly genesis: Genesis; readonly reason: string }
-  /** One's own genesis stands. */
+  /** Keep the local genesis. */
   | { readonly kind: 'settled'; readonly genesis: Genesis };
 
 /** By code units, never by locale: the order is part of what is hashed. */
@@ -132,7 +136,7 @@ function reasonOfForeign(self: Member, genesis: Genesis): string {
   return `this disk is new: cluster ${genesis.name} knows ${self.peerId} by another one (${namesake.storeId}). Bring back that disk, or give this one its place: "${command} --replace --peers ${others.join(',')}"`;
 }
 
-/** Each genesis that is heard, once, in an order that does not depend on who was heard first. */
+/** The distinct genesis records of connected peers, in an order independent of who connected first. */
 function heardGeneses(heard: readonly HeardPeer[]): readonly Genesis[] {
   const byClusterId = new Map<string, Genesis>();
   for (const { genesis } of heard) if (genesis !== undefined) byClusterId.set(genesis.clusterId, genesis);

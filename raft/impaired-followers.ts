@@ -1,26 +1,33 @@
-// Impaired followers: their disks lost entries, so their leader ignores them until they are repaired
+// Impaired followers: their disks lost entries, so the leader does not count them until they are repaired
 // (docs/internals/raft.md, "A disk that lost entries").
-// Owns: the disk state that each follower reported last, and the no-op that ends its impairment. Does not own: which entries a
-// follower holds (replication.ts), its report and when it takes itself for repaired (own-disk.ts).
-// X1. A follower that reported an impairment counts for nothing until it reports a sound disk: not for commit, heartbeat rounds,
-//     check-quorum and the reads that rest on them, nor as a transfer target, a learner to be promoted or a reachable voter.
-//     Its earlier acknowledgements count no more, and neither does an answer that carries an impairment.
-// X2. For each new impairment the leader appends a no-op behind all entries that it holds. Once that no-op is committed without
-//     the impaired followers, and the follower holds it, the leader sends `mended` with every heartbeat.
-// X3. The leader takes the disk state only from heartbeat responses, and only from rounds that began after the follower's last
-//     change: a late response, from an earlier run or from before the repair, changes nothing.
-// X4. No such no-op is appended during a transfer of leadership, behind this leader's removal, or on a full disk.
+// Owns: the disk state that each follower last reported, and the no-op that ends its impairment. Does not
+// own: the follower's progress (replication.ts), or the follower's side of the repair (own-disk.ts).
+// X1. A follower that reported an impairment does not count until it reports an intact disk: not for commit,
+//     heartbeat rounds, check-quorum or the reads that rely on them, nor as a transfer target, a promotable
+//     learner or a reachable voter. Neither its earlier acknowledgements nor a response that carries an
+//     impairment count.
+// X2. For each new impairment the leader appends a no-op after all its entries. Once that no-op is committed
+//     without the impaired followers, and the follower has it, the leader sends `mended` with every
+//     heartbeat.
+// X3. The leader takes the disk state only from heartbeat responses, and only from rounds that started after
+//     the follower's last change: a late response, from an earlier run or from before the repair, changes
+//     nothing.
+// X4. No such no-op is appended during a leadership transfer, after this leader's removal, or on a full disk.
 //
-// Why a peer that forgot a vote does no harm once the no-op at H in term T has repaired it. H is committed by a quorum
-// without it, so that every leader of a later term holds H: X1 keeps that as true as leader completeness is anywhere else
-// (§5.4.3), since nobody was elected or committed anything by the word of a disk that had forgotten.
-//   - It forgot a vote in a term above T. It gave that before H existed, so that the candidate's log lacks H and is behind
-//     those of the quorum that committed H. One of these would have to vote for it, too, and does not: it never wins, and
-//     a second vote in its term does not make two leaders of it.
-//   - It forgot a vote in T. It votes for nobody in T any more: it holds an entry of T, and no candidate of T does (§5.4.1).
-//   - It forgot what it acknowledged. What was committed by that stands in the log of T's leader below H, and so in its own
-//     again. A leader above T holds H, and can have counted nothing that was acknowledged before H existed.
-// An impairment has a number that differs in every run of the peer: `mended` applies to one run, since a later one may have lost more.
+// Why a peer is safe again once the no-op at index H in term T has repaired it. A quorum without the peer
+// committed H, so every leader of a later term has H. X1 preserves leader completeness (§5.4.3), because no
+// election or commit relied on a disk after its loss.
+// - It lost a vote in a term above T. It cast that vote before H existed, so the candidate's log lacks H and
+//   is behind the logs of the quorum that committed H. The candidate needs a vote from that quorum and cannot
+//   get one. It never wins, so a second vote in its term cannot produce two leaders.
+// - It lost a vote in T. It never votes in T again: it has an entry of T, and no candidate of T does
+//   (§5.4.1).
+// - It lost acknowledged entries. Those that were committed are in the log of T's leader below H, and so in
+//   its own log again. A leader above T has H, and cannot have counted an acknowledgement sent before H
+//   existed.
+//
+// The number of an impairment differs in every run of the peer: `mended` applies to one run, because a later
+// run may have lost more.
 
 import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
@@ -29,7 +36,7 @@ import { type Impairment, type LogIndex, type Message, sound, type StoreId, type
 /** The disk state that a follower reported last. */
 interface Statement {
   readonly impairment: Impairment;
-  /** The heartbeat round that ran when the report arrived: only responses to later rounds replace it (X3). */
+  /** The current round when the report arrived: only responses to later rounds replace it (X3). */
   readonly round: number;
   /** The no-op that was appended for it (X2). */
   mendedAt: LogIndex | undefined;
@@ -52,12 +59,16 @@ export class ImpairedFollowers {
     return this.#impairmentOf(storeId) === sound;
   }
 
-  /** Whether a message comes from the run of the follower that this leader knows. Any other message is late or early. */
+  /**
+   * Whether a message carries the disk state that this leader has recorded. Otherwise it is late or early.
+   */
   believes({ from, impairment }: Pick<HeartbeatResponse, 'from' | 'impairment'>): boolean {
     return impairment === this.#impairmentOf(from);
   }
 
-  /** Takes in the disk state of `from`. True for a new impairment: the leader then no longer knows which entries it holds. */
+  /**
+   * Records the disk state of `from`. Returns true for a new impairment, which invalidates its match index.
+   */
   onHeartbeatResponse({ from, impairment, round }: HeartbeatResponse, roundNow: number): boolean {
     const last = this.#statements.get(from);
     if (round <= (last?.round ?? 0) || impairment === this.#impairmentOf(from)) return false; // X3

@@ -1,14 +1,16 @@
-// The leadership of one term: it takes proposals, advances the commit index, and proves with heartbeats that it still leads.
-// Owns: commit (§5.4.2), heartbeats, check-quorum and the lease for controllers. Does not own: role changes (roles.ts),
-// transfers of leadership (transfer.ts).
-// K1. Commit advances only to an entry of this term that a quorum holds durably; this disk counts like any other (R5).
-//     The first such entry is the no-op, so that nothing is counted before it (R6).
-// K2. A leader steps down if no quorum has answered a heartbeat that was *sent* within the last `electionMaxMs`, whatever its disk does.
-// K3. It may decide for the cluster only if a quorum has answered a heartbeat that was sent within the last `electionMinMs` and after
-//     the last late tick, and its no-op is applied; never during a transfer of leadership (T1).
-// K4. Reads wait for the no-op's commit and for a heartbeat round that begins after them (R12).
-// K5. A leader that its own entry removes leads until that entry is committed, without counting itself (§4.2.2). It takes no
-//     proposals behind that entry, since it would not learn their outcomes.
+// The leader's work in one term: accepts proposals, advances the commit index, and confirms its leadership
+// with heartbeats.
+// Owns: commit (§5.4.2), heartbeats, check-quorum and the lease for controllers. Does not own: role changes
+// (roles.ts), leadership transfer (transfer.ts).
+// K1. Commit advances only to an entry of this term that is durable on a quorum; the leader's disk counts
+//     like any other (R5). The first such entry is the no-op, so nothing is counted before it (R6).
+// K2. A leader steps down if no quorum has responded to a heartbeat *sent* within the last `electionMaxMs`,
+//     whatever the state of its disk.
+// K3. It may run controllers only if its no-op is applied and a quorum has responded to a heartbeat sent
+//     within the last `electionMinMs` and after the last late tick; never during a leadership transfer (T1).
+// K4. Reads wait for the no-op to commit, and for a heartbeat round that starts after they arrived (R12).
+// K5. A leader that removes itself leads until that entry is committed, without counting itself (§4.2.2). It
+//     accepts no proposals after that entry, because it would not learn their outcomes.
 
 import { assert } from '../src/lib/assert.ts';
 import { ImpairedFollowers } from './impaired-followers.ts';
@@ -42,9 +44,11 @@ export class Leadership {
   readonly #members: MemberChanges;
   readonly #transfer: Transfer;
   readonly #electedMs: number;
-  /** Check-quorum counts from here until a quorum has answered a later round: the election, or a late tick (E2). */
+  /**
+   * Check-quorum counts from here (the election or a late tick, E2) until a quorum confirms a later round.
+   */
   #graceFromMs: number;
-  /** Rounds before it prove nothing to controllers (K3). */
+  /** Earlier rounds do not count for the controllers' lease (K3). */
   #leaseFromRound = 0;
   #heartbeatDueMs: number;
   /** Something changed that may permit sending. */
@@ -84,7 +88,7 @@ export class Leadership {
     return this.#heartbeatDueMs;
   }
 
-  /** A quorum has confirmed this leader so recently that nobody else can be wanted (§4.2.3). */
+  /** A quorum confirmed this leader so recently that vote requests are ignored (§4.2.3). */
   get isSticky(): boolean {
     const { timer, config } = this.#shared;
     const confirmedMs = Math.max(this.#electedMs, this.#rounds.quorumSentMs(timer.now));
@@ -99,7 +103,7 @@ export class Leadership {
     return timer.now - confirmedMs >= config.electionMaxMs;
   }
 
-  /** K3, as of the last tick: until when this leader may control; undefined when it may not. */
+  /** The end of the controllers' lease as of the last tick, or undefined without a lease (K3). */
   get controlUntilMs(): number | undefined {
     const { log, timer, config } = this.#shared;
     if (this.#transfer.isInFlight) return undefined;
@@ -122,7 +126,7 @@ export class Leadership {
     return this.#members.isRemoved;
   }
 
-  /** Whether `storeId` is sent entries: everyone who belongs to the cluster, and who is on the way out. */
+  /** Whether `storeId` is sent entries: true for all members, and for those that are being removed. */
   serves(storeId: StoreId): boolean {
     return this.#replication.has(storeId);
   }
@@ -136,7 +140,7 @@ export class Leadership {
     outbox.replyToProposal({ kind: 'appended', requestId, index, term: this.#term });
   }
 
-  /** Why a proposal of so many bytes is not taken now. */
+  /** Why a proposal of this size is rejected now, if it is. */
   #refusal(bytes: number): 'TRANSFERRING' | 'NOT_LEADER' | 'BUSY' | undefined {
     const { self, log, config, quorum, disk } = this.#shared;
     if (this.#transfer.isInFlight || disk.isDistrusted) return 'TRANSFERRING'; // T4
@@ -166,7 +170,7 @@ export class Leadership {
     this.#isDirty = true;
   }
 
-  /** This disk hangs. False when nobody can take over: the term is over. */
+  /** The local disk has stalled. Returns false if there is no successor: the leader must step down. */
   onDiskStalled(): boolean {
     this.#isDirty = true;
     return this.#transfer.onDiskStalled();
@@ -185,11 +189,11 @@ export class Leadership {
     if (isNews) this.#replication.onImpaired(message.from);
     if (message.impairment === sound) this.#rounds.onAnswer(message.from, message.round);
     this.#replication.onHeartbeatResponse(message);
-    this.#maybeCommit(); // what it holds may count now
+    this.#maybeCommit(); // its match index may count again
     this.#isDirty = true;
   }
 
-  /** This disk holds more (R5). */
+  /** More entries are durable locally (R5). */
   onPersisted(): void {
     this.#maybeCommit();
     this.#isDirty = true;
@@ -200,13 +204,15 @@ export class Leadership {
     this.#isDirty = true;
   }
 
-  /** A snapshot to it has ended, in one way or another. */
+  /** A snapshot transfer has finished or failed. */
   onSnapshotSent(storeId: StoreId, index: LogIndex | undefined): void {
     this.#replication.onSnapshotSent(storeId, index);
     this.#isDirty = true;
   }
 
-  /** Nothing proven before counts; there is time to prove it anew, but once only until a quorum has answered (E2). */
+  /**
+   * Voids the lease. Check-quorum gets a new grace period, but only one until a quorum has responded (E2).
+   */
   onLateTick(): void {
     if (this.#rounds.quorumRound >= this.#leaseFromRound) this.#graceFromMs = this.#shared.timer.now;
     this.#leaseFromRound = this.#rounds.current + 1;
@@ -218,21 +224,21 @@ export class Leadership {
     this.#transfer.tick();
     if (this.#replication.tick()) this.#isDirty = true;
     if (late || timer.now >= this.#heartbeatDueMs) {
-      this.#heartbeatDueMs = timer.now + config.heartbeatMs; // however many rounds reads began meanwhile
+      this.#heartbeatDueMs = timer.now + config.heartbeatMs; // regardless of rounds started for reads
       this.#members.onBeat(this.#isNoopCommitted);
       this.#beatImpaired();
       this.#beginRound();
     }
   }
 
-  /** Sends what may be sent, in batches: called once for all that came since the last time. */
+  /** Sends pending messages in batches; called once for all inputs since the last call. */
   flush(): void {
     if (!this.#isDirty) return;
     this.#isDirty = false;
     this.#reads.confirm(this.#rounds.quorumRound);
     if (this.#reads.wantRound && this.#isNoopCommitted) {
       this.#beginRound();
-      this.#reads.confirm(this.#rounds.quorumRound); // a quorum of one needs no answer
+      this.#reads.confirm(this.#rounds.quorumRound); // a quorum of one needs no response
     }
     const awaited = this.#transfer.isInFlight ? this.#shared.log.lastIndex : this.#reads.awaited;
     this.#replication.flush(this.#rounds.current, awaited);
@@ -240,13 +246,13 @@ export class Leadership {
     for (const follower of this.#replication.takeUninformed(this.#reads.awaited)) this.#heartbeat(follower);
   }
 
-  /** Says the last word of a leader that was removed. */
+  /** Sends the final messages of a leader that was removed. */
   resign(): void {
     this.flush();
     this.#transfer.appoint();
   }
 
-  /** The term is over: every read that waits is refused. */
+  /** The leader steps down: pending reads are rejected. */
   end(): void {
     this.#transfer.end();
     this.#reads.end();
@@ -265,12 +271,12 @@ export class Leadership {
     return entry;
   }
 
-  /** This disk has room, and no successor would lack what is appended now. */
+  /** The disk has free space, and no transfer target would fall behind. */
   get #mayAppend(): boolean {
     return !this.#transfer.isInFlight && !this.#shared.disk.isFull;
   }
 
-  /** What an impaired follower waits for; a leader that is removed appends nothing any more (K5). */
+  /** Advances the repair of impaired followers. A removed leader appends nothing (K5). */
   #beatImpaired(): void {
     const { self, quorum } = this.#shared;
     const mayAppend = this.#mayAppend && quorum.has(self);

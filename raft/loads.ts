@@ -1,7 +1,8 @@
-// Requests to read entries from the disk that are no longer in memory.
+// Requests to read evicted entries from disk.
 // Owns: one outstanding request per purpose. Does not own: the use of the entries.
-// B1. At most one request per purpose is outstanding, across changes of role and term; the driver answers each once.
-// B2. An answer is used only if its entries, by index and term, are still in the log.
+// B1. At most one request per purpose is outstanding, across changes of role and term; the driver responds to
+//     each once.
+// B2. A response is used only if its entries, by index and term, are still in the log.
 // B3. Committed and durable entries can be read, unless they were compacted after the request (R9).
 
 import { assert, present } from '../src/lib/assert.ts';
@@ -9,7 +10,7 @@ import type { Log } from './log.ts';
 import type { Outbox } from './outbox.ts';
 import type { Entry, LogIndex, StoreId } from './types.ts';
 
-/** For whom entries that left the core's memory are read from disk again. */
+/** Why evicted entries are read from disk. */
 export type LoadPurpose =
   | { readonly kind: 'apply' }
   | { readonly kind: 'follower'; readonly storeId: StoreId };
@@ -22,7 +23,7 @@ export interface LoadRequest {
   readonly bytesMax: number;
 }
 
-/** Names a purpose; store ids are hex digits, so that none is equal to `apply`. */
+/** Store ids are hex digits, so none collides with `apply`. */
 function keyOf(purpose: LoadPurpose): string {
   return purpose.kind === 'apply' ? 'apply' : purpose.storeId;
 }
@@ -42,7 +43,7 @@ export class Loads {
     return this.#outstanding.has(keyOf(purpose));
   }
 
-  /** Asks for entries in `[from, to)` unless an answer is awaited already (B1). */
+  /** Requests entries in `[from, to)` unless a request is already outstanding (B1). */
   request(
     purpose: LoadPurpose,
     range: { readonly from: LogIndex; readonly to: LogIndex; readonly bytesMax: number },
@@ -54,7 +55,7 @@ export class Loads {
     this.#outbox.load({ purpose, ...range });
   }
 
-  /** The entries of an answer as far as they are what the log holds (B2). */
+  /** The prefix of the loaded entries that still matches the log (B2). */
   onLoaded(purpose: LoadPurpose, entries: readonly Entry[]): readonly Entry[] {
     const from = present(this.#outstanding.get(keyOf(purpose)), 'B1: an answer was awaited');
     this.#outstanding.delete(keyOf(purpose));

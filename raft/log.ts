@@ -1,14 +1,18 @@
-// The log of the core: the terms of all entries behind its base, the newest entries themselves, and the cursors between.
-// Owns: the entries handed to the disk and to the state, and their confirmations. Does not own: numbering of persist operations and
-// hard state (durability.ts), the decision to append (leadership.ts, follower.ts).
-// L1. applied <= handed <= min(commit, durable): an entry is applied only when committed and durable here (R7).
-// L2. durable <= lastIndex; it drops in the same step in which a truncation is made.
-// L3. A write that was in flight when the log was truncated proves nothing about entries at and above the truncation.
+// The core's view of the log: the terms of all entries after its base, the latest entries, and the cursors.
+// Owns: the entries handed to the disk and to the state, and their confirmations. Does not own: persist
+// operations and hard state (durability.ts), the decision to append (leadership.ts, follower.ts).
+// L1. applied <= handed <= min(commit, durable): an entry is applied only when committed and locally durable
+//     (R7).
+// L2. durable <= lastIndex; a truncation lowers it in the same step.
+// L3. A write that was in flight during a truncation proves nothing about entries at and above the
+//     truncation.
 // L4. A committed entry is never replaced.
-// L5. What is not both durable and committed stays in memory. The rest may be read again, also by a state that lags behind.
-// L6. base <= applied: entries are cut off once the state holds them (R9). Nothing at or below the base is ever asked for.
-// L7. From the step in which a snapshot takes the log's place until the write that says so is reported, nothing is handed
-//     out, and nothing but what was committed before counts as durable (R10).
+// L5. An entry stays in memory until it is both durable and committed. After that it may have to be read from
+//     disk, also for a lagging state.
+// L6. base <= applied: entries are compacted only once the state contains them (R9). Entries at or below the
+//     base are never requested.
+// L7. From the step in which a snapshot replaces the log until the write that installs it is reported, no
+//     entry is handed out, and only previously committed entries count as durable (R10).
 
 import { assert } from '../src/lib/assert.ts';
 import type { Configurations } from './configurations.ts';
@@ -17,8 +21,8 @@ import { type TermRun, TermRuns } from './term-runs.ts';
 import { asIndex, type Entry, type LogBase, type LogIndex, type Snapshot, type Term } from './types.ts';
 
 /**
- * Of applied entries, only a follower that lags needs any, and it can be sent them from disk. Entries that stay in memory for longer
- * reach V8's old generation, which costs every write.
+ * Only a lagging follower needs applied entries, and it can be served from disk. Entries that stay in memory
+ * longer are promoted to V8's old generation, which slows every write.
  */
 export const appliedBytesMax = 64 * 1024;
 
@@ -26,12 +30,14 @@ export interface LogOptions {
   readonly base: Pick<LogBase, 'index' | 'time'>;
   readonly lastIndex: LogIndex;
   readonly termRuns: readonly TermRun[];
-  /** The newest entries, contiguous up to `lastIndex`; at least the last one, if there is one behind `base`. */
+  /**
+   * The latest entries, contiguous up to `lastIndex`; at least the last one, if there is one after `base`.
+   */
   readonly tail: readonly Entry[];
-  /** What the state holds; commit starts there. */
+  /** The applied index of the state; commit starts there. */
   readonly applied: LogIndex;
   readonly cacheBytesMax: number;
-  /** Those of this log, which keeps them in step with its entries. */
+  /** The log keeps these in step with its entries. */
   readonly configurations: Configurations;
 }
 
@@ -55,15 +61,15 @@ export class Log {
   #handed: LogIndex;
   /** Bytes of the entries in memory that are not applied. */
   #unappliedBytes = 0;
-  /** Everything up to here is on the disk or on its way there. */
+  /** Entries up to here are on disk or in flight. */
   #written: LogIndex;
-  /** What the write on its way will prove durable, clipped by truncations (L3). */
+  /** The index that the write in flight will make durable, lowered by truncations (L3). */
   #proving: LogIndex | undefined;
   /** A truncation that no write has carried yet. */
   #truncateFrom: LogIndex | undefined;
-  /** A snapshot that took the log's place, and that no write has carried yet. */
+  /** A snapshot that replaced the log, and that no write has carried yet. */
   #install: Snapshot | undefined;
-  /** The last index of the one that the write on its way carries. */
+  /** The last index of the snapshot that the write in flight installs. */
   #installing: LogIndex | undefined;
 
   constructor(options: LogOptions) {
@@ -87,7 +93,7 @@ export class Log {
     this.#evict();
   }
 
-  /** Entries at and below it are gone; the log begins behind it. */
+  /** Entries at and below this index are compacted. */
   get base(): LogIndex {
     return this.#base;
   }
@@ -128,8 +134,8 @@ export class Log {
   }
 
   /**
-   * The highest index up to `index` that has at most `term`: where two logs can still agree (§5.3). Below the base when
-   * nothing behind it has.
+   * The highest index up to `index` with a term of at most `term`: where two logs can still match (§5.3).
+   * Below the base if no retained entry qualifies.
    */
   highestWithTermAtMost(bound: { readonly index: LogIndex; readonly term: Term }): LogIndex {
     return this.#runs.highestWithTermAtMost({
@@ -138,7 +144,6 @@ export class Log {
     });
   }
 
-  /** Appends one entry behind the last. */
   append(entry: Entry): void {
     this.#cache.push(entry);
     this.#lastTime = entry.time;
@@ -147,7 +152,7 @@ export class Log {
     this.#unappliedBytes += entryBytes(entry);
   }
 
-  /** Takes over a leader's entries: what is there already stays, the first conflict and all behind it go (§5.3). */
+  /** Merges a leader's entries: keeps matching ones, and truncates from the first conflict (§5.3). */
   merge(entries: readonly Entry[]): void {
     let known = 0;
     for (const entry of entries) {
@@ -167,7 +172,7 @@ export class Log {
     this.configurations.onCommitted(index);
   }
 
-  /** What the disk lacks; from now on it is on its way. Never called before `onWritten` of the last one. */
+  /** Takes the changes for the next write. Never called before `onWritten` of the previous one. */
   takeUnwritten(): Unwritten {
     assert(this.#proving === undefined, 'one write is in flight');
     const entries = this.#range({ from: asIndex(this.#written + 1), to: this.lastIndex });
@@ -179,7 +184,7 @@ export class Log {
     return unwritten;
   }
 
-  /** The write on its way is durable. */
+  /** The write in flight is durable. */
   onWritten(): void {
     assert(this.#proving !== undefined, 'a write was in flight');
     assert(this.#proving <= this.lastIndex, 'L3: a write proves nothing that was cut off');
@@ -190,7 +195,7 @@ export class Log {
     this.#evict();
   }
 
-  /** Entries at and below `base` can't be read any more: the state holds them for good (R9). */
+  /** Drops entries at and below `base`, which the state contains durably (R9). */
   compact(base: LogIndex): void {
     if (base <= this.#base) return;
     assert(base <= Math.min(this.#applied, this.#durable), 'L6: what is cut off is applied and durable');
@@ -199,7 +204,7 @@ export class Log {
     this.#cache.evict({ upTo: base, bytesMax: -1 });
   }
 
-  /** `snapshot` takes the place of every entry: the log is empty behind it (§5.1). */
+  /** Replaces the whole log with `snapshot` (§5.1). */
   install(snapshot: Snapshot): void {
     const { index, term, time } = snapshot;
     assert(
@@ -227,7 +232,7 @@ export class Log {
     return to > this.#handed ? { from: asIndex(this.#handed + 1), to: asIndex(to) } : undefined;
   }
 
-  /** `entries` go to the state now. */
+  /** Marks `entries` as handed to the state. */
   hand(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.#handed + 1, 'entries are applied in order, each once');
@@ -238,7 +243,7 @@ export class Log {
   }
 
   advanceApplied(index: LogIndex): void {
-    if (index <= this.#base) return; // said of the state that a snapshot has replaced
+    if (index <= this.#base) return; // refers to the state that a snapshot replaced
     assert(index >= this.#applied, 'the applied index never falls');
     assert(index <= this.#handed, 'only what was handed out is applied');
     for (let i = Math.max(this.#applied + 1, this.#cache.first); i <= index; i += 1) {

@@ -1,13 +1,16 @@
-// Member changes under one leader: it appends the configurations that users ask for, and completes changes that any leader began.
+// Membership changes under one leader: appends requested configurations, and completes changes that any
+// leader started.
 // Owns: when a configuration is appended. Does not own: its contents (membership.ts), commit (leadership.ts).
-// V1. One change at a time: nothing is appended unless the last configuration is committed (§4.1), and nothing before
-//     this term's no-op is (Ongaro's correction of 2015: else two leaders could each change a different configuration).
-// V2. A committed joint configuration is left at once (§4.3).
-// V3. A learner that is to become a voter is promoted at the first heartbeat at which it holds all entries that were committed at the
-//     heartbeat before. While nothing is written, that is also true of a learner that is silent or has a full disk; such a learner is
-//     not promoted, nor one that lacks something beside the log (`promotable`).
-// V4. Nothing is appended during a transfer of leadership, since the target's log would fall behind again, nor on a full disk. The
-//     next leader, or this one if it goes on, completes the change.
+// V1. One change at a time: nothing is appended until the last configuration is committed (§4.1), and this
+//     term's no-op too (Ongaro's correction of 2015: otherwise two leaders could each change a different
+//     configuration).
+// V2. A committed joint configuration is left immediately (§4.3).
+// V3. A learner that is to become a voter is promoted at the first heartbeat at which it has all entries that
+//     were committed at the previous heartbeat. In an idle cluster that is also true of a learner that is
+//     unreachable or has a full disk; such a learner is not promoted, nor is one that lacks data outside the
+//     log (`promotable`).
+// V4. Nothing is appended on a full disk, or during a leadership transfer, because the target would fall
+//     behind again. The next leader, or this one if it stays, completes the change.
 
 import { isJoint, validateChange, leaveJoint, type MemberFacts, nextToPromote } from './membership.ts';
 import type { Replication } from './replication.ts';
@@ -22,7 +25,7 @@ export class MemberChanges {
   readonly #replication: Replication;
   readonly #append: Append;
   readonly #isHeldUp: () => boolean;
-  /** The commit index at the last heartbeat. A learner that does not hold it lags. */
+  /** The commit index at the last heartbeat. A learner below it is lagging. */
   #beatCommit: LogIndex;
 
   constructor(options: {
@@ -58,7 +61,7 @@ export class MemberChanges {
     return this.#append(note === undefined ? payload : { ...payload, note }, time);
   }
 
-  /** V2. Commit has moved, behind the no-op. */
+  /** V2. The commit index has advanced, to the no-op or beyond. */
   onCommitted(): void {
     const { log } = this.#shared;
     const { current } = log.configurations;

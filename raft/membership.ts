@@ -1,10 +1,11 @@
-// Rules of membership: which changes are allowed, and which membership each one gives (§4). Pure functions; member-changes.ts decides
-// when an entry is appended.
-// J1. Voters change only through a joint membership, in which the old and the new set both decide (§4.3).
-// J2. A new member is a learner first. Only a learner that has caught up becomes a voter (§4.2.1).
-// J3. A removed store never comes back: its disk may lack its earlier votes and acknowledgements.
-// J4. A change is refused if its own voters could not commit it: it could never be completed.
-// J5. New addresses change no set of voters, so that any two quorums still overlap: they need no joint membership.
+// Membership rules: which changes are allowed, and the membership that results (§4). Pure functions;
+// member-changes.ts decides when an entry is appended.
+// J1. Voters change only through joint consensus, which needs a majority of both the old and the new set
+//     (§4.3).
+// J2. A new member starts as a learner, and becomes a voter only once it has caught up (§4.2.1).
+// J3. A removed store never rejoins: its disk may lack its earlier votes and acknowledgements.
+// J4. A change is rejected if its own voters could not commit it, because it could never complete.
+// J5. An address change keeps the set of voters, so any two quorums still overlap without joint consensus.
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import { Quorum } from './quorum.ts';
@@ -26,9 +27,9 @@ export const removedMax = 64;
 
 /** What the leader knows of a member. */
 export interface MemberFacts {
-  /** It holds what was committed a heartbeat ago and all else that a voter needs, and is heard. */
+  /** It is reachable, and has the entries committed a heartbeat ago and all other data that a voter needs. */
   isCaughtUp(storeId: StoreId): boolean;
-  /** It answered within an election time-out, its word counts, and it has room. */
+  /** It responded within an election timeout, is not impaired, and has disk space. */
   isHeard(storeId: StoreId): boolean;
 }
 
@@ -36,7 +37,7 @@ export type Verdict =
   | { readonly kind: 'allowed'; readonly membership: Membership }
   | { readonly kind: 'refused'; readonly reason: ChangeRefusal };
 
-/** Every member once; of a voter in both sets the newer description. */
+/** Every member once; for a voter in both sets, the newer record. */
 export function membersOf({ voters, outgoing, learners }: Membership): readonly Member[] {
   const staying = new Set(voters.map((voter) => voter.storeId));
   return [...voters, ...outgoing.filter(({ storeId }) => !staying.has(storeId)), ...learners];
@@ -44,7 +45,7 @@ export function membersOf({ voters, outgoing, learners }: Membership): readonly 
 
 export const isJoint = (membership: Membership): boolean => membership.outgoing.length > 0;
 
-/** What `change` makes of a configuration that is committed and not joint. */
+/** Applies `change` to a configuration that is committed and not joint. */
 export function validateChange(from: Configuration, change: MemberChange, facts: MemberFacts): Verdict {
   assert(!isJoint(from), 'one change at a time');
   switch (change.kind) {
@@ -71,7 +72,7 @@ export function nextToPromote(from: Configuration, facts: MemberFacts): Verdict 
   return next === undefined ? undefined : validatePromote(from, next.storeId, facts);
 }
 
-/** The end of a joint change: the voters of before go, those that do not stay for good (J3). */
+/** Leaves joint consensus. Outgoing voters that do not remain members are removed permanently (J3). */
 export function leaveJoint(from: Configuration): Membership {
   assert(isJoint(from), 'there is something to leave');
   const { voters, outgoing, learners, removed } = from;
@@ -81,7 +82,7 @@ export function leaveJoint(from: Configuration): Membership {
   return { ...after, removed: remember(removed, gone) };
 }
 
-/** A name is taken, but for the voter whose place the newcomer takes: two disks have it until then. */
+/** Names are unique, except that a replacement shares its name with the voter that it will replace. */
 function validateAdd(from: Configuration, learner: Learner): Verdict {
   const { storeId, peerId, replaces } = learner;
   const members = membersOf(from);
@@ -93,7 +94,7 @@ function validateAdd(from: Configuration, learner: Learner): Verdict {
   return allowed({ ...membershipOf(from), learners: [...from.learners, learner] });
 }
 
-/** A learner is exchanged at once; a voter keeps its vote until the new one has caught up. */
+/** A learner is replaced immediately; a voter keeps its vote until its replacement has caught up. */
 function validateReplace(from: Configuration, change: MemberChange & { readonly kind: 'replace' }): Verdict {
   const { old, member } = change;
   const learner = from.learners.find(({ storeId }) => storeId === old);

@@ -61,7 +61,7 @@ export class Outbox {
     this.#reads.push(outcome);
   }
 
-  /** With the effects that the log makes. */
+  /** Empties the outbox into a `Ready`, together with the effects of the log. */
   take(persist: Ready['persist'], apply: Ready['apply']): Ready {
     const effects = {
       messages: this.#messages,

@@ -1,20 +1,24 @@
-// The condition of this peer's own disk: sound or impaired, with or without room, responding or not.
-// Owns: the impairment of this run and its end. Does not own: the contents of the disk (log.ts, durability.ts), and when a
-// leader lets an impaired peer count again, and why that is safe (impaired-followers.ts).
-// Y1. A peer that lost entries that it may have acknowledged may also have lost a vote. It grants neither votes nor pre-votes,
-//     never campaigns, and reports the impairment in each answer to a leader.
-// Y2. It is repaired once it durably holds the entry that a leader of its term named for this run. It reports a sound disk only
-//     after the repair itself is durable: a restart in between finds it impaired.
-// Y3. Meanwhile it takes no commit index from heartbeats: that index rests on acknowledgements from before the loss.
-// Y4. A full disk takes no entries; term, votes and commit go on. A leader could not even append its no-op there, so a peer with
-//     a full disk does not campaign.
-// Y5. A peer whose disk hangs could not make a vote for itself durable: it does not campaign.
-// Y6. A peer whose state differs from the others' would decide and serve by it: it takes over from nobody, campaigns later
-//     than all others (E5), hands over what it leads, and takes no proposals meanwhile (T4). Its log is sound, so that it votes
-//     and acknowledges as ever, and can be the only one left that holds all that is committed: without it nobody could lead.
-//     Its state is sent to nobody: two that are wrong alike would pass for right.
-// Y7. A loss at the very end of a log looks like an earlier moment, until a leader counts on what was lost. Then this peer is
-//     impaired, for this run: the next one learns it in the same way, as long as that leader leads.
+// The condition of this peer's own disk: impaired, full or stalled.
+// Owns: the impairment of this run and its repair. Does not own: the contents of the disk (log.ts,
+// durability.ts), or when a leader counts an impaired peer again and why that is safe
+// (impaired-followers.ts).
+// Y1. A peer that lost entries that it may have acknowledged may also have lost a vote. It grants neither
+//     votes nor pre-votes, never campaigns, and reports the impairment in every response to a leader.
+// Y2. It is repaired once the entry that a leader of its term named for this run is durable. It reports an
+//     intact disk only after the repair itself is durable: after a restart in between it is still impaired.
+// Y3. Meanwhile it ignores the commit index of heartbeats, which relies on acknowledgements from before the
+//     loss.
+// Y4. A full disk accepts no entries; term, vote and commit still advance. A leader could not even append its
+//     no-op, so a peer with a full disk does not campaign.
+// Y5. A peer with a stalled disk could not persist its own vote, so it does not campaign.
+// Y6. A peer whose state differs from the others' would decide and serve from that state. It accepts no
+//     leadership transfer, campaigns later than all others (E5), transfers leadership if it leads, and
+//     accepts no proposals meanwhile (T4). Its log is intact, so it still votes and acknowledges. It may be
+//     the only remaining peer with all committed entries, and so the only possible leader. It sends no
+//     snapshots: two states with the same error would look correct.
+// Y7. A log that lost only its end looks like an older log, until a leader relies on the lost entries. The
+//     peer is then impaired for this run; the next run finds out in the same way, as long as that leader
+//     leads.
 
 import { assert } from '../src/lib/assert.ts';
 import type { Prng } from '../src/lib/prng.ts';
@@ -36,7 +40,7 @@ export class OwnDisk {
     this.#impairment = impaired ? this.#again() : sound;
   }
 
-  /** Part of every answer to a leader. */
+  /** Sent in every response to a leader. */
   get impairment(): Impairment {
     return this.#impairment;
   }
@@ -57,24 +61,24 @@ export class OwnDisk {
     return !this.isImpaired && !this.#isFull && !this.#hangs; // Y1, Y4, Y5
   }
 
-  /** Whether it is as good a leader as any. */
+  /** Whether this peer is fit to take over leadership. */
   get mayTakeOver(): boolean {
     return this.mayCampaign && !this.#isDistrusted; // Y6
   }
 
-  /** Entries that it acknowledged are not there (Y7). */
+  /** Acknowledged entries are missing (Y7). */
   onLoss(): void {
     assert(!this.isImpaired, 'an impaired peer takes no commit index from a heartbeat');
     this.#impairment = this.#again();
   }
 
-  /** The leader of this peer's term says so (Y2). */
+  /** Handles `mended` from the leader of this peer's term (Y2). */
   onRepaired(
     { impairment, index, term }: Extract<Message, { kind: 'mended' }>,
     log: Pick<Log, 'base' | 'durable' | 'termAt'>,
   ): void {
-    if (impairment !== this.#impairment || this.#repair !== 'no') return; // meant for an earlier run, or known
-    // What stands below the base is committed, and so the leader's.
+    if (impairment !== this.#impairment || this.#repair !== 'no') return; // for an earlier run, or a duplicate
+    // Entries below the base are committed, and so match the leader's.
     const isHeld = index < log.base || log.termAt(index) === term;
     if (this.isImpaired && isHeld && index <= log.durable) this.#repair = 'due';
   }

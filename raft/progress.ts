@@ -1,26 +1,27 @@
 // The leader's view of one follower: its position in the log, and the entries in flight to it.
 // Owns: match, next and the window. Does not own: entries, messages, time (replication.ts).
-// P1. match < next: everything up to match is known to be equal, and durable there.
-// P2. A probe has at most one append under way; its answer, or the answer to a later heartbeat, permits the next.
-// P3. Replicating sends ahead without waiting, within the window's messages and bytes.
-// P4. A follower that needs compacted entries gets a snapshot, and no entries until its transfer has ended. It ends when the driver
-//     reports the end, or when the follower acknowledges the snapshot's last entry, whichever comes first.
+// P1. match < next: entries up to match are known to be identical and durable on the follower.
+// P2. A probe has at most one append in flight; its response, or the response to a later heartbeat, permits
+//     the next.
+// P3. Replication is pipelined, within the window's limits on messages and bytes.
+// P4. A follower that needs compacted entries gets a snapshot, and no entries until the transfer ends: when
+//     the driver reports it, or the follower acknowledges the snapshot's last entry, whichever comes first.
 
 import { assert } from '../src/lib/assert.ts';
 import { asIndex, type LogIndex } from './types.ts';
 
-/** The place at which the logs agree is being looked for. */
+/** The leader is searching for the last index at which the logs match. */
 export interface Probe {
   readonly kind: 'probe';
   match: LogIndex;
   next: LogIndex;
-  /** What may be sent: entries at first; bare when it repeats, as the entries may well have arrived. */
+  /** The first probe carries entries. A repeated one is bare, because the entries have probably arrived. */
   due: 'entries' | 'bare' | 'nothing';
   /** The heartbeat round of the last probe. */
   sentInRound: number;
 }
 
-/** The logs agree: entries stream. */
+/** The logs match, and appends are pipelined. */
 export interface Replicate {
   readonly kind: 'replicate';
   match: LogIndex;
@@ -30,13 +31,13 @@ export interface Replicate {
   movedMs: number;
 }
 
-/** It needs entries that were cut off: a snapshot is sent instead. */
+/** The follower needs compacted entries, and gets a snapshot instead. */
 export interface NeedsSnapshot {
   readonly kind: 'snapshot';
   match: LogIndex;
-  /** The first index behind a snapshot that suffices. */
+  /** The first index after a sufficient snapshot. */
   next: LogIndex;
-  /** `waiting`: the last one failed at `failedMs`; the next is due when it was heard after that. */
+  /** `waiting`: the last transfer failed at `failedMs`; a retry needs a later response from the follower. */
   state: 'due' | 'sending' | 'waiting';
   /** Monotonic ms. */
   failedMs: number;
@@ -49,7 +50,7 @@ export interface InflightOptions {
   readonly bytesMax: number;
 }
 
-/** Appends under way, oldest first: bounded in messages, and in bytes up to the message that passes the bound. */
+/** Appends in flight, oldest first. Limited in messages and bytes; the last message may exceed the bytes. */
 class Inflight {
   readonly #options: InflightOptions;
   readonly #sent: { readonly lastIndex: LogIndex; readonly bytes: number }[] = [];
@@ -90,21 +91,24 @@ export function probeFrom(start: { readonly match: LogIndex; readonly next: LogI
   return { kind: 'probe', match: start.match, next: start.next, due: 'entries', sentInRound: 0 };
 }
 
-/** The log begins behind `base`, which is not below the next index that it was to be sent. */
+/** The follower's next index is at or below `base`, and so compacted. */
 export function needsSnapshot(progress: Progress, base: LogIndex): NeedsSnapshot {
   assert(progress.next <= base, 'what it needs was cut off');
   const next = asIndex(base + 1);
   return { kind: 'snapshot', match: progress.match, next, state: 'due', failedMs: Number.NEGATIVE_INFINITY };
 }
 
-/** It holds a snapshot that ends with `index`, or needs none, having that; undefined: it could not be sent. */
+/**
+ * The follower has everything up to `index`, from the snapshot or from before; undefined if the transfer
+ * failed.
+ */
 export function onSnapshotSent(
   progress: Progress,
   sent: { readonly index: LogIndex | undefined; readonly lastIndex: LogIndex; readonly now: number },
 ): Progress {
-  if (progress.kind !== 'snapshot') return progress; // it acknowledged entries behind it meanwhile
+  if (progress.kind !== 'snapshot') return progress; // it has acknowledged later entries meanwhile
   if (sent.index === undefined) return { ...progress, state: 'waiting', failedMs: sent.now };
-  // It may have more than a leader that does not know yet that its term is over.
+  // The follower may be ahead of a leader that has been deposed without knowing it.
   const next = Math.min(sent.index, sent.lastIndex) + 1;
   return probeFrom({ match: progress.match, next: asIndex(Math.max(next, progress.match + 1)) });
 }
@@ -114,7 +118,7 @@ export function onAccepted(
   progress: Progress,
   answer: { readonly match: LogIndex; readonly now: number; readonly window: InflightOptions },
 ): Progress {
-  if (answer.match < progress.match) return progress; // overtaken by a later answer
+  if (answer.match < progress.match) return progress; // superseded by a later response
   if (progress.kind === 'snapshot' && answer.match < progress.next - 1) {
     progress.match = answer.match; // P4
     return progress;
@@ -131,27 +135,27 @@ export function onAccepted(
   return progress;
 }
 
-/** The follower has no entry `rejected` of the term named; the logs can agree at most up to `agreeMax`. */
+/** The follower has no entry `rejected` with the given term; the logs can match at most up to `agreeMax`. */
 export function onRejected(
   progress: Progress,
   answer: { readonly rejected: LogIndex; readonly agreeMax: LogIndex },
 ): Progress {
-  if (progress.kind === 'snapshot') return progress; // a probe's from before it was known to need one
+  if (progress.kind === 'snapshot') return progress; // response to a probe from before the snapshot
   if (answer.rejected <= progress.match) return progress; // from before the match was known
-  if (progress.kind === 'probe' && answer.rejected !== progress.next - 1) return progress; // an earlier probe's
+  if (progress.kind === 'probe' && answer.rejected !== progress.next - 1) return progress; // response to an earlier probe
   const next = Math.max(progress.match + 1, Math.min(answer.rejected, answer.agreeMax + 1));
   return probeFrom({ match: progress.match, next: asIndex(next) });
 }
 
-/** The follower answered heartbeat round `round`: a probe sent before that round was lost, or waits for a disk. */
+/** The follower responded to heartbeat `round`: a probe sent before it was lost, or waits for the disk. */
 export function onRoundAnswered(progress: Progress, round: number): void {
   if (progress.kind !== 'probe' || progress.due !== 'nothing') return;
   if (round > progress.sentInRound) progress.due = 'bare';
 }
 
 /**
- * Back to probing when something is under way and nothing has moved for `patienceMs`. A snapshot that failed is due again
- * that much later, if the follower was heard since.
+ * Falls back to probing when appends in flight make no progress for `patienceMs`. Retries a failed snapshot
+ * after the same time, if the follower has responded since.
  */
 export function onTime(
   progress: Progress,

@@ -18,19 +18,19 @@ export class Quorum {
     this.adopt(membership);
   }
 
-  /** From now on these vote. */
+  /** Switches to these voters. */
   adopt({ voters, outgoing }: Pick<Membership, 'voters' | 'outgoing'>): void {
     assert(voters.length > 0, 'somebody votes');
     this.#sets = outgoing.length === 0 ? [idsOf(voters)] : [idsOf(voters), idsOf(outgoing)];
     this.#voters = [...new Set(this.#sets.flat())];
   }
 
-  /** Everyone with a vote, in either set. */
+  /** The voters of both sets. */
   get voters(): readonly StoreId[] {
     return this.#voters;
   }
 
-  /** Whether it votes. */
+  /** Whether the store is a voter. */
   has(storeId: StoreId): boolean {
     return this.#voters.includes(storeId);
   }
@@ -42,7 +42,7 @@ export class Quorum {
     return lowest;
   }
 
-  /** How a ballot stands: `votes` holds what each voter answered; strangers in it do not count. */
+  /** The result of an election so far. Votes of non-voters are ignored. */
   tally(votes: ReadonlyMap<StoreId, boolean>): Tally {
     const granted = this.reached((voter) => (votes.get(voter) === true ? 1 : 0)) === 1;
     if (granted) return 'won';

@@ -1,58 +1,72 @@
-// The consensus core of one peer: Raft as a function of its inputs (Ongaro's dissertation; rules R1–R12 in docs/internals/architecture.md).
+// The consensus core of one peer: Raft as a function of its inputs (Ongaro's dissertation; rules R1–R12 in
+// docs/internals/architecture.md).
 //
-// Inputs. `step` takes one `Input` and changes the core; it never fails and never waits. There are inputs for time (ticks), the
-// network (received messages), the disk (persisted, loaded, compacted, diskStalled, diskFull), the state (applied, distrusted),
-// snapshots (snapshotSent, snapshotReceived) and users (propose, changeMembers, transfer, read). The same options and inputs give
-// the same effects, so that a run can be recorded and replayed.
+// Inputs. `step` takes one `Input` and updates the core; it never fails and never waits. There are inputs for
+// time (ticks), the network (received messages), the disk (persisted, loaded, compacted, diskStalled,
+// diskFull), the state (applied, distrusted), snapshots (snapshotSent, snapshotReceived) and users (propose,
+// changeMembers, transfer, read). The same options and inputs give the same effects, so a run can be recorded
+// and replayed.
 //
 // Effects. `takeReady` returns the effects of all steps since the last call. While `hasReady`, the driver:
-//   1. sends `messages`, in order; each may be lost, delayed, doubled or overtaken;
-//   2. starts `persist` and goes on at once; there is no further one until `persisted` has answered it. One with `install` starts
-//      once the state has applied all entries handed to it: the driver switches the state, begins the log anew, then writes the rest;
-//   3. starts `loads`, which read from the durable log, and `snapshots`, and answers each exactly once, even if the leader has
-//      changed; deletes the staged snapshots in `discard`;
-//   4. answers `proposals`, `changes` and `transfers`, applies `apply` in order, then reports `applied`;
-//   5. serves each of `reads` once the state has applied the index it names.
-// A driver should step many inputs before it takes effects: proposals that arrive together then share one append and one write.
+// 1. sends `messages` in order; each may be lost, delayed, duplicated or reordered;
+// 2. starts `persist` without waiting for it; no other is issued until `persisted` reports it. One with
+//    `install` starts once the state has applied all entries handed to it: the driver switches the state,
+//    restarts the log, then writes the rest;
+// 3. starts `loads`, which read from the durable log, and `snapshots`, and responds to each exactly once,
+//    even if the leader has changed; deletes the staged snapshots in `discard`;
+// 4. delivers the outcomes in `proposals`, `changes` and `transfers`, applies `apply` in order, then reports
+//    `applied`;
+// 5. serves each of `reads` once the state has applied its index.
+// A driver should step many inputs before it takes effects, so that concurrent proposals share one append and
+// one write.
 //
-// Invariants, beside those of each file:
-//   1. No message is sent before the state that it promises is durable (R1–R4): such messages wait in the core for `persisted`.
-//   2. A leader sends entries before its disk has them, and counts its disk like any other (R5, R6).
-//   3. Every committed entry is in `apply` once in a run, in order, after it is durable here (R7). The only exception are entries that
-//      an installed snapshot contains: `apply` goes on behind its last index.
-//   4. Every proposal is answered once: appended at an (index, term), or refused and in no log. `apply` then shows its outcome: an
-//      entry of that term at that index means that it is committed (R8), one of another term that it never will be. If a snapshot
-//      contains that index, the outcome is unknown.
-//   5. Every read is answered once, with an index that includes every write acknowledged before the read began (R12).
-//   6. The newest configuration in this log defines the members, from its entry on; a truncation brings back the one before (§4.1).
-//   7. A transfer is answered once, when this peer stops leading or goes on leading (T1–T3). A new leader is elected without a
-//      time-out only if the old one transferred its leadership or is dead (U1, U2).
-//   8. Compacted entries are never requested (R9). Until the operation that installs a snapshot is reported, no message relies on
-//      that snapshot, and no entry behind it is applied (R10). Its configuration is in effect from its arrival on.
-//   9. A peer that lost entries that it may have acknowledged neither votes nor counts until it holds the entries committed without
-//      it since; after that the loss does no harm (X1–X4, Y1–Y3). A peer without room takes no entries, and leads only to serve reads
-//      (T4, Y4). A peer whose state is not trusted leads only until another peer can, and sends its state to no other (T4, Y6).
-//  10. Unapplied entries, entries in flight, reads and held messages are bounded by `RaftConfig`; beyond it the answer is BUSY.
+// Invariants, in addition to those of each file:
+// 1. No message is sent before the state that it promises is durable (R1–R4): the core holds it until
+//    `persisted`.
+// 2. A leader sends entries before its own disk has them, and counts its disk like any other (R5, R6).
+// 3. Every committed entry appears in `apply` once per run, in order, after it is locally durable (R7). The
+//    only exception is entries that an installed snapshot contains: `apply` resumes after its last index.
+// 4. Every proposal gets one outcome: appended at an (index, term), or refused and in no log. `apply` then
+//    shows the result: an entry of that term at that index means that it is committed (R8), an entry of
+//    another term that it never will be. If a snapshot contains that index, the result is unknown.
+// 5. Every read gets one outcome. Its index includes every write acknowledged before the read started (R12).
+// 6. The latest configuration in this log defines the members, from its entry on; a truncation restores the
+//    previous one (§4.1).
+// 7. A transfer gets one outcome, when this peer steps down or remains the leader (T1–T3). A new leader is
+//    elected without a timeout only if the old one transferred its leadership or is dead (U1, U2).
+// 8. Compacted entries are never requested (R9). Until the operation that installs a snapshot is reported, no
+//    message relies on that snapshot, and no entry after it is applied (R10). Its configuration is in effect
+//    from its arrival.
+// 9. A peer that lost entries that it may have acknowledged neither votes nor counts until it has the entries
+//    committed without it since; after that the loss is harmless (X1–X4, Y1–Y3). A peer with a full disk
+//    accepts no entries, and leads only to serve reads (T4, Y4). A peer whose state is distrusted leads only
+//    until another peer can, and sends no snapshots (T4, Y6).
+// 10. `RaftConfig` bounds unapplied entries, entries in flight, reads and held messages; beyond the bounds
+//     the outcome is BUSY.
 //
-// Duties of the driver:
-//   - It ticks at least every `tickMs` with the current time, and also right before it relies on `mayControl`. While only heartbeats
-//     come and go, it may tick after each of them and at `restsUntilMs` instead.
-//   - It reports `peerLost` only for a process that has ended, and before any message of a later process of that peer.
-//   - It reports `diskStalled` once a write takes too long, and `diskFull` while there is still room for the write in flight and for
-//     later changes of term and vote.
-//   - It reports `persisted` only when the whole operation would survive a power cut. If a write fails, the peer stops.
-//   - It passes in messages of authenticated peers only, and a seed that no other run has used.
-//   - It reports `compacted` before it removes entries, and only for entries that the state holds durably.
-//   - It reports `snapshotReceived` once a snapshot is staged completely, verified and durable, and stages no other one until this one
-//     is installed or discarded. It reports `snapshotSent` with the index that the receiver holds durably.
+// The driver must:
+// - tick at least every `tickMs` with the current time, and right before it relies on `mayControl`. While
+//   there is no traffic but heartbeats, it may instead tick after each of them and at `restsUntilMs`;
+// - report `peerLost` only for a process that has exited, and before any message from a later process of that
+//   peer;
+// - report `diskStalled` once a write takes too long, and `diskFull` while there is still space for the write
+//   in flight and for later changes of term and vote;
+// - report `persisted` only when the whole operation would survive a power cut, and stop the peer if a write
+//   fails;
+// - pass in only messages from authenticated peers, and a seed that no other run has used;
+// - report `compacted` before it removes entries, and only for entries that the state contains durably;
+// - report `snapshotReceived` once a snapshot is completely staged, verified and durable, and stage no other
+//   until it is installed or discarded; report `snapshotSent` with the index that is durable on the receiver.
 //
-// Restart. `restored` is the durable log; `tail` holds at least its last entry, if there is one behind `base`. `applied` is the durable
-// position of the state, never below `base`: a crash between the switch of the state and the new beginning of the log is repaired
-// first. Entries that were applied beyond it come again in `apply`. A core exists only once its log holds genesis, or has lost it. A
-// peer whose log never made it a voter does not campaign. A former voter campaigns until it knows that the entry that removed it is
-// committed (§4.2.2). `impaired` is true if entries were lost that may have been acknowledged, in this run and in every later one until
-// an operation was `mended`. The restored log is then a prefix of the former one, with a term no lower than that of its entries. If only
-// a leader notices a loss, `status.impaired` reports it, for this run.
+// Restart. `restored` is the durable log; `tail` contains at least its last entry, if there is one after
+// `base`. `applied` is the durable index of the state, never below `base`: a crash between switching the
+// state and restarting the log is repaired first. Entries that were applied beyond it appear in `apply`
+// again. A core exists only once its log contains genesis, or has lost it. A peer whose log never made it a
+// voter does not campaign. A former voter campaigns until it knows that its removal is committed (§4.2.2).
+// `impaired` is true if entries that may have been acknowledged were lost, in this run and every later one
+// until an operation has `mended` set. The restored log is then a prefix of the former one, and the term is
+// no lower than that of its entries. If a loss shows only through a leader, `status.impaired` reports it, for
+// this run.
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import { Prng } from '../src/lib/prng.ts';
@@ -85,32 +99,34 @@ import {
   type StoreId,
 } from './types.ts';
 
-/** What the log held when it was opened. */
+/** The contents of the log when it was opened. */
 interface Restored {
   readonly hardState: HardState;
   readonly base: LogBase;
-  /** `base.index` when the log has no entry behind it. */
+  /** `base.index` if the log has no entry after it. */
   readonly lastIndex: LogIndex;
-  /** From `base.index` on, or from 1 when nothing was cut off. */
+  /** From `base.index`, or from 1 if the log was never compacted. */
   readonly termRuns: readonly TermRun[];
-  /** The newest entries, contiguous up to `lastIndex`; at least the last one, if there is one behind `base`. */
+  /**
+   * The latest entries, contiguous up to `lastIndex`; at least the last one, if there is one after `base`.
+   */
   readonly tail: readonly Entry[];
   readonly genesis: Genesis;
-  /** Of every configuration entry behind `base`, in order. */
+  /** From every configuration entry after `base`, in order. */
   readonly configurations: readonly Configuration[];
-  /** Entries that may have been acknowledged are lost; what is restored is a sound prefix of what was there. */
+  /** Entries that may have been acknowledged were lost; the restored log is an intact prefix. */
   readonly impaired: boolean;
 }
 
 export interface RaftOptions {
   readonly storeId: StoreId;
   readonly config: RaftConfig;
-  /** Draws election time-outs and names forwarded reads: another one for each run. */
+  /** Seeds election timeouts and the ids of forwarded reads. Must differ in every run. */
   readonly seed: number;
   /** Monotonic ms. */
   readonly now: number;
   readonly restored: Restored;
-  /** What the state holds durably; commit starts there. */
+  /** The durable applied index of the state; commit starts there. */
   readonly applied: LogIndex;
 }
 
@@ -200,13 +216,13 @@ export class Raft {
     }
   }
 
-  /** `takeReady` may have something to give. */
+  /** Whether `takeReady` may have effects to return. */
   hasReady(): boolean {
     const { outbox, durability } = this.#shared;
     return !outbox.isEmpty || durability.isDue || this.#roles.isDirty || this.#isApplyDue();
   }
 
-  /** Everything to do by now, in the order of the fields. */
+  /** All pending effects, to be carried out in the order of the fields. */
   takeReady(): Ready {
     const { outbox, durability } = this.#shared;
     this.#roles.flush();
@@ -278,13 +294,13 @@ export class Raft {
     return range.from >= log.firstCached || !loads.isOutstanding({ kind: 'apply' });
   }
 
-  /** The entries to apply next, from memory or as they were loaded; asks for them when they are neither (R7). */
+  /** The next entries to apply, cached or loaded. Requests a load if they are neither (R7). */
   #takeApply(): readonly Entry[] {
     const { log, loads, config } = this.#shared;
     const range = this.#applicable();
     const loaded = this.#loaded;
     this.#loaded = [];
-    if (range === undefined) return []; // a snapshot stands for what was loaded
+    if (range === undefined) return []; // a snapshot superseded the loaded entries
     const bytesMax = config.appendBytesMax;
     const entries = log.slice({ ...range, bytesMax }) ?? loaded.filter((entry) => entry.index <= range.to);
     if (entries.length === 0) {

@@ -1,14 +1,16 @@
-// Reads on a leader: each waits for a heartbeat round, sent after it was registered, that a quorum answers (§6.4, R12).
-// Owns: the waiting reads, their bound and their answers. Does not own: rounds, the commit index.
-// G1. A read joins the first round begun after it; that round's index is the commit index when the round began.
-// G2. At most `readsMax` reads wait; the next is refused.
-// G3. Each read is answered exactly once: confirmed, or refused.
+// ReadIndex on a leader: each read waits until a quorum confirms a heartbeat round sent after it arrived
+// (§6.4, R12).
+// Owns: the waiting reads, their limit and their outcomes. Does not own: rounds, the commit index.
+// G1. A read joins the first round started after it; its index is the commit index at the start of that
+//     round.
+// G2. At most `readsMax` reads wait; further ones are rejected.
+// G3. Each read is confirmed or rejected exactly once.
 
 import { assert } from '../src/lib/assert.ts';
 import type { Shared } from './shared.ts';
 import { asIndex, type LogIndex, type RequestId, type StoreId, type Term } from './types.ts';
 
-/** Who asked: this peer's driver, or a follower on behalf of its own. */
+/** The origin of a read: the local driver, or a follower on behalf of its driver. */
 export type Reader =
   | { readonly kind: 'local'; readonly requestId: RequestId }
   | { readonly kind: 'follower'; readonly storeId: StoreId; readonly requestId: RequestId };
@@ -50,12 +52,12 @@ export class Reads {
     return this.#awaited;
   }
 
-  /** Some wait, and no round is on its way for earlier ones: time to begin one. */
+  /** Reads are waiting, and no round for earlier reads is in flight. */
   get wantRound(): boolean {
     return this.#waiting.length > 0 && this.#batches.length === 0;
   }
 
-  /** Round `round` begins: whoever waits joins it (G1). */
+  /** `round` starts, and all waiting reads join it (G1). */
   onRound(round: number, index: LogIndex): void {
     assert(round > (this.#batches.at(-1)?.round ?? 0), 'rounds rise');
     if (this.#waiting.length === 0) return;
@@ -63,7 +65,7 @@ export class Reads {
     this.#waiting = [];
   }
 
-  /** A quorum has answered every round up to `round`. */
+  /** A quorum has confirmed every round up to `round`. */
   confirm(round: number): void {
     const confirmed = this.#batches.filter((batch) => batch.round <= round);
     if (confirmed.length > 0) this.#batches = this.#batches.slice(confirmed.length);
@@ -73,7 +75,7 @@ export class Reads {
     }
   }
 
-  /** The term is over: whoever waits here is refused; a follower refuses its own when it hears of another leader. */
+  /** Rejects local reads when the leader steps down. A follower rejects its own when its leader changes. */
   end(): void {
     for (const reader of [...this.#batches.flatMap((batch) => batch.readers), ...this.#waiting]) {
       if (reader.kind === 'local') this.#answer(reader, { kind: 'refused', reason: 'NO_LEADER' });

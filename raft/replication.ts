@@ -1,13 +1,15 @@
-// Replication: brings every follower's log to the leader's (§5.3, §10.2).
-// Owns: the progress of each follower, including learners and members that leave. Does not own: the next message to each
-// (sending.ts), commit, heartbeat rounds, other terms.
-// S1. A member that leaves the cluster still gets the entry that removes it, and its commit, as long as it answers and needs no
-//     snapshot for that.
-// S2. A follower is told of a commit at once, up to `promptCommitsMax` times between two ticks. Beyond that the next append tells
-//     it, or the next tick: a client that sends one write after the other would double the messages. Reads never wait for a tick.
-// S3. A follower that was not needed for the last commit is sent entries at once, too, up to `promptCommitsMax` times between two
-//     ticks. Under more load they gather, and it takes one message and one sync for each tick. If a faster follower stalls
-//     meanwhile, a commit is at most a tick late. Reads and transfers of leadership never wait for a tick.
+// Log replication to all followers (§5.3, §10.2).
+// Owns: the progress of each follower, including learners and members that are being removed. Does not own:
+// the next message to each (sending.ts), commit, heartbeat rounds, other terms.
+// S1. A removed member still gets the entry that removes it, and its commit, as long as it responds and needs
+//     no snapshot.
+// S2. A follower is notified of a commit immediately, up to `promptCommitsMax` times per tick. After that the
+//     next append or tick carries the commit index; otherwise sequential writes would double the messages.
+//     Reads never wait for a tick.
+// S3. A follower that the last commit did not need also gets entries immediately, up to `promptCommitsMax`
+//     times per tick. Under more load they are batched, so it handles one message and one sync per tick. If a
+//     faster follower stalls meanwhile, a commit is at most one tick late. Reads and leadership transfers
+//     never wait for a tick.
 
 import { assert, present } from '../src/lib/assert.ts';
 import type { ImpairedFollowers } from './impaired-followers.ts';
@@ -30,7 +32,7 @@ import { asIndex, type Entry, type LogIndex, type Message, type StoreId, type Te
 type AppendResponse = Extract<Message, { kind: 'appendResponse' }>;
 type HeartbeatResponse = Extract<Message, { kind: 'heartbeatResponse' }>;
 
-/** S3. Entries gather only while they stay in memory, in bytes. */
+/** S3. Entries are batched only while they stay cached. */
 const gatheredBytesMax = appliedBytesMax / 2;
 
 export class Replication {
@@ -51,7 +53,7 @@ export class Replication {
     this.onConfiguration();
   }
 
-  /** Another configuration is in effect: some begin to be followers, some are on their way out. */
+  /** The configuration has changed: adds new followers, and marks removed ones. */
   onConfiguration(): void {
     const { self, log } = this.#shared;
     const { current } = log.configurations;
@@ -81,13 +83,13 @@ export class Replication {
     return this.#followers.has(storeId);
   }
 
-  /** The logs agree, and everything up to `index` is durable there. */
+  /** The logs match, and entries up to `index` are durable on the follower. */
   holds(storeId: StoreId, index: LogIndex): boolean {
     const progress = this.#followers.get(storeId)?.progress;
     return progress?.kind === 'replicate' && progress.match >= index;
   }
 
-  /** What it acknowledges counts, and it has room for entries; heard at `sinceMs` or later (monotonic ms). */
+  /** The follower is not impaired, has disk space, and has responded since `sinceMs` (monotonic ms). */
   isFit(storeId: StoreId, sinceMs: number): boolean {
     const follower = this.#followers.get(storeId);
     if (follower === undefined || follower.full || !this.#impaired.counts(storeId)) return false;
@@ -110,12 +112,12 @@ export class Replication {
     }
   }
 
-  /** The part of it that counts: nothing, while its disk is impaired. */
+  /** The match index that counts towards a quorum: 0 while the follower is impaired. */
   countedMatchOf(follower: StoreId): LogIndex {
     return this.#impaired.counts(follower) ? this.matchOf(follower) : asIndex(0);
   }
 
-  /** When it last answered anything (monotonic ms). */
+  /** Time of its last response (monotonic ms). */
   lastHeardMsOf(follower: StoreId): number | undefined {
     return this.#of(follower).lastHeardMs;
   }
@@ -125,7 +127,7 @@ export class Replication {
     return this.isFit(storeId, sinceMs) && this.#of(storeId).progress.kind !== 'snapshot';
   }
 
-  /** The voter that holds most, of those that could lead, and are not on their way out. */
+  /** The most up-to-date voter that could lead and is not being removed. */
   mostCaughtUp(sinceMs: number): StoreId | undefined {
     const { voters } = this.#shared.log.configurations.current;
     const staying = new Set(voters.map(({ storeId }) => storeId));
@@ -136,7 +138,7 @@ export class Replication {
     return heard.find(({ progress }) => progress.match === matchMax)?.storeId;
   }
 
-  /** The commit index that `follower` may be told outside an append; it counts as told. */
+  /** The commit index for a heartbeat to `follower`; records it as sent. */
   tellCommit(follower: StoreId): LogIndex {
     const told = this.#of(follower);
     told.toldCommit = asIndex(Math.min(this.#shared.log.commit, told.progress.match));
@@ -144,8 +146,8 @@ export class Replication {
   }
 
   /**
-   * S2. The followers to tell of the newest commit now, since nothing is under way that could. `awaited`: the highest index that a
-   * read on a follower may wait for.
+   * S2. The followers that need a commit notice now, because no append is in flight to them. `awaited`: the
+   *     highest index that a read on a follower may be waiting for.
    */
   takeUninformed(awaited: LogIndex): readonly StoreId[] {
     const { log } = this.#shared;
@@ -188,7 +190,7 @@ export class Replication {
     follower.full = full;
   }
 
-  /** It lost entries that it may have acknowledged: what it holds is looked for from the start. */
+  /** The follower lost entries that it may have acknowledged: resets its match index and probes again. */
   onImpaired(storeId: StoreId): void {
     const next = asIndex(this.#shared.log.lastIndex + 1);
     const nothing = asIndex(0);
@@ -208,7 +210,7 @@ export class Replication {
     follower.progress = onSnapshotSent(follower.progress, sent);
   }
 
-  /** Tries anew where nothing has moved for too long; true when there is something to send for it. */
+  /** Retries stalled followers. Returns true if there may be something to send. */
   tick(): boolean {
     const time = { now: this.#shared.timer.now, patienceMs: this.#shared.config.electionMinMs };
     const { promptCommitsMax } = this.#shared.config;
@@ -224,7 +226,10 @@ export class Replication {
     return changed;
   }
 
-  /** Sends whatever is due; probes note `round`, the heartbeat round that was last begun. Entries up to `awaited` do not gather. */
+  /**
+   * Sends what is due. Probes record `round`, the latest heartbeat round. Entries up to `awaited` are not
+   * delayed.
+   */
   flush(round: number, awaited: LogIndex): void {
     for (const follower of this.#followers.values()) {
       if (this.#gathers(follower, awaited)) continue;
@@ -244,7 +249,7 @@ export class Replication {
     return gathered?.at(-1)?.index === log.lastIndex;
   }
 
-  /** S1: it knows that it left, or does not answer, or lacks too much. */
+  /** S1: a removed member has been sent the commit of its removal, does not respond, or needs a snapshot. */
   #isGone({ leftAt, toldCommit, lastHeardMs, progress }: Follower): boolean {
     if (leftAt === undefined) return false;
     if (progress.kind === 'snapshot') return true;

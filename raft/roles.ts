@@ -1,9 +1,12 @@
-// The roles of a peer: follower, pre-candidate, candidate, leader, and the messages that move it between them (§3.3, §3.4).
-// Owns: the role, the known leader, and every change of term. Does not own: the log, time, the work of a leader (leadership.ts).
-// M1. A message of a higher term raises this peer's term. Exceptions: a pre-vote never does (§9.6), and vote requests are ignored while
-//     a leader is heard (§4.2.3), unless that leader transferred its leadership or is dead (succession.ts).
-// M2. A message of a lower term changes nothing. If it was a request, the answer tells the sender the current term.
-// M3. A message that may tell its receiver a new term is sent only once that term is durable here.
+// The roles of a peer (follower, pre-candidate, candidate, leader) and the transitions between them (§3.3,
+// §3.4).
+// Owns: the role, the known leader, and every change of term. Does not own: the log, time, the leader's work
+// (leadership.ts).
+// M1. A message with a higher term raises this peer's term. Exceptions: a pre-vote never does (§9.6), and
+//     vote requests are ignored while a leader is active (§4.2.3), unless that leader transferred its
+//     leadership or is dead (succession.ts).
+// M2. A message with a lower term changes nothing. If it is a request, the response carries the current term.
+// M3. A message that may raise its recipient's term is sent only once that term is locally durable.
 
 import { assert, unreachable } from '../src/lib/assert.ts';
 import type { Basis } from './durability.ts';
@@ -104,13 +107,15 @@ export class Roles {
     if (this.#role.kind !== 'follower') this.#becomeFollower(this.term, undefined);
   }
 
-  /** Whether this peer should lead has changed: whoever should not does not ask for it any more. */
+  /** This peer's fitness to lead has changed. An unfit peer abandons its campaign. */
   onFitness(): void {
     const campaigns = this.#role.kind !== 'leader' && this.#role.kind !== 'follower';
     if (campaigns && !this.#shared.disk.mayTakeOver) this.#becomeFollower(this.term, undefined);
   }
 
-  /** A state that holds what is committed has arrived, whole. Whoever lacks some of that has nothing to campaign with. */
+  /**
+   * A complete snapshot has arrived. A peer that needs it lacks committed entries, so it stops campaigning.
+   */
   snapshotReceived({ term, snapshot }: Extract<Input, { kind: 'snapshotReceived' }>): void {
     if (term > this.term) this.#becomeFollower(term, undefined); // M1
     if (!this.#shared.snapshots.receive(snapshot, this.#role.kind === 'leader')) return;
@@ -118,7 +123,7 @@ export class Roles {
     if (this.leader !== undefined) this.#answer(replyInstalled(this.leader, this.#shared), 'log');
   }
 
-  /** `released`: messages that waited for what is durable now. Those of an older term have nothing to say any more. */
+  /** `released`: messages whose basis is now durable. Those of an older term are dropped. */
   onPersisted(released: readonly Message[]): void {
     for (const message of released) {
       if (message.kind === 'voteRequest' && this.#role.kind !== 'candidate') continue;
@@ -130,7 +135,7 @@ export class Roles {
     this.#maybeResign();
   }
 
-  /** What gathers until the driver takes it: appends, rounds for reads, forwarded reads. */
+  /** Sends what was batched: appends, rounds for reads, forwarded reads. */
   flush(): void {
     if (this.#role.kind === 'leader') this.#role.leadership.flush();
     else if (this.leader !== undefined) this.#forwardedReads.flush(this.leader);
@@ -257,14 +262,14 @@ export class Roles {
     this.#role = { kind: 'follower', leader };
   }
 
-  /** A leader that was removed has told everyone of the commit that removed it, and goes (§4.2.2). */
+  /** A removed leader announces the commit of its removal, and steps down (§4.2.2). */
   #maybeResign(): void {
     if (this.#role.kind !== 'leader' || !this.#role.leadership.isRemoved) return;
     this.#role.leadership.resign();
     this.#becomeFollower(this.term, undefined);
   }
 
-  /** Asks whether an election could be won, before anyone's term is raised for it (§9.6). */
+  /** Pre-vote: checks that an election could be won before any term is raised (§9.6). */
   #becomePreCandidate(): void {
     this.#forwardedReads.refuseAll();
     this.#shared.timer.restart();

@@ -1,7 +1,8 @@
-// Heartbeat rounds of one leadership. Their answers prove to a leader, after the fact, that it still led at a certain moment.
-// Owns: round numbers, the time of each round, the last round that each follower answered. Does not own: the heartbeats themselves.
-// H1. An answer to round r proves that its sender followed this leader at a time after r was sent; never less.
-// H2. A round counts as sent at the last tick before it, so that proof never looks younger than it is.
+// Heartbeat rounds of one leader. Responses prove, after the fact, that it still led at a given time.
+// Owns: round numbers, the time of each round, the last round that each follower confirmed. Does not own:
+// sending heartbeats.
+// H1. A response to round r proves that its sender followed this leader at some time after r was sent.
+// H2. A round counts as sent at the last tick before it, so the proof never looks more recent than it is.
 
 import { assert } from '../src/lib/assert.ts';
 import type { Quorum } from './quorum.ts';
@@ -21,7 +22,7 @@ export class Rounds {
   #stretches: { readonly firstRound: number; readonly sentMs: number }[] = [];
   readonly #answered = new Map<StoreId, Answered>();
 
-  /** `counts`: whether what a voter answered counts now. */
+  /** `counts`: whether a voter's responses currently count. */
   constructor(options: {
     readonly self: StoreId;
     readonly quorum: Quorum;
@@ -44,7 +45,7 @@ export class Rounds {
     return this.#current;
   }
 
-  /** Forgets when rounds were sent that nobody needs to date any more: before `beforeMs`, but for the newest. */
+  /** Drops the send times of rounds before `beforeMs`, but always keeps the latest. */
   forget(beforeMs: number): void {
     const keep = this.#stretches.findIndex((stretch) => stretch.sentMs >= beforeMs);
     if (keep > 0) this.#stretches = this.#stretches.slice(keep);
@@ -54,18 +55,18 @@ export class Rounds {
     assert(round <= this.#current, 'only a round that was sent is answered');
     if (round <= (this.#answered.get(from)?.round ?? 0)) return;
     const stretch = this.#stretches.findLast((candidate) => candidate.firstRound <= round);
-    if (stretch === undefined) return; // older than anyone asks about
+    if (stretch === undefined) return; // too old to matter
     this.#answered.set(from, { round, sentMs: stretch.sentMs });
   }
 
-  /** The latest round that a quorum has answered; this leader answers its own at once. */
+  /** The latest round that a quorum has confirmed; the leader confirms its own immediately. */
   get quorumRound(): number {
     return this.#quorum.reached((voter) =>
       voter === this.#self ? this.#current : (this.#responseOf(voter)?.round ?? 0),
     );
   }
 
-  /** When the latest round was sent that a quorum has answered (monotonic ms); `now` for a quorum of one. */
+  /** Send time of the latest round that a quorum has confirmed (monotonic ms); `now` for a quorum of one. */
   quorumSentMs(now: number): number {
     return this.#quorum.reached((voter) =>
       voter === this.#self ? now : (this.#responseOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),

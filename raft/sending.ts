@@ -1,9 +1,11 @@
 // The leader's next message to a follower: entries, a probe, or a snapshot if the entries were compacted.
-// Owns: the order of sending. Does not own: the knowledge about each follower (replication.ts, progress.ts).
-// W1. Entries are sent before they are durable here; they count for commit only once they are (R5).
+// Owns: the order of sending. Does not own: the progress of each follower (replication.ts, progress.ts).
+// W1. Entries are sent before they are locally durable; the leader's copy counts for commit only once they
+//     are (R5).
 // W2. All proposals since the last flush travel in one append, within `appendBytesMax`.
-// W3. Nothing is sent beyond a follower's window, nor twice without a sign that it was lost.
-// W4. A follower without room gets no entries. The leader only asks for its position, as often as it would repeat a lost append.
+// W3. Nothing is sent beyond a follower's window, or resent without a sign that it was lost.
+// W4. A follower with a full disk gets no entries. The leader only probes it, as often as it would repeat a
+//     lost append.
 // W5. Compacted entries are neither sent nor read: a follower that needs them gets a snapshot (R9).
 
 import { present, unreachable } from '../src/lib/assert.ts';
@@ -17,18 +19,18 @@ export interface Follower {
   progress: Progress;
   /** The highest commit index that it was sent. */
   toldCommit: LogIndex;
-  /** Messages that may still tell it of nothing but a commit, until the next tick. */
+  /** Commit notices left until the next tick. */
   noticesLeft: number;
-  /** It held the last entry that was committed, at that moment. */
+  /** It had the last committed entry at the time of the commit. */
   wasNeeded: boolean;
-  /** Times that it is still sent entries at once although commits do not need it, until the next tick. */
+  /** Immediate appends left until the next tick, while commits do not need this follower. */
   appendsLeft: number;
   lastHeardMs: number | undefined;
   /** Entries from disk that were loaded for it and not sent yet. */
   loaded: readonly Entry[];
-  /** Its disk has no room (W4). */
+  /** Its disk is full (W4). */
   full: boolean;
-  /** The entry by which it left the cluster. */
+  /** The index of the entry that removed it. */
   leftAt: LogIndex | undefined;
 }
 
@@ -41,7 +43,7 @@ export class Sending {
     this.#term = term;
   }
 
-  /** Sends whatever may be sent; a probe notes `round`, the heartbeat round that was last begun. */
+  /** Sends what is due. A probe records `round`, the latest heartbeat round. */
   flush(follower: Follower, round: number): void {
     const { base } = this.#shared.log;
     const { kind, next } = follower.progress;

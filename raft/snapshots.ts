@@ -1,9 +1,12 @@
-// Snapshots in the core: a snapshot replaces log entries that were compacted (§5.1).
-// Owns: outstanding requests to send a snapshot; the decision to install or discard a received one. Does not own: which follower
-// needs one (progress.ts), the change of the log (log.ts), the answer to the leader (roles.ts).
-// Z1. At most one request for each follower is outstanding, across changes of role and term; the driver answers each once.
-// Z2. A snapshot holds committed entries only. Only a peer that lacks its last entry installs it: any other peer would lose the
-//     entries behind it, which it may have acknowledged. A leader lacks no committed entry (§5.4.3).
+// Snapshots in the core: a snapshot replaces compacted log entries (§5.1).
+// Owns: outstanding requests to send a snapshot; the decision to install or discard a received one. Does not
+// own: which follower needs one (progress.ts), the change to the log (log.ts), the response to the leader
+// (roles.ts).
+// Z1. At most one request per follower is outstanding, across changes of role and term; the driver responds
+//     to each once.
+// Z2. A snapshot contains only committed entries. Only a peer that lacks its last entry installs it: any
+//     other peer would lose the later entries, which it may have acknowledged. A leader lacks no committed
+//     entry (§5.4.3).
 // Z3. Each received snapshot is either installed by the next write or discarded.
 
 import { assert } from '../src/lib/assert.ts';
@@ -32,7 +35,7 @@ export class Snapshots {
     assert(this.#outstanding.delete(storeId), 'Z1: a request was outstanding');
   }
 
-  /** Handles a received snapshot. True if it is installed: the log then begins anew behind it. */
+  /** Handles a received snapshot. Returns true if it is installed: the log then restarts after it. */
   receive(snapshot: Snapshot, isLeader: boolean): boolean {
     const { index, term } = snapshot;
     const isHeld = index <= this.#log.commit || this.#log.termAt(index) === term;

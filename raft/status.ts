@@ -7,15 +7,15 @@ type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 /** What a leader knows of one member's log. */
 export interface MemberProgress {
   readonly kind: 'probe' | 'replicate' | 'snapshot';
-  /** It holds everything up to here, durable. */
+  /** Entries up to here are durable on the member. */
   readonly match: LogIndex;
-  /** The lowest index of which it may still be sent the entry. */
+  /** The lowest index that may still be sent to it. */
   readonly needs: LogIndex;
-  /** When it last answered anything (monotonic ms). */
+  /** Time of its last response (monotonic ms). */
   readonly lastHeardMs: number | undefined;
 }
 
-/** A look at the core, for people, metrics and the barrier; never a way to change it. */
+/** A read-only view of the core, for operators, metrics and the barrier. */
 export interface RaftStatus {
   readonly role: Role;
   readonly term: Term;
@@ -23,22 +23,25 @@ export interface RaftStatus {
   readonly commit: LogIndex;
   readonly applied: LogIndex;
   readonly lastIndex: LogIndex;
-  /** Entries at and below it were cut from the log; 0 when none were. */
+  /** Entries at and below this index are compacted; 0 if none are. */
   readonly base: LogIndex;
   /** The highest index that is durable here. */
   readonly durable: LogIndex;
-  /** This disk lost entries that it may have acknowledged: this peer neither votes nor counts until it is mended. */
+  /**
+   * The disk lost entries that it may have acknowledged: this peer neither votes nor counts until it is
+   * repaired.
+   */
   readonly impaired: boolean;
   /** The newest in the log; committed once `commit` has reached its index. */
   readonly configuration: Configuration;
   /**
-   * A leader only: its own no-op is applied and a quorum answered recently enough that no other can have been
-   * elected. What decides on behalf of the cluster (controllers, the agents' gateway) works only while it holds.
+   * Leader only: its no-op is applied, and a quorum responded so recently that no other leader can have been
+   * elected. Controllers and the dispatcher run only while this is true.
    */
   readonly mayControl: boolean;
-  /** Until when that is proven (monotonic ms): who looks later has to ask the core again. */
+  /** The end of that lease (monotonic ms). After it, query the core again. */
   readonly controlUntilMs: number | undefined;
-  /** A leader only: how far each member is, this one included. */
+  /** Leader only: the progress of each member, including this one. */
   readonly progress: ReadonlyMap<StoreId, MemberProgress>;
   /** A follower only: when a leader was last heard (monotonic ms). */
   readonly leaderHeardMs: number | undefined;

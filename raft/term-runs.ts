@@ -1,8 +1,8 @@
-// The terms of a whole log in a few numbers: one run for each stretch of entries that share a term.
-// Why: a term is needed for any index, long after the entries themselves have left memory.
-// Owns: the runs. Does not own: entries, cursors.
-// T1. Runs rise strictly, in index and in term.
-// T2. The first run starts at 1 or, once a log was cut short, at its base: the last index cut off, whose term stays known.
+// Run-length encoding of the terms of a log. The term of any index is needed long after its entry has left
+// memory.
+// T1. Runs increase strictly, in index and in term.
+// T2. The first run starts at 1 or, after compaction, at the base: the last compacted index, whose term stays
+//     known.
 
 import { assert, present } from '../src/lib/assert.ts';
 import { asIndex, asTerm, type LogIndex, type Term } from './types.ts';
@@ -25,7 +25,7 @@ export class TermRuns {
     return this.#runs.at(-1)?.term ?? asTerm(0);
   }
 
-  /** The entry at `index`, behind all others so far, has `term`. */
+  /** Records the term of a new last entry. */
   append(index: LogIndex, term: Term): void {
     const last = this.#runs.at(-1);
     if (last?.term === term) return;
@@ -39,26 +39,26 @@ export class TermRuns {
     while ((this.#runs.at(-1)?.from ?? 0) >= from) this.#runs.pop();
   }
 
-  /** The log begins behind `base`, which it holds. */
+  /** Compacts up to `base`, which must be in the log. */
   cutTo(base: LogIndex): void {
     const found = this.#find((run) => run.from <= base);
     const { term } = this.#at(found);
     this.#runs.splice(0, found + 1, { from: base, term });
   }
 
-  /** The log is empty behind `base`, which is of that term. */
+  /** Resets to an empty log after `base`. */
   restart(base: TermRun): void {
     this.#runs.splice(0, this.#runs.length, base);
   }
 
-  /** The term at `index`, up to the last; 0 before the first entry of all, undefined for what was cut off. */
+  /** The term at `index`, up to the last; 0 before the first entry of all, undefined if compacted. */
   termAt(index: LogIndex): Term | undefined {
     const found = this.#find((run) => run.from <= index);
     if (found >= 0) return this.#at(found).term;
     return this.#first === 1 ? asTerm(0) : undefined;
   }
 
-  /** The highest index up to `index` whose term is at most `term`. What was cut off counts as if it were. */
+  /** The highest index up to `index` whose term is at most `term`. Compacted entries qualify. */
   highestWithTermAtMost(bound: { readonly index: LogIndex; readonly term: Term }): LogIndex {
     const found = this.#find((run) => run.term <= bound.term);
     const above = found < 0 ? this.#first : this.#runs[found + 1]?.from;
@@ -69,7 +69,7 @@ export class TermRuns {
     return this.#runs[0]?.from ?? 1;
   }
 
-  /** Position of the last run for which `holds`, true for some prefix of them; -1 when for none. */
+  /** Binary search for the last run that satisfies `holds`, which is true for a prefix; -1 if none does. */
   #find(holds: (run: TermRun) => boolean): number {
     let low = -1;
     let high = this.#runs.length - 1;

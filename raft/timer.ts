@@ -1,15 +1,16 @@
-// The time of the core: the last tick, and the deadlines that depend on it.
-// Owns: the election deadline, stickiness, the notice of late ticks. Does not own: heartbeats (leadership.ts).
-// E1. What happened since the last tick is taken to have happened at the next one: a leader heard late is not heard
-//     early, and an election never starts sooner than it should.
-// E2. A late tick starts no election and moves the deadline by a heartbeat, so that messages queued meanwhile are read first. That
-//     happens once for each deadline: by the next one those messages have been read, and a process that stalls again and again must
-//     not wait for ever.
-// E3. A start counts as having heard a leader: the run before may have answered one a moment ago.
-// E4. After the death of the leader deadlines are short, for as long as an election takes at most: then this peer may
-//     be too slow for them.
-// E5. A peer of low priority, or whose state is not trusted, waits one more election range and a heartbeat. By then any other peer
-//     that can lead has begun its campaign, and this peer has heard of it.
+// Time in the core: the last tick, and the deadlines that depend on it.
+// Owns: the election deadline, leader stickiness, detection of late ticks. Does not own: heartbeats
+// (leadership.ts).
+// E1. Events since the last tick are dated to the next one, so contact with a leader never looks older than
+//     it is, and an election never starts early.
+// E2. A late tick starts no election and extends the deadline by a heartbeat, so that queued messages are
+//     read first. This happens once per deadline: by then those messages have been read, and a process that
+//     stalls repeatedly must not wait forever.
+// E3. A start counts as contact with a leader: the previous run may have responded to one a moment ago.
+// E4. After the leader dies, deadlines are short, but only for one maximum election timeout: this peer may be
+//     too slow for them.
+// E5. A peer with low priority or a distrusted state waits one more election range and a heartbeat. By then
+//     any other peer that can lead has started its campaign, and its request has arrived here.
 
 import { assert } from '../src/lib/assert.ts';
 import type { Prng } from '../src/lib/prng.ts';
@@ -57,12 +58,12 @@ export class Timer {
     return this.#heard ? this.#now : this.#leaderHeardMs;
   }
 
-  /** A leader was heard so recently that nobody else can be wanted (§4.2.3). */
+  /** A leader was in contact so recently that vote requests are ignored (§4.2.3). */
   get isSticky(): boolean {
     return this.#heard || this.#now - this.#stickyFromMs < this.#config.electionMinMs;
   }
 
-  /** Time has come to `now`. Ticks are due each heartbeat at the latest; one that comes later than two is late. */
+  /** Advances to `now`. A tick is late if it comes more than two heartbeat intervals after the last. */
   tick(now: number): { readonly late: boolean; readonly electionDue: boolean } {
     assert(now >= this.#now, 'monotonic time never falls');
     const elapsedMs = now - this.#now;
@@ -84,14 +85,17 @@ export class Timer {
     this.restart();
   }
 
-  /** The leader's process is dead. Stickiness is left as it is: who may ignore it is decided vote by vote. */
+  /** The leader's process is dead. Stickiness stays: exceptions are decided per vote request. */
   onLeaderLost(): void {
     const { failoverMinMs, failoverMaxMs, electionMaxMs } = this.#config;
     this.#hasteUntilMs = this.#now + electionMaxMs;
     this.#begin(this.#within({ from: failoverMinMs, to: failoverMaxMs }));
   }
 
-  /** Draws a new deadline, `[electionMinMs, electionMaxMs)` away; in haste, one to three heartbeats (E5). */
+  /**
+   * Draws a new deadline, `[electionMinMs, electionMaxMs)` away; one to three heartbeats during a failover
+   * (E4).
+   */
   restart(): void {
     this.#begin(this.#draw());
   }

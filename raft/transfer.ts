@@ -1,22 +1,24 @@
-// Leadership transfer to a follower (§3.10): on request, or because the leader's disk hangs or is full.
-// Owns: the attempt in progress. Does not own: the followers' logs (replication.ts), the end of the term (roles.ts).
-// T1. During an attempt the leader takes no proposals and decides nothing for the cluster. Only then does it send TimeoutNow, to a
-//     follower that holds the whole log, and again with each heartbeat round (R11).
-// T2. TimeoutNow cannot be taken back: it may arrive late, and starts an election that no lease prevents. Once it was sent, or if the
-//     disk hangs, the term ends: with that election, or after `electionMaxMs` because the leader steps down.
-// T3. Otherwise the leader goes on after `electionMaxMs`.
-// T4. A leader whose disk is full, or whose state is not trusted, takes no proposals. It transfers leadership to a voter that has room
-//     and holds the whole log, as long as a quorum has room (this peer counts if it has room, too). Otherwise it goes on leading to
-//     serve reads: the no-op of another leader could not be committed.
+// Leadership transfer to a follower (§3.10): on request, or because the leader's disk is stalled or full.
+// Owns: the attempt in progress. Does not own: the followers' logs (replication.ts), stepping down
+// (roles.ts).
+// T1. During an attempt the leader accepts no proposals and runs no controllers. Only then does it send
+//     TimeoutNow, to a follower that has the whole log, and again with each heartbeat round (R11).
+// T2. TimeoutNow cannot be revoked: it may arrive late, and starts an election that no lease prevents. Once
+//     it is sent, or if the disk is stalled, the term ends: with that election, or when the leader steps down
+//     after `electionMaxMs`.
+// T3. Otherwise the leader resumes after `electionMaxMs`.
+// T4. A leader with a full disk or a distrusted state accepts no proposals. It transfers leadership to a
+//     voter that has disk space and the whole log, provided that a quorum has space (this peer counts if it
+//     has space). Otherwise it remains the leader to serve reads: another leader could not commit its no-op.
 
 import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
 import type { Input, RequestId, StoreId, Term } from './types.ts';
 
 export type TransferOutcome =
-  /** This peer leads no more. Who does, if anybody, a status will tell. */
+  /** This peer has stepped down. A later status shows the new leader, if any. */
   | { readonly kind: 'ended'; readonly requestId: RequestId }
-  /** This peer leads on, or never led. */
+  /** This peer is still the leader, or never was. */
   | {
       readonly kind: 'refused';
       readonly requestId: RequestId;
@@ -24,9 +26,9 @@ export type TransferOutcome =
         | 'NOT_LEADER'
         /** No other voter has that store. */
         | 'UNKNOWN_TARGET'
-        /** No other voter was heard recently that could lead. */
+        /** No other voter that could lead has responded recently. */
         | 'NO_TARGET'
-        /** That voter could not lead: its disk is full, or lost entries and is not mended, or it needs a snapshot first. */
+        /** The target cannot lead: its disk is full or impaired, or it needs a snapshot first. */
         | 'UNFIT_TARGET'
         | 'TRANSFERRING'
         /** The target did not catch up within `electionMaxMs`. */
@@ -35,7 +37,7 @@ export type TransferOutcome =
 
 interface Attempt {
   readonly to: StoreId;
-  /** Absent: it is for the disk's sake, and nobody asked. */
+  /** Undefined for a transfer that the leader started by itself. */
   readonly requestId: RequestId | undefined;
   /** Monotonic ms. */
   readonly endsMs: number;
@@ -61,14 +63,14 @@ export class Transfer {
     return this.#attempt !== undefined;
   }
 
-  /** The term cannot be kept, and nobody took over in time (T2). */
+  /** The leader must step down, and no successor took over in time (T2). */
   get isTermOver(): boolean {
     const attempt = this.#attempt;
     if (attempt === undefined || !(attempt.timeoutNowSent || attempt.diskHangs)) return false;
     return this.#shared.timer.now >= attempt.endsMs;
   }
 
-  /** Begins, or says why not. */
+  /** Starts a transfer, or rejects the request. */
   request({ requestId, to }: Extract<Input, { kind: 'transfer' }>): void {
     const { self, quorum } = this.#shared;
     if (this.#attempt !== undefined) return this.#refuse(requestId, 'TRANSFERRING');
@@ -83,7 +85,7 @@ export class Transfer {
     this.#begin({ to: target, requestId, diskHangs: false });
   }
 
-  /** False when nobody can take over: the term is over. */
+  /** Returns false if there is no successor: the leader must step down. */
   onDiskStalled(): boolean {
     if (this.#attempt !== undefined) {
       this.#attempt.diskHangs = true;
@@ -94,7 +96,7 @@ export class Transfer {
     return target !== undefined;
   }
 
-  /** Whoever can take over should do so at once: this peer stops leading now (§4.2.2). */
+  /** Sends TimeoutNow to an up-to-date successor, because this peer is about to step down (§4.2.2). */
   appoint(): void {
     const target = this.#attempt?.to ?? this.#successor;
     if (target !== undefined && this.#holdsAll(target)) this.#sendTimeoutNow(target);
@@ -108,7 +110,7 @@ export class Transfer {
     if (attempt.requestId !== undefined) this.#refuse(attempt.requestId, 'TIMED_OUT');
   }
 
-  /** Everything that may be sent to followers has been. */
+  /** Called after pending appends have been sent. */
   flush(): void {
     if (this.#attempt === undefined) this.#maybeLeave();
     const attempt = this.#attempt;
@@ -138,7 +140,7 @@ export class Transfer {
     this.#begin({ to: target, requestId: undefined, diskHangs: false });
   }
 
-  /** The follower that holds most, of those that could lead. */
+  /** The most up-to-date follower that could lead. */
   get #successor(): StoreId | undefined {
     return this.#replication.mostCaughtUp(this.#recentlyMs);
   }

@@ -1,24 +1,29 @@
-// The vocabulary of the consensus core: identities, the log, messages, inputs and effects, all plain values.
-// Why plain: a run can be recorded, replayed, sent and compared; nothing here holds a promise, a handle or a clock.
-// Sources: Ongaro's dissertation (§), raft-extended; rules R1–R12 are listed in docs/internals/architecture.md.
+// The types of the consensus core: identities, the log, messages, inputs and effects. All are plain values,
+// without promises, handles or clocks, so that a run can be recorded, replayed, sent and compared.
+// Sources: Ongaro's dissertation (§), raft-extended; rules R1–R12 are listed in
+// docs/internals/architecture.md.
 
 import { assertCount, type Brand } from '../src/lib/brand.ts';
 import type { LoadPurpose, LoadRequest } from './loads.ts';
 import type { VoteCause } from './succession.ts';
 import type { TransferOutcome } from './transfer.ts';
 
-/** A peer's name in cluster.toml, as `pi-1`. It survives the loss of a disk; a {@link StoreId} does not. */
+/**
+ * A peer's name in cluster.toml, such as `pi-1`. It survives the loss of a disk; a {@link StoreId} does not.
+ */
 export type PeerId = Brand<string, 'PeerId'>;
-/** The identity of one peer's disk: 32 hex digits, drawn once, durable before anyone hears it. Raft votes by it. */
+/**
+ * The identity of a peer's disk: 32 random hex digits, durable before any peer learns it. Raft votes by it.
+ */
 export type StoreId = Brand<string, 'StoreId'>;
 /** Hash of the genesis record: 32 hex digits. */
 export type ClusterId = Brand<string, 'ClusterId'>;
 export type Term = Brand<number, 'Term'>;
-/** Position in the log. The first entry, the genesis record, has 1; 0 stands before it. */
+/** Position in the log. The first entry, the genesis record, has index 1. */
 export type LogIndex = Brand<number, 'LogIndex'>;
 /** Number of a persist operation, rising by one within a run. */
 export type OperationId = Brand<number, 'OperationId'>;
-/** Chosen by the driver, unique within a run: names a proposal or a read in the answer to it. */
+/** Chosen by the driver and unique within a run; matches a proposal or a read with its outcome. */
 export type RequestId = Brand<number, 'RequestId'>;
 
 export const asPeerId = (value: string): PeerId => value as PeerId;
@@ -36,7 +41,7 @@ export const asRequestId = (value: number): RequestId => (assertCount(value), va
 export interface Member {
   readonly storeId: StoreId;
   readonly peerId: PeerId;
-  /** URL of its HTTP API, as `http://127.0.0.1:6060`. */
+  /** URL of its HTTP API, such as `http://127.0.0.1:6060`. */
   readonly api: string;
   /** `host:port` of its Raft transport. */
   readonly raft: string;
@@ -46,21 +51,21 @@ export interface Member {
 export interface Learner extends Member {
   /** `voter`: the leader promotes it as soon as it has caught up. */
   readonly wants: 'voter' | 'learner';
-  /** The voter whose place it takes when it is promoted. */
+  /** The voter that it replaces when it is promoted. */
   readonly replaces: StoreId | undefined;
 }
 
-/** Who belongs to the cluster, and how. No store id twice, but for a voter that stays in both sets. */
+/** The members and their roles. A store id appears twice only for a voter that is in both sets. */
 export interface Membership {
   readonly voters: readonly Member[];
-  /** The voters of before, while both sets must agree (a joint configuration, §4.3); empty otherwise. */
+  /** The old voters during joint consensus (§4.3); empty otherwise. */
   readonly outgoing: readonly Member[];
   readonly learners: readonly Learner[];
-  /** Stores that were members and will never be again, the latest last; at most `removedMax` of them. */
+  /** Permanently removed stores, the latest last; at most `removedMax` of them. */
   readonly removed: readonly StoreId[];
 }
 
-/** A membership, in effect from the entry at `index` on: as soon as that is in a log, committed or not (§4.1). */
+/** A membership that takes effect as soon as the entry at `index` is in the log, committed or not (§4.1). */
 export interface Configuration extends Membership {
   readonly index: LogIndex;
 }
@@ -78,7 +83,10 @@ export type EntryPayload =
   | { readonly kind: 'genesis'; readonly genesis: Genesis }
   /** The first entry of a leader's term: commits what came before it (§5.4.2, R6). */
   | { readonly kind: 'noop' }
-  /** A change of members. `note`: of the driver, who asked for it; opaque to the core, absent where nobody asked. */
+  /**
+   * A membership change. `note`: the driver's record of the requester; opaque to the core, absent for
+   * automatic changes.
+   */
   | { readonly kind: 'configuration'; readonly membership: Membership; readonly note?: string }
   /** One command, encoded by the driver; opaque to the core. */
   | { readonly kind: 'command'; readonly data: Uint8Array };
@@ -91,7 +99,7 @@ export interface Entry {
   readonly payload: EntryPayload;
 }
 
-/** The entry right before a log's first; all zero, without a configuration, where nothing was cut off. */
+/** The entry just before a log's first; all zero, without a configuration, if the log was never compacted. */
 export interface LogBase {
   readonly index: LogIndex;
   readonly term: Term;
@@ -101,17 +109,17 @@ export interface LogBase {
   readonly configuration: Configuration | undefined;
 }
 
-/** Of a log that was never cut. */
+/** The base of a log that was never compacted. */
 export const noBase: LogBase = { index: asIndex(0), term: asTerm(0), time: 0, configuration: undefined };
 
-/** What may stand in the place of a log's beginning (§5.1): a state that has applied everything up to `index`. */
+/** A state that has applied everything up to `index`, and can replace that prefix of the log (§5.1). */
 export interface Snapshot extends LogBase {
   readonly configuration: Configuration;
   /** Names the state's content; opaque to the core. */
   readonly hash: string;
 }
 
-/** What a restart must know beside the log: one record, written in one piece (R1). */
+/** Persistent state besides the log: one record, written atomically (R1). */
 export interface HardState {
   readonly term: Term;
   readonly vote: StoreId | undefined;
@@ -119,7 +127,7 @@ export interface HardState {
 
 // ── Messages between cores ───────────────────────────────────────────────────────────────────────────────
 
-/** What a disk lost. Not 0: entries that it may have acknowledged; the number names the run that says so. */
+/** Non-zero if a disk lost entries that it may have acknowledged; the number identifies the reporting run. */
 export type Impairment = Brand<number, 'Impairment'>;
 export const sound = 0 as Impairment;
 
@@ -167,7 +175,7 @@ export type Message =
   | (Addressed & {
       /** Control connection only, so that it never waits behind entries. */
       readonly kind: 'heartbeatRequest';
-      /** Rises with every round of a leader; an answer proves that its round was heard. */
+      /** Increases with every round of a leader; a response confirms its round. */
       readonly round: number;
       /** Never above what the receiver is known to match. */
       readonly commit: LogIndex;
@@ -175,30 +183,35 @@ export type Message =
   | (Addressed & {
       readonly kind: 'heartbeatResponse';
       readonly impairment: Impairment;
-      /** No room on its disk: it takes in no entries. */
+      /** The sender's disk is full: it accepts no entries. */
       readonly full: boolean;
-      /** The round that was heard; 0 in answer to a leader of an older term, whose rounds prove nothing in this one. */
+      /**
+       * The confirmed round; 0 in response to a leader of an older term, whose rounds prove nothing in this
+       * one.
+       */
       readonly round: number;
     })
-  /** The receiver, so impaired, counts again once it holds entry `index` of this term durably. */
+  /** The recipient with this impairment counts again once entry `index` of this term is durable there. */
   | (Addressed & { readonly kind: 'mended'; readonly impairment: Impairment; readonly index: LogIndex })
-  /** The leader hands over: its receiver campaigns at once, without a pre-vote (§3.10). */
+  /** Leadership transfer: the recipient campaigns immediately, without a pre-vote (§3.10). */
   | (Addressed & { readonly kind: 'timeoutNow' })
   | (Addressed & { readonly kind: 'readRequest'; readonly requestId: RequestId })
   | (Addressed & {
       readonly kind: 'readResponse';
       readonly requestId: RequestId;
-      /** Absent: the receiver does not lead, or is full. */
+      /** Undefined: the sender is not the leader, or has too many pending reads. */
       readonly index: LogIndex | undefined;
     });
 
 // ── Inputs ───────────────────────────────────────────────────────────────────────────────────────────────
 
 export type Input =
-  /** Time has come to `now` (monotonic ms). Every 10 to 50 ms; later is legal and noticed. */
+  /** The current time (monotonic ms). Every 10 to 50 ms; a late tick is legal and detected. */
   | { readonly kind: 'tick'; readonly now: number }
   | { readonly kind: 'receive'; readonly message: Message }
-  /** `time`: wall clock in ms, raised to the last entry's if below it. Answered in `Ready.proposals`. */
+  /**
+   * `time`: wall clock in ms, raised to the last entry's if below it. The outcome is in `Ready.proposals`.
+   */
   | {
       readonly kind: 'propose';
       readonly requestId: RequestId;
@@ -206,8 +219,8 @@ export type Input =
       readonly data: Uint8Array;
     }
   /**
-   * Changes who belongs to the cluster, if `basedOn` is still the index of the configuration. `time` as in `propose`.
-   * `note` goes into the entry that is appended for it. Answered in `Ready.changes`.
+   * Changes the membership, if `basedOn` is still the index of the configuration. `time` as in `propose`.
+   * `note` is stored in the entry. The outcome is in `Ready.changes`.
    */
   | {
       readonly kind: 'changeMembers';
@@ -217,17 +230,22 @@ export type Input =
       readonly change: MemberChange;
       readonly note?: string;
     }
-  /** Asks for an index at which a read is linearizable (§6.4). Answered in `Ready.reads`. */
+  /** Requests an index at which a read is linearizable (§6.4). The outcome is in `Ready.reads`. */
   | { readonly kind: 'read'; readonly requestId: RequestId }
-  /** Hands over to `to`, or to the voter that has most and was heard recently. Answered in `Ready.transfers`. */
+  /**
+   * Transfers leadership to `to`, or to the most up-to-date reachable voter. The outcome is in
+   * `Ready.transfers`.
+   */
   | { readonly kind: 'transfer'; readonly requestId: RequestId; readonly to: StoreId | undefined }
-  /** The latest process of that store is dead: not silent, gone. Said before anything that a later one sends. */
+  /**
+   * The latest process of that store is dead, not just silent. Reported before any message from a later one.
+   */
   | { readonly kind: 'peerLost'; readonly storeId: StoreId }
-  /** The write in flight takes longer than a disk that works; `persisted` takes it back. */
+  /** The write in flight takes longer than on a healthy disk; `persisted` clears this. */
   | { readonly kind: 'diskStalled' }
-  /** The disk has no room for entries any more, though still for term and vote; or it has room again. */
+  /** The disk has no space left for entries, though still for term and vote; or it has space again. */
   | { readonly kind: 'diskFull'; readonly full: boolean }
-  /** The state of this peer is found to differ from the others', and should lead nobody; or it is as theirs again. */
+  /** This peer's state differs from the others', so it should not lead; or it matches again. */
   | { readonly kind: 'distrusted'; readonly distrusted: boolean }
   /** The learners that may become voters once they have caught up; undefined: all of them, as at the start. */
   | { readonly kind: 'promotable'; readonly learners: readonly StoreId[] | undefined }
@@ -236,30 +254,36 @@ export type Input =
   /** The state has applied everything up to `index`. */
   | { readonly kind: 'applied'; readonly index: LogIndex }
   /**
-   * Answers a request of `Ready.loads`, each exactly once: entries contiguous from its `from`. Fewer than asked is legal;
-   * none is legal only for a follower, when a truncation or a compaction took them before they were read.
+   * The one response to a request in `Ready.loads`: entries contiguous from its `from`, possibly fewer than
+   * requested. None is legal only for a follower's load, if they were truncated or compacted before the read.
    */
   | { readonly kind: 'loaded'; readonly purpose: LoadPurpose; readonly entries: readonly Entry[] }
-  /** Entries at and below `base`, which is applied and durable in the state, are about to be cut from the log (R9). */
+  /**
+   * Entries at and below `base`, which is applied and durable in the state, are about to be compacted (R9).
+   */
   | { readonly kind: 'compacted'; readonly base: LogIndex }
   /**
-   * Answers a request of `Ready.snapshots`, each exactly once: the receiver holds everything up to `index`, durable
-   * there; undefined: it could not be sent.
+   * The one response to a request in `Ready.snapshots`: everything up to `index` is durable on the receiver.
+   * Undefined if the transfer failed.
    */
   | { readonly kind: 'snapshotSent'; readonly storeId: StoreId; readonly index: LogIndex | undefined }
-  /** Staged here, whole, verified and durable; `term`: that of the peer that sent it, no less than the snapshot's. */
+  /**
+   * A snapshot is staged, complete, verified and durable. `term`: the sender's, no lower than the snapshot's.
+   */
   | { readonly kind: 'snapshotReceived'; readonly term: Term; readonly snapshot: Snapshot };
 
 // ── Member changes ──────────────────────────────────────────────────────────────────────────────────────
 
 export type MemberChange =
   | { readonly kind: 'add'; readonly member: Member; readonly wants: Learner['wants'] }
-  /** A new disk in the place of another, whose peer's name it has: first as a learner, then by one joint change. */
+  /**
+   * Replaces a disk under the same peer name: the new one joins as a learner, then swaps in one joint change.
+   */
   | { readonly kind: 'replace'; readonly old: StoreId; readonly member: Member }
   /** Makes a voter of a learner that has caught up. */
   | { readonly kind: 'promote'; readonly storeId: StoreId }
   | { readonly kind: 'remove'; readonly storeId: StoreId }
-  /** These members are reached elsewhere. Who belongs to the cluster, and who votes, stays the same. */
+  /** Changes the addresses of these members. Membership and voters stay the same. */
   | { readonly kind: 'readdress'; readonly places: readonly Place[] };
 
 /** Where a member is reached. */
@@ -279,7 +303,7 @@ export type ProposalOutcome =
   | {
       readonly kind: 'refused';
       readonly requestId: RequestId;
-      /** `TRANSFERRING`: leadership is being handed over, so that another will lead in a moment. */
+      /** `TRANSFERRING`: a leadership transfer is in progress, so another peer will lead shortly. */
       readonly reason: 'NOT_LEADER' | 'TRANSFERRING' | 'BUSY';
     };
 
@@ -292,7 +316,9 @@ export type ChangeRefusal =
   | 'NOT_LEADER'
   /** The leader has not yet committed an entry of its term: another configuration may still win. */
   | 'NO_OP_NOT_COMMITTED'
-  /** A transfer of leadership is under way, or waits for a voter with room because this leader's disk is full. */
+  /**
+   * A leadership transfer is in progress, or waits for a voter with space because this leader's disk is full.
+   */
   | 'TRANSFERRING'
   /** The last change is not committed, or its old voters have not left yet. */
   | 'CHANGE_IN_PROGRESS'
@@ -301,13 +327,13 @@ export type ChangeRefusal =
   | 'UNKNOWN_MEMBER'
   /** That store, or that peer's name, is a member; or the one to be promoted is a voter. */
   | 'ALREADY_MEMBER'
-  /** That store was removed for good. */
+  /** That store was removed permanently. */
   | 'REMOVED'
   | 'TOO_MANY_MEMBERS'
-  /** The learner to be promoted does not hold what was committed a heartbeat ago, has no room, or was not heard lately. */
+  /** The learner lacks entries committed a heartbeat ago, has a full disk, or has not responded recently. */
   | 'LAGGING'
   | 'LAST_VOTER'
-  /** No majority of the new voters was heard lately: the change could never be committed. */
+  /** No majority of the new voters has responded recently: the change could never be committed. */
   | 'QUORUM_AT_RISK';
 
 export type ChangeOutcome =
@@ -324,46 +350,48 @@ export type ChangeOutcome =
 // ── Effects ──────────────────────────────────────────────────────────────────────────────────────────────
 
 /**
- * One write that becomes durable in one piece: snapshot, hard state, truncation and entries. At most one is in flight;
- * the next gathers all that came meanwhile.
+ * One atomic write: snapshot, hard state, truncation and entries. At most one is in flight; the next one
+ * carries all changes made meanwhile.
  */
 export interface PersistOperation {
   readonly operation: OperationId;
   /** Present when it changed since the last operation. */
   readonly hardState: HardState | undefined;
-  /** Switch the state to this staged snapshot first, then drop every entry: the log begins behind it (R10). */
+  /**
+   * First switch the state to this staged snapshot, then drop every entry: the log restarts after it (R10).
+   */
   readonly install: Snapshot | undefined;
   /** Drop every entry at and above this index first. */
   readonly truncateFrom: LogIndex | undefined;
-  /** From now on this disk is trusted again: a restart finds it sound. */
+  /** The disk is repaired: after a restart it is no longer impaired. */
   readonly mended: boolean;
   /** Contiguous with what the log holds after the truncation. */
   readonly entries: readonly Entry[];
 }
 
-/** A follower needs what was cut from this log: stream it a snapshot. One to each follower is under way. */
+/** A follower needs compacted entries: stream it a snapshot. At most one per follower is in flight. */
 export interface SnapshotRequest {
   readonly to: StoreId;
   /** Of at least this index. */
   readonly atLeast: LogIndex;
 }
 
-/** What a driver must do, in the order of the fields. Taking it empties it. */
+/** The effects that a driver must carry out, in the order of the fields. */
 export interface Ready {
-  /** Send now: whatever had to be durable before them is. The order holds for each receiver. */
+  /** Send now: their basis is durable. Keep the order for each recipient. */
   readonly messages: readonly Message[];
-  /** Start this write, then go on; `persisted` says when it is durable. */
+  /** Start this write without waiting for it; report `persisted` when it is durable. */
   readonly persist: PersistOperation | undefined;
-  /** Read these from the log, and answer each with `loaded`. */
+  /** Read these from the log, and respond to each with `loaded`. */
   readonly loads: readonly LoadRequest[];
-  /** Answer each with `snapshotSent`. */
+  /** Respond to each with `snapshotSent`. */
   readonly snapshots: readonly SnapshotRequest[];
-  /** Staged here and of no use: this log holds what they hold. Drop them. */
+  /** Staged snapshots whose entries this log already has. Delete them. */
   readonly discard: readonly Snapshot[];
   readonly proposals: readonly ProposalOutcome[];
   readonly changes: readonly ChangeOutcome[];
   readonly transfers: readonly TransferOutcome[];
-  /** Committed and durable here (R7), in order, each exactly once in a run. Answer with `applied`. */
+  /** Committed and locally durable (R7), in order, each exactly once per run. Report `applied`. */
   readonly apply: readonly Entry[];
   readonly reads: readonly ReadOutcome[];
 }
