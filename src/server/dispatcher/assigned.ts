@@ -1,6 +1,5 @@
-// What a node is told of its assignments: pure functions from rows to the sets and changes of the agent protocol.
-//
-// A row counts while it is in the set of its node: not `lost`, since then its replica runs elsewhere or will.
+// Pure functions from assignment rows to the sets and changes of the agent protocol.
+// A `lost` row is not in its node's set, because its replica runs elsewhere, or will.
 
 import type { Assignment } from '../../model/objects.ts';
 import type { Assigned, AgentDown } from '../../protocol/agent/agent.ts';

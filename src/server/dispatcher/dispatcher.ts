@@ -1,15 +1,17 @@
-// The agents' gateway: who may connect, which session speaks for which node, and what of the state goes to whom.
-// Owns: the sessions. It works only while this peer may control; at any other time agents are sent elsewhere.
-//
-// G1. A node has at most one session, and another agent is refused. So is one with the same identity while the older session
-//     still answers: somebody copied an agent's directory, and taking turns would start each replica twice. An agent that was
-//     restarted, or changed its connection, does not answer on the old one any more, and is taken.
-// G2. When the control term changes, every session of the old one ends before anything else is done.
-// G3. At most `agentSessionsMax` connections; one more is refused.
-// G4. A node that is given up has no session: its agent registers anew, and says then what it still runs.
-// G5. After the level has risen, each agent registers and reports again: only then do the rows have what it supports, and its data.
-// G6. When many agents connect, speak or leave at once, they are served a few at a time (lib/pacer.ts): heartbeats of Raft never wait for all
-//     of them. The connections themselves and what was read of each bound what waits.
+// The dispatcher: admits agents, maps sessions to nodes, and sends each agent its part of the state.
+// Owns: the sessions. It runs only while this peer may control; otherwise agents are redirected.
+// G1. A node has at most one session, and a second agent is refused. That includes one with the same identity
+//     while the older session still responds: the agent's directory was copied, and alternating would start
+//     each replica twice. An agent that restarted or reconnected no longer responds on its old connection,
+//     and is accepted.
+// G2. When the control term changes, all sessions of the old term are closed first.
+// G3. Connections beyond `agentSessionsMax` are refused.
+// G4. A node that is declared down has no session: its agent registers again, and reports what it still runs.
+// G5. After the level is raised, each agent registers and reports again, so that the rows get its
+//     capabilities and data.
+// G6. Bursts of connections, messages and disconnections are handled a few at a time (lib/pacer.ts), so that
+//     Raft heartbeats never wait for all of them. The backlog is bounded by the connections and the data read
+//     from each.
 
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,7 +1,8 @@
-// While an open cluster is being locked, its agents get credentials over the sessions that they have, and come again over TLS.
-//
-// Q1. One agent after the other: a certificate costs processor time, and only few nodes change their connection at the same moment.
-// Q2. The agent that has the session of a node in plain text gets the node's credentials, once. An agent that has used its own gets no others.
+// Issues credentials to agents over their existing sessions while a cluster is being locked; they reconnect
+// with TLS.
+// Q1. One agent at a time: a certificate costs CPU time, and only a few nodes should reconnect at once.
+// Q2. The agent with a node's plain-text session gets the node's credentials, once. An agent that has used
+//     its credentials gets no others.
 
 import { messageOf } from '../../lib/errors.ts';
 import { randomHex } from '../../lib/hash.ts';

@@ -1,5 +1,6 @@
-// Requests for what one agent keeps of the last minutes.
-// Owns: those that wait for their answer, at most `usageRequestsMax`. Each ends by its answer, by its time, or with the session.
+// Requests for one agent's recent history.
+// Owns: the pending requests, at most `usageRequestsMax`. Each ends with its response, its timeout or the
+// session.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';

@@ -1,7 +1,6 @@
-// The leader's part of hooks: it tells agents which runs they have, and puts the ends into the state or into events.
-//
-// G1. An agent hears of each run that it has when it is given to it, and again on each connection until its end is in the state. So
-//     neither side has to remember what the other one has heard.
+// The leader's side of hooks: sends runs to agents, and records their results in the state or as events.
+// G1. A run is sent when it is assigned, and again on each connection until its result is in the state, so
+//     neither side tracks what the other has received.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';

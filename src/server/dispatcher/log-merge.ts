@@ -1,7 +1,7 @@
-// The streams of several logs as one: in the order of time, until each has sent what there was. Later lines come as they are sent.
-//
-// M1. A stream that has sent nothing for `logMergeWaitMs` holds up no lines.
-// M2. A stream learns when the reader has taken its lines, and does not run ahead of it.
+// Merges several log streams in time order until each has sent its backlog. Later lines are passed on as they
+// arrive.
+// M1. A stream that has sent nothing for `logMergeWaitMs` does not hold back other lines.
+// M2. A stream is notified when the reader has consumed its lines, and does not run ahead of it.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { LogLine, LogSink } from '../../protocol/agent/logs.ts';

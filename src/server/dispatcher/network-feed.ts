@@ -1,11 +1,11 @@
-// Tells agents what their proxies need to know (network.ts): first all rows, then changes.
-// Owns: the rows as they were told last, and which sessions have them.
-//
-// F1. Changes are collected for a moment, and put into words once for all sessions. A change that requests wait for ends that moment.
-// F2. A session that does not take what it is sent is told no further changes. Once it has room again, it gets all rows.
-// F3. An agent that has these rows already, from the leader before, gets none of them.
-// F4. The longer it takes to tell all agents, the longer the next changes are collected: the leader has other work. Proxies still hear of a
-//     replica that leaves before it gets its stop signal.
+// Sends agents the rows that their proxies need (network.ts): first all of them, then changes.
+// Owns: the rows as last sent, and which sessions have them.
+// F1. Changes are batched briefly, and serialised once for all sessions. A change that requests wait for
+//     flushes the batch.
+// F2. A session under backpressure gets no further changes. Once it drains, it gets all rows.
+// F3. An agent that already has these rows from the previous leader gets none of them.
+// F4. The longer a broadcast takes, the longer the next changes are batched, to leave the leader time for
+//     other work. Proxies still learn that a replica is leaving before it gets its stop signal.
 
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';

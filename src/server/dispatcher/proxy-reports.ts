@@ -1,7 +1,6 @@
-// What an agent tells of the proxy of its machine, on its way into the state.
-//
-// P1. The newest report counts. One that the state has already is not written again.
-// P2. At most one command for each node within `proxyReportMs`, however often a proxy changes.
+// Writes an agent's reports about its proxy to the state.
+// P1. The newest report wins. One that the state already has is not written again.
+// P2. At most one command per node within `proxyReportMs`, however often a proxy changes.
 
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';

@@ -1,9 +1,8 @@
-// What one agent reports, on its way into the log: coalesced, batched, one command in flight.
-// Owns: the newest report of each assignment that is not applied yet. Ends with its session.
-//
-// P1. At most one report of each assignment waits, and only for assignments of this node: that is the queue's bound.
-// P2. What the state knows already is not written again: an agent that reconnects repeats itself, the log does not.
-// P3. A command whose fate is unknown is sent again: sequences make the second one a no-op.
+// Writes one agent's reports to the log: coalesced, batched, with one command in flight.
+// Owns: the newest unapplied report of each assignment. Ends with its session.
+// P1. At most one report waits per assignment, and only for this node's assignments, which bounds the queue.
+// P2. A report that the state already has is not written again, although a reconnecting agent repeats it.
+// P3. A command with an unknown outcome is retried: sequence numbers make a duplicate a no-op.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';

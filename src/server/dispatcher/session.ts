@@ -1,15 +1,17 @@
-// One agent's connection to the leader, from its hello to its end.
-// Owns: the socket and what is said over it. Which sessions there may be is the gateway's to judge.
-//
-// S1. A session belongs to one term: it ends when the peer's control term does, and nothing is sent under another. While the
-//     proof of that term is missing for a moment, the session waits; then the agent is told the complete set.
-// S2. An agent is told of assignments only after its registration was applied; first the complete set, then changes.
-// S3. What an agent says counts for its own node alone, whatever it says.
-// S4. An agent that breaks the protocol, or does not take what it is sent, loses its session; it comes again and
-//     starts from the complete set.
-// S5. When the machine of an agent shuts down, its replicas are replaced at once. The session goes on until they have ended. At
-//     feature level 1 the node is given up later, as one that went silent.
-// S6. An agent is told of new addresses of peers. Those of its welcome may all be gone when it looks for the next leader.
+// One agent's connection to the leader, from hello to close.
+// Owns: the socket and its messages. Does not own: which sessions are admitted (dispatcher.ts).
+// S1. A session belongs to one term: it closes when the peer's control term ends, and nothing is sent under
+//     another. While the lease of that term lapses briefly, the session waits, and then sends the complete
+//     set.
+// S2. Assignments are sent only after the agent's registration is applied: first the complete set, then
+//     changes.
+// S3. An agent's messages affect only its own node, whatever they contain.
+// S4. An agent that breaks the protocol or stops reading loses its session; it reconnects and gets the
+//     complete set.
+// S5. When an agent's machine shuts down, its replicas are replaced immediately, and the session lasts until
+//     they have exited. At feature level 1 the node is declared down later, like one that went silent.
+// S6. New peer addresses are sent to the agent: those of its welcome may all be gone when it needs the next
+//     leader.
 
 import type { WebSocket } from 'ws';
 import { unreachable } from '../../lib/assert.ts';

@@ -1,8 +1,7 @@
-// For which node a connection of an agent may speak. In a locked cluster that is the node of its certificate, and no other one.
-//
-// F1. An agent that a peer connects with the leader (relay.ts) was judged by that peer, which presents its own certificate: the word of
-//     a peer counts, that of an agent does not.
-// F2. Plain text, where it is taken at all, proves nothing: such an agent may speak for any node.
+// Which node an agent's connection may act for. In a secure cluster that is only the node of its certificate.
+// F1. A relayed agent (relay.ts) was authenticated by the relaying peer, which presents its own certificate.
+//     A peer's claim about the node is trusted; an agent's is not.
+// F2. Plain text, where it is accepted at all, proves nothing: such an agent may act for any node.
 
 import type { WebSocketServer } from 'ws';
 import { OrionError } from '../../lib/errors.ts';

@@ -1,5 +1,6 @@
-// What goes through the proxies of all nodes, as their agents tell it.
-// Owns: sums since this leader began, and the newest report of each node. They are never written to the log.
+// Traffic through the proxies of all nodes, as reported by their agents.
+// Owns: the totals since this leader was elected, and each node's newest report. They are never written to
+// the log.
 
 import type { ServiceTraffic, Traffic } from '../../protocol/agent/traffic.ts';
 import type { View } from '../state/view.ts';

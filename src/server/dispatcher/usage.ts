@@ -1,5 +1,6 @@
-// What replicas and nodes use, as their agents tell it: the newest figures in memory, the last minutes on request.
-// Owns: the newest figures of each node. They are never written to the log.
+// Resource usage of replicas and nodes, as reported by their agents: the newest sample in memory, history on
+// request.
+// Owns: the newest sample of each node. Samples are never written to the log.
 
 import { limits } from '../../lib/limits.ts';
 import type { Assignment, Resources } from '../../model/objects.ts';

@@ -1,9 +1,9 @@
-// A cluster of one voter that begins behind a state: what restore and recover both make of a data directory.
-// Why one voter: whoever else is to belong to it comes in by `orion cluster add`, learner first, and takes a snapshot.
-//
-// O1. Each step can be repeated: a crash in the middle leaves the log and state of before, or an install that the next
-//     opening finishes (storage, R10).
-// O2. Versions go on far above every index that was ever told (`versionJump`): none is told twice for another thing.
+// Bootstraps a single-voter cluster from a state, for both restore and recover. Other peers join through
+// `orion cluster add`, as learners that install a snapshot.
+// O1. Each step is repeatable: a crash leaves the old log and state, or an install that the next open
+//     completes (storage, R10).
+// O2. Versions resume far above every index ever returned (`versionJump`), so none is reused for something
+//     else.
 
 import type { Genesis, Member, Snapshot, StoreId, Term } from '../../../raft/types.ts';
 import { asIndex, asOperation, asTerm } from '../../../raft/types.ts';

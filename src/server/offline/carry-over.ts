@@ -1,9 +1,9 @@
-// Which rows go on when a cluster begins anew behind a state: the objects, and what is remembered of them; not the window
-// of changes, whose positions mean nothing behind a jump of versions. In its place stands a row that says so, and behind all
-// operations one that says who began it anew.
+// The rows that a restored or recovered cluster keeps: objects and their history, but not the window of
+// changes, whose positions are meaningless after the version jump. A marker row replaces the window, and a
+// final operation records who restarted the cluster.
 //
-// Operations go on, into another cluster too: what the state holds of a write and that it was done belong together. So
-// whoever tries a write again over a restore is answered when it is in the backup, and is heard when it is not.
+// Operations are kept, even in another cluster, because a write's effect and its record belong together. A
+// write retried across a restore gets its stored result if it is in the backup, and is applied if it is not.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { OperationRow } from '../../model/records.ts';

@@ -1,11 +1,9 @@
-// `orion cluster recover`: most disks of a cluster are gone for good; what one peer still has becomes the cluster.
-//
-// Y1. Without `apply` nothing is changed: it is only told what is there, and what may be lost.
-// Y2. The epoch is raised before anything else is: from then on no peer of the old cluster takes part in the new one.
-// Y3. Everything in the log counts as committed: what was acknowledged is in it, as far as this disk has it; some of it may
-//     not have been acknowledged.
-// Y4. A crash in the middle leaves a peer that still belongs to the old cluster, or one that begins the new one; the same
-//     command again goes on.
+// `orion cluster recover`: rebuilds a cluster from one surviving peer after most disks are permanently lost.
+// Y1. Without `apply` nothing is changed: the command only shows what exists and what may be lost.
+// Y2. The epoch is raised first, so no peer of the old cluster can take part in the new one.
+// Y3. The whole log counts as committed: it contains every acknowledged write that reached this disk, and
+//     possibly unacknowledged ones.
+// Y4. A crash leaves a peer of either the old or the new cluster; running the same command again resumes.
 
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import { membersOf, removedMax } from '../../../raft/membership.ts';

@@ -1,7 +1,7 @@
-// `orion restore`: a backup becomes the first peer of a new cluster.
-//
-// V1. Nothing is made before the whole backup is known to be sound; a directory that holds anything is not touched.
-// V2. It is made beside, under another name, and renamed at the end: half a restore is never started as a peer.
+// `orion restore`: creates the first peer of a new cluster from a backup.
+// V1. Nothing is created until the whole backup is verified, and a non-empty directory is never touched.
+// V2. The directory is built under another name and renamed at the end, so a partial restore never starts as
+//     a peer.
 
 import { createReadStream, readFileSync } from 'node:fs';
 import { open, readdir, rename, rm } from 'node:fs/promises';

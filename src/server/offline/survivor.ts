@@ -1,5 +1,5 @@
-// What the directory of a peer that does not run holds, as far as it matters to whoever chooses among several. Nothing is
-// changed: opening it as a peer does would set damaged files aside, and these may be what people still want to look at.
+// Summarises a stopped peer's data directory, to help an operator choose which peer to recover from.
+// Read-only: a normal open would set damaged files aside, which the operator may still want to inspect.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

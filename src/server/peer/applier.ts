@@ -1,15 +1,17 @@
-// The applier: applies committed entries to the state, and flushes the state to disk behind them.
-// Owns: the state and its write-behind. Does not own: the order of entries (Raft), requests that wait for them (Proposals).
-//
-// W1. Entries are applied strictly in order, each exactly once in a run.
-// W2. One flush is in flight; it holds every row changed since the last one and the index they add up to. The next
-//     gathers all that came meanwhile. A restart applies again what came after the last flush.
-// W3. No row changed, no flush, unless so much of the log was applied that it could be cut: an idle cluster writes nothing.
-// W4. A flush that fails stops the peer, and is the last one. One that finds the disk full is made again, with what changed
-//     meanwhile; it and a slow one only make new commands BUSY: once too many rows or bytes wait, or wait for too long.
-// W5. A snapshot takes the place of the state between two flushes, and nothing is applied meanwhile.
-// W6. An entry that this build cannot read is never skipped: nothing is applied from there on (`onUnreadable`). A restart with a newer
-//     build goes on at the same entry.
+// Applies committed entries to the state, and flushes the state to disk in the background.
+// Owns: the state and its write-behind. Does not own: the order of entries (Raft), requests that wait for
+// them (Proposals).
+// W1. Entries are applied strictly in order, each exactly once per run.
+// W2. One flush is in flight; it contains every row changed since the last one, and the applied index. The
+//     next one carries all changes made meanwhile. A restart applies the entries after the last flush again.
+// W3. Without changed rows there is no flush, unless it would allow compaction: an idle cluster writes
+//     nothing.
+// W4. A failed flush stops the peer, and is the last one. A flush that finds the disk full is retried with
+//     the newer changes. A full or slow disk only makes new commands BUSY, once too many rows or bytes wait,
+//     or wait too long.
+// W5. A snapshot replaces the state between two flushes, and nothing is applied meanwhile.
+// W6. An entry that this build cannot read is never skipped: apply stops there (`onUnreadable`). A newer
+//     build resumes at the same entry.
 
 import { firstConfiguration } from '../../../raft/configurations.ts';
 import type { Entry, LogIndex, Snapshot } from '../../../raft/types.ts';

@@ -1,4 +1,5 @@
-// Certificates that end soon, though they should have been renewed long before. They follow from the state: no peer raises them.
+// Alarms for certificates that are overdue for renewal and expire soon. They are derived from the state, not
+// raised by a peer.
 
 import type { Certificate } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';

@@ -1,4 +1,4 @@
-// How this peer sees the cluster, for people and probes: computed on demand from what is in memory, never cached.
+// This peer's view of the cluster, for operators and probes: computed from memory on demand, never cached.
 
 import { membersOf } from '../../../raft/membership.ts';
 import type { RaftStatus } from '../../../raft/status.ts';

@@ -1,4 +1,4 @@
-// What a peer offers to those who work through it: API, gateway and controllers see this and the view, nothing else.
+// The interface of a peer. The API, the dispatcher and controllers use only this and the view.
 
 import type { CommandBody, CommandResult, Origin } from '../../model/command.ts';
 import type {

@@ -1,28 +1,29 @@
-// The driver: one loop that connects the pure core with disk, network and time. It carries out all effects in their required order.
-// Owns: the queue of inputs, the core, the one persist in flight. Does not own: the meaning of commands (Applier), requests that wait
-// for them (Proposals, Barriers).
+// The loop that connects the pure core to disk, network and time, and carries out its effects in order.
+// Owns: the input queue, the core, the one persist in flight. Does not own: the meaning of commands
+// (Applier), requests that wait for them (Proposals, Barriers).
+// D1. Callbacks only enqueue. The loop steps the core with all queued inputs, then carries out the effects
+//     once, so everything that arrives during one sync is one batch in the next.
+// D2. Effects are carried out in the order of `Ready`'s fields. The disk is never awaited: completion is an
+//     input. A snapshot replaces the state before the log that follows it is written (R10). The core holds
+//     messages that depend on a write (R1–R6) until `persisted`.
+// D3. A failed write or sync is never retried: the peer stops (`onFatal`), and the restart verifies the disk.
+//     A stalled write is first reported to the core, so that a leader transfers leadership, and then also
+//     stops the peer. Stalls are counted in ticks, so a paused process does not blame its disk. A stalled
+//     snapshot installation stops the peer after much longer. A write that waits for free space does not: an
+//     operator can free some.
+// D4. A tick carries the time at which it is processed, not queued, and no queued input is processed without
+//     one: after a stall, a leader would otherwise trust an expired lease.
+// D5. The queue is bounded: beyond the limit a Raft message is dropped (Raft resends), and a proposal or read
+//     is rejected as busy. Local inputs are always accepted: they are few, and never repeated.
+// D6. A backlog is applied in batches of about `limits.applyTurnEntries`, or for about `limits.applyTurnMs`.
+//     Ticks and messages are processed in between, so heartbeats continue while a peer catches up.
+// D7. After `limits.restAfterMs` with no traffic but heartbeats, the driver ticks only with them: a wake-up
+//     costs an idle peer far more than the tick itself. Any other input, or an overdue heartbeat, resumes
+//     regular ticks.
 //
-// D1. Callbacks only enqueue; the loop drains what came together, steps the core with all of it, and then carries out
-//     its effects once: whatever arrived during one sync is one batch in the next.
-// D2. Effects are carried out in the order of `Ready`'s fields. The disk is never awaited: its answer is an input. A
-//     snapshot takes the place of the state before the log is written that begins behind it (R10).
-//     What must wait for it (R1–R6) is held back by the core until `persisted`.
-// D3. A failed write or sync is never retried: the peer stops (`onFatal`), and restart judges what is on disk.
-//     A write that hangs is as bad: the core is told first, so that a leader hands over, and then the peer stops. How
-//     long it takes is counted in own ticks, so that a process that was paused itself does not take that for its disk.
-//     A switch of the state that hangs ends the peer, too, after far longer; a write that waits for room does not: people make it.
-// D4. A tick says when it is taken, not when it was queued, and none of what is queued is believed without one: after a
-//     stall in between, a leader would take its lease for young (both found by simulation).
-// D5. The queue is bounded: a Raft message beyond it is dropped (Raft resends), a proposal or read refused as busy. What
-//     this peer tells its core of itself is always taken: there is little of it, and none of it comes twice.
-// D6. A backlog is applied in portions of about `limits.applyTurnEntries`, or for about `limits.applyTurnMs`: in between ticks and
-//     messages are taken, so that a follower that catches up answers heartbeats, and a leader sends them.
-// D7. After `limits.restAfterMs` with nothing but heartbeats, the driver ticks only with them: each wake-up costs an idle peer far more
-//     than the tick itself. Any other input, or a heartbeat that is overdue, ends the rest.
-//
-// Why the driver has no thread of its own: crossing to another thread and back costs 20 µs for a single write, and 4.5 µs of processor
-// time under load (`npm run bench -- crossing`). It would only keep stalls of the API away from Raft, and large bodies, the one known
-// cause of such stalls, are read on a thread of their own.
+// Why not a dedicated thread: a round trip to another thread costs 20 µs for a single write, and 4.5 µs of
+// CPU time under load (`npm run bench -- crossing`). It would only isolate Raft from stalls of the API, and
+// their one known cause, large bodies, is already handled on another thread.
 
 import type { LoadRequest } from '../../../raft/loads.ts';
 import type { Raft } from '../../../raft/raft.ts';

@@ -1,13 +1,17 @@
-// The life of a peer, from an empty disk to a member of a running cluster.
-// Owns: the phases, the links, the admission of other peers. Does not own: Raft (Core), requests from API and controllers (Peer).
+// The lifecycle of a peer, from an empty disk to a member of a running cluster.
+// Owns: the phases, the links, the admission of other peers. Does not own: Raft (Core), requests from API and
+// controllers (Peer).
 //
-// Phases: founding (empty log: waits to hear every founder, or to be added) → running (genesis in the log) → stopped.
-//         founding → foreign (a cluster exists that knows this name by another disk): serves what needs no log.
-// E1. Raft speaks only with stores that handshook under the same genesis.
-// E2. A genesis is dropped for another only before this store voted or acknowledged anything (raft/genesis.ts).
-// E3. A peer that hears of a higher epoch of its cluster takes no further part in it, unless it has promised nothing yet: then it
-//     joins that epoch.
-// E4. A peer whose disk was rolled back (disk-rollback.ts) closes all links for good, also after a restart.
+// Phases:
+// - founding (empty log: waits for every founder, or to be added) → running (genesis in the log) → stopped.
+// - founding → foreign (the cluster knows this name with another disk): serves only requests that need no
+//   log.
+// E1. Raft exchanges messages only with stores whose handshake has the same genesis.
+// E2. A genesis is replaced only before this store has voted or acknowledged anything (raft/genesis.ts).
+// E3. A peer that sees a higher epoch of its cluster stops participating, unless it has promised nothing yet:
+//     then it joins that epoch.
+// E4. A peer whose disk was rolled back (disk-rollback.ts) closes all links permanently, also after a
+//     restart.
 
 import { membersOf } from '../../../raft/membership.ts';
 import { Raft } from '../../../raft/raft.ts';

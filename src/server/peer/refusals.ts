@@ -1,5 +1,4 @@
-// Refusals: the errors of a peer that cannot serve a request now, each with its remedy.
-//
+// The errors of a peer that cannot serve a request now, each with a hint.
 // F1. A write that is refused with NO_LEADER, NO_QUORUM or BUSY was certainly not applied.
 
 import type { StoreId } from '../../../raft/types.ts';

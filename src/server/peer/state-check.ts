@@ -1,16 +1,17 @@
-// The state check: what a peer does, and which alarms it raises, after peers compared their states (state-comparison.ts).
-//
-// S1. A peer whose state differs from that of a majority serves nothing, sends its state to nobody, hands over what it leads, and
-//     says so; all others say so, too. It goes on keeping the log, voting and acknowledging: those rest on the log alone, and it
-//     campaigns where nobody else can lead (raft/own-disk.ts, Y6).
-// S2. While states differ and no majority tells which is right, nothing is written and nothing decided, anywhere.
-// S3. Both end by themselves once a later comparison finds the states equal. While an alarm of this kind is active on any peer,
-//     states are compared at every entry. So a repaired peer is trusted again soon, and a peer that only restarted is not.
-// S4. While nothing can be written, no later comparison comes: a peer whose link comes up again is judged again.
-// S5. A peer that has started sends the hash of the state that it loaded, and a peer that receives a hash compares its own state
-//     at the same index. So the results about other peers, which are lost in a restart, are soon there again.
-// S6. The result about the peer's own state survives a restart (mismatch-flag.ts): such a peer serves nothing before the next
-//     comparison. The only voter of a cluster has no peer to compare with: its state is the state of the cluster.
+// The actions and alarms that follow from a state comparison (state-comparison.ts).
+// S1. A peer whose state differs from the majority's serves nothing, sends no snapshots, transfers
+//     leadership, and raises an alarm, as do all other peers. It still keeps the log, votes and acknowledges,
+//     which depend only on the log, and campaigns if no other peer can lead (raft/own-disk.ts, Y6).
+// S2. While states differ and no majority agrees, no peer accepts writes or runs controllers.
+// S3. Both conditions clear once a later comparison finds equal states. While such an alarm is active on any
+//     peer, states are compared at every entry, so a repaired peer is soon trusted again, and one that only
+//     restarted is not.
+// S4. Without writes there is no later comparison, so a peer is evaluated again when its link comes back up.
+// S5. A starting peer sends the hash of the state that it loaded, and each recipient compares its own state
+//     at the same index. This soon restores the results about other peers, which a restart loses.
+// S6. The result about the peer's own state survives a restart (mismatch-flag.ts): such a peer serves nothing
+//     until the next comparison. A sole voter has nothing to compare with: its state is the state of the
+//     cluster.
 
 import { membersOf } from '../../../raft/membership.ts';
 import {

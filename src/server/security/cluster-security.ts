@@ -1,8 +1,8 @@
-// What a peer knows of the security of its cluster: the mode, the secrets opened with its own key, and the authority to sign with.
-//
-// C1. It follows from the state and the credentials of the peer as they are now: nothing has to be told of a change.
-// C2. A peer with credentials is protected from its start, also before its state says so. While its cluster is being locked, its
-//     credentials say that: it must find the other peers first, which may speak plain text alone.
+// A peer's view of cluster security: the mode, the secrets decrypted with its own key, and the signing CA.
+// C1. It is derived from the current state and credentials, so it needs no change notifications.
+// C2. A peer with credentials is secure from its start, even before its state says so. While the cluster is
+//     being locked, its credentials record that, because it must first reach peers that may support only
+//     plain text.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { recipientOf, type SecurityRow } from '../../model/security/security.ts';

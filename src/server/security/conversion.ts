@@ -1,7 +1,8 @@
-// What a peer does for itself while its cluster is being locked: it takes its credentials, and has its links encrypted.
-//
-// V1. The leader ends its links in plain text one after the other, each once the one before stands again: so it keeps its majority, and no
-//     follower misses more than a heartbeat. The remaining ones end when the cluster is locked.
+// A peer's own steps while its cluster is being locked: it installs its credentials and moves its links to
+// TLS.
+// V1. The leader closes its plain-text links one at a time, each once the previous one is up again, so it
+//     keeps its quorum and no follower misses more than a heartbeat. The remaining ones close when the
+//     cluster is locked.
 
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';

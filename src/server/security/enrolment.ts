@@ -1,8 +1,7 @@
-// A peer of an open cluster that is being locked gets its credentials. It makes its keys, and the cluster seals its secret for them in the
-// state (locking.ts). With that the peer signs its own certificate.
-//
-// E1. The keys are durable before anybody hears of them.
-// E2. All follows from the state and the files of this peer: after a restart it goes on where it was.
+// Enrols a peer while its cluster is being locked. The peer generates its keys, the cluster seals its secret
+// for them in the state (locking.ts), and the peer uses that to sign its own certificate.
+// E1. The keys are durable before any other peer learns them.
+// E2. Progress is derived from the state and this peer's files, so it resumes after a restart.
 
 import { createPublicKey } from 'node:crypto';
 import { OrionError } from '../../lib/errors.ts';

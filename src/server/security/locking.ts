@@ -1,11 +1,15 @@
-// `orion cluster lock`: an open cluster gets an authority, a secret, and credentials for each of its machines, while everybody works on.
-//
-// L1. The peer that is asked founds the security of the cluster. It calls each member at its address for its public keys; so the entry that
-//     founds it has the secret sealed for all that are there, and the loss of one peer afterwards loses nothing.
-// L2. Members that were off get their part later: from the leader, or from any other peer while the leader has no keys itself.
-// L3. Agents follow once all connected peers have credentials, since an agent with credentials speaks TLS alone.
-// L4. Plain text ends on request (`--finish`), and never while a majority of the voters has nothing else.
-// L5. A small board needs seconds for L1. The caller hears after a moment that the cluster is still open, and asks again with the same key.
+// `orion cluster lock`: gives an insecure cluster a CA, a secret and credentials for each machine, without
+// downtime.
+// L1. The peer that gets the request initialises security. It fetches each member's public keys, so the
+//     initial entry has the secret sealed for all reachable members, and losing one peer afterwards loses
+//     nothing.
+// L2. Members that were down get theirs later: from the leader, or from any other peer while the leader has
+//     no keys.
+// L3. Agents follow once all connected peers have credentials, because an agent with credentials uses only
+//     TLS.
+// L4. Plain text is disabled on request (`--finish`), and never while a majority of the voters depends on it.
+// L5. A small board needs seconds for L1. The caller soon gets a response that the cluster is still open, and
+//     retries with the same key.
 
 import { createPublicKey } from 'node:crypto';
 import { OrionError, messageOf } from '../../lib/errors.ts';

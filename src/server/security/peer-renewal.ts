@@ -1,10 +1,10 @@
-// A peer keeps its own certificate good. It has the keys of the authority, and signs for itself.
-//
-// R1. It replaces its certificate when a third of its lifetime has passed, when another authority is the current one, and when its
-//     addresses have changed. Connections that stand go on.
-// R2. First it uses the new certificate, then it tells the cluster: the record follows, and is told again until it is right.
-// R3. A peer that hears no leader asks others for a certificate: perhaps they have forgotten the authority that its own state knows.
-//     Until that state is up to date again, it signs nothing.
+// Renews a peer's own certificate. The peer has the CA keys, and signs for itself.
+// R1. It renews when a third of the lifetime has passed, the current CA has changed, or its addresses have
+//     changed. Established connections stay open.
+// R2. It uses the new certificate first, then records it in the cluster, retrying until the record is
+//     correct.
+// R3. A peer without contact to a leader requests a certificate from other peers, which may have dropped the
+//     CA that its own state has. It signs nothing until that state is up to date again.
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,11 +1,11 @@
-// How machines come into a protected cluster and stay there: invitations, joining, renewal, and the replacement of the authority.
-// Every peer that has the cluster secret can do all of it.
-//
-// M1. A machine proves that it has the key for which it gets a certificate. The key itself never leaves it.
-// M2. The cluster knows its machines by their keys, so that one whose certificate has expired, or is of an authority that was forgotten,
-//     can renew it, and one that was removed cannot.
-// M3. Only a peer that joins gets an invitation for the next box: it could make one itself.
-// M4. Keys of services' secrets are sealed anew when the cluster secret was replaced. The earlier one is not forgotten before.
+// Machine enrolment in a secure cluster: invitations, joining, renewal and CA rotation. Any peer with the
+// cluster secret can do all of it.
+// M1. A machine proves possession of the key that is certified. The key never leaves the machine.
+// M2. Machines are identified by their keys, so one whose certificate has expired or comes from a dropped CA
+//     can renew it, and a removed one cannot.
+// M3. Only a joining peer gets an invitation for the next machine, because it could create one itself.
+// M4. The keys of service secrets are sealed again after the cluster secret is replaced. The old secret is
+//     kept until then.
 
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';

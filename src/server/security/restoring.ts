@@ -1,5 +1,5 @@
-// A locked cluster begins anew from a backup: the recovery key opens its secrets, and the first peer gets credentials of the same
-// authority. So agents, access tokens and secrets of services go on.
+// Restores a secure cluster: the recovery key decrypts its secrets, and the first peer gets credentials from
+// the same CA, so agents, access tokens and service secrets keep working.
 
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import type { SecurityRow } from '../../model/security/security.ts';

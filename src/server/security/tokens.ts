@@ -1,7 +1,6 @@
-// Access tokens of people and programs: JWTs that every peer signs and verifies with the keys of the cluster.
-//
-// A signature proves that the cluster made the token. Whether it still counts, and for which role, its object in the state says: so each
-// peer refuses a revoked token as soon as it has applied that.
+// Access tokens: JWTs that every peer signs and verifies with the cluster keys.
+// The signature proves that the cluster issued a token. Its object in the state decides its validity and
+// role, so each peer rejects a revoked token as soon as it has applied the revocation.
 
 import { jwtVerify, SignJWT } from 'jose';
 import type { KeyObject } from 'node:crypto';

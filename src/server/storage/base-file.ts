@@ -1,10 +1,9 @@
-// The base of a log: what it must know of the entries that were cut off, and where the batches behind them go on.
-// Owns: the files named SEQUENCE.base, of which the newest sound one counts.
-//
-// K1. A record is never changed: a new one gets a file of its own, and the older ones go once that is durable.
-// K2. Each file holds its record twice: one copy may rot.
-// K3. A start writes the record again before it trusts it, as the log does with its newest batch: what a failed sync left
-//     in the cache reads like what is durable.
+// The base of a log: what it must retain about compacted entries, and where the following batches start.
+// Owns: the files named SEQUENCE.base, of which the newest intact one counts.
+// K1. A record is immutable: a new one gets a new file, and older files are deleted once that is durable.
+// K2. Each file holds its record twice, in case one copy is corrupted.
+// K3. A start rewrites the record before it trusts it, as the log does with its newest batch: after a failed
+//     sync, cached data is indistinguishable from durable data.
 // Why not in the superblock: a configuration does not fit one sector.
 
 import { join } from 'node:path';

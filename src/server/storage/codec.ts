@@ -1,6 +1,6 @@
-// Commands as bytes: msgpack, with the keys of every map in the order of their code units.
-// Why sorted: then the bytes depend on what a command says, and not on who built the object in which order. Those that users send
-// most are built in order: twice as fast, for the same bytes.
+// Encodes commands as msgpack, with the keys of every map sorted by code unit, so that the bytes depend only
+// on the content. The most frequent commands are built in that order, which is twice as fast for the same
+// bytes.
 
 import { Packr } from 'msgpackr';
 import { messageOf, OrionError } from '../../lib/errors.ts';

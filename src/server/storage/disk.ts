@@ -1,11 +1,11 @@
-// The file operations that the log needs, as a port: tests and simulations put in a disk that crashes, tears and lies.
-//
-// D1. What was written is durable once `datasync` of its file has resolved, and the file's name once
-//     `syncDirectory` of its directory has. Before that, a crash may keep it, lose it, or keep a part of it. A file that
-//     is opened to be written through needs no `datasync`: each `write` of it does as if one had followed.
-// D2. After a failed `datasync` nothing of that file that was not durable before may be trusted, although reading it
-//     may show it (ATC'20, "Can Applications Recover from fsync Failures?").
-// D3. Any rejection may be an error of the disk; only `open` for reading tells an absent file, as undefined.
+// The port for the log's file operations. Tests and simulations substitute a disk that crashes, tears writes
+// and lies.
+// D1. Written data is durable once `datasync` of its file has resolved, and a file's name once
+//     `syncDirectory` of its directory has. Before that, a crash may keep all, some or none of it. A
+//     write-through file needs no `datasync`: each `write` implies one.
+// D2. After a failed `datasync`, data of that file that was not already durable cannot be trusted, even if
+//     reads return it (ATC'20, "Can Applications Recover from fsync Failures?").
+// D3. Any rejection may be a disk error; only `open` for reading reports a missing file, as undefined.
 
 import { join } from 'node:path';
 

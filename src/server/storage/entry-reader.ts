@@ -1,5 +1,5 @@
-// The reading end of the log: entries that left the core's memory, for a follower that lags or a restart.
-// Each read verifies checksums again: what rotted since the start is an error, never an entry.
+// Reads evicted entries from the log, for a lagging follower or a restart. Every read verifies checksums, so
+// corruption since the start gives an error, never a wrong entry.
 
 import { asIndex, type Entry, type LogIndex } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';

@@ -1,4 +1,4 @@
-// The errors of a broken disk. Each one names the place of the fault and the remedy.
+// Disk errors. Each names the location of the fault and the fix.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 

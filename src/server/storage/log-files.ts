@@ -1,11 +1,12 @@
-// The files of an open log, and their changes: append batches, remove the beginning, start anew.
-// Owns: the order of writes, which allows an interruption at any point. Does not own: recovery and repair at start, the port.
-//
-// F1. The index takes in a batch after its sync, never before: what it shows is durable.
-// F2. A cut makes the new base durable first, then removes whole segments: until the base is there, everything else is.
-// F3. Beginning anew makes a base durable that starts a chain of its own: no batch of before fits behind it. The segments
-//     of before go once a batch stands behind the base; until then the base's hard state holds. After a loss they are set
-//     aside, in the place of those of the last time: people may want what can still be read.
+// The files of an open log and the operations on them: append, compact, reset.
+// Owns: the order of writes, which is crash-safe at every point. Does not own: recovery and repair at start,
+// the port.
+// F1. A batch enters the index only after its sync, so everything in the index is durable.
+// F2. Compaction makes the new base durable first, and only then removes whole segments.
+// F3. A reset makes a base durable that starts a new chain, which no older batch can continue. The old
+//     segments are removed once a batch follows the base; until then the base's hard state counts. After a
+//     loss they are set aside instead, replacing those of the previous loss, so that operators can inspect
+//     them.
 
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';

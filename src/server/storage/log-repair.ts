@@ -1,10 +1,10 @@
-// The repair of a damaged log at start: it keeps the sound beginning, in files that read without an error.
-//
-// N1. The loss is made durable first. After that, the repair may be interrupted at any step: the next start finds damage again,
-//     and keeps at most the entries that this one would have kept.
-// N2. A batch of its own keeps the highest term that any header names. The votes of that term are unknown, but the peer never
-//     votes in an older one. Headers of damaged batches count, since they have their own checksums.
-// N3. Damaged bytes are never overwritten: people may want to examine them.
+// Repairs a damaged log at start: keeps the intact prefix, in files that read without an error.
+// N1. The loss is recorded durably first. After that the repair may be interrupted at any step: the next
+//     start finds the damage again, and keeps at most the entries that this one would have kept.
+// N2. A separate batch preserves the highest term found in any header. The votes of that term are unknown,
+//     but the peer never votes in an older one. Headers of damaged batches count, because they have their own
+//     checksums.
+// N3. Damaged bytes are never overwritten, so that operators can examine them.
 
 import type { HardState } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';

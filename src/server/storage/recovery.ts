@@ -1,10 +1,10 @@
-// Recovery: what the segments on disk add up to when a peer starts. Reads only; nothing is repaired here.
-//
-// V1. The batches form one chain from the start that the base names (or the store id). A segment's first batch may take the
-//     place of the last one before it: it is the copy made by a start that could not know whether that one was durable.
-// V2. A write that never completed ends its segment and is dropped. Where the next segment does not go on from what
-//     is left, the chain shows it: then it had completed, and the log is damaged.
-// V3. Damage ends the log: what comes before it is sound, whatever stands behind it is not looked at.
+// Reconstructs the log from the segments on disk when a peer starts. Read-only; nothing is repaired here.
+// V1. The batches form one chain from the start that the base names (or the store id). A segment's first
+//     batch may replace the last batch before it: it is the copy made by a start that could not know whether
+//     that one was durable.
+// V2. A torn write ends its segment and is dropped. If the next segment does not continue the remaining
+//     chain, the write had completed, and the log is damaged.
+// V3. Damage ends the log: everything before it is intact, and everything after it is ignored.
 
 import { crc32 } from 'node:zlib';
 import { asTerm, noBase, type StoreId } from '../../../raft/types.ts';

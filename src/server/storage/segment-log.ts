@@ -1,13 +1,12 @@
-// The durable log: LogStore as files that only grow. Puts together superblock, base, recovery, writer and reader.
-//
-// L1. What an open log shows is durable.
-// L2. A start writes the newest batch again, into a segment of its own, before it trusts it. What a failed sync left in
-//     the cache reads like what is durable (ATC'20): only a new write and sync tell. Older batches need no copy, since
-//     each was synced before the next one was written.
-// L3. Segments whose batches all have such a copy are removed, so that restarts do not pile up files.
+// The durable log: LogStore on append-only files. Combines superblock, base, recovery, writer and reader.
+// L1. Everything that an open log returns is durable.
+// L2. A start rewrites the newest batch into a new segment before it trusts it. After a failed sync, cached
+//     data is indistinguishable from durable data (ATC'20) until it is written and synced again. Older
+//     batches need no copy, because each was synced before the next one was written.
+// L3. Segments whose batches all have such a copy are removed, so that restarts do not accumulate files.
 // L4. A loss of entries is recorded durably in the superblock before the remaining log is used.
-// L5. A log that does not match the state begins anew, behind the state or with genesis alone (log-state-match.ts). That counts as a
-//     loss, unless a snapshot was being installed (R10).
+// L5. A log that does not match the state is reset, to start after the state or with only genesis
+//     (log-state-match.ts). That counts as a loss, unless a snapshot was being installed (R10).
 
 import { join } from 'node:path';
 import type { HardState, PeerId, Term } from '../../../raft/types.ts';

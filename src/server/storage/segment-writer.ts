@@ -1,15 +1,15 @@
-// The writing end of the log: one synced write for each batch, in segments that this run began.
+// Appends to the log: one synced write per batch, into segments that this run created.
+// W1. `write` resolves once the batch and the name of its file are durable.
+// W2. Files of an earlier run are never written to: their end may be torn, or may never have reached the
+//     disk.
+// W3. After a failed write or sync, all further writes are rejected. None is retried.
+// W4. A restart would not find data in a file that was deleted or hidden by a mount. So a write checks every
+//     `limits.logInPlaceMs` that its file is still in place, and fails otherwise.
 //
-// W1. `write` resolves once the batch, and the name of the file that it stands in, are durable.
-// W2. Nothing is written into a file of an earlier run: its end may be torn, or never have reached the disk.
-// W3. After a failed write or sync every further one is refused. None is retried.
-// W4. What is written into a file that somebody removed, or hid below another mount, no restart would find: a write looks every
-//     `limits.logInPlaceMs` whether its file is in its place, and fails if not.
-//
-// Why written through (O_DSYNC) and not synced by a call of its own: one trip through the thread pool instead of two, and
-// otherwise the same. Why growing files and not zero-filled ones: docs/internals/benchmarks.md has the figures; the fill doubles the
-// wear of an SD card and costs about 0.2 s of disk time for each 64 MiB, while a batch gathers all that came during the sync
-// before it, so that a cluster under load hardly feels the difference.
+// Why O_DSYNC instead of a separate sync: it is equivalent, with one trip through the thread pool instead of
+// two.
+// Why growing files instead of zero-filled ones: the fill doubles the wear of an SD card and costs about 0.2
+// s of disk time per 64 MiB, while batching hides most of the gain under load (docs/internals/benchmarks.md).
 
 import type { LogIndex } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,8 +1,7 @@
-// The segments that make up a log, in the order in which they were written.
-// Owns: which of them the log could begin with, if all before it were gone. Does not own: the files.
-//
-// G1. A log may begin with a segment if the batches from there on, put upon the entry that then is the base, give the
-//     rest of it: so none of them truncates at or before that entry.
+// The segments of a log, in write order.
+// Owns: which of them the log could start with after compaction. Does not own: the files.
+// G1. A log may start with a segment if its batches and all later ones reproduce the log after the new base:
+//     none of them may truncate at or before that base.
 
 import { asIndex, type LogIndex } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';

@@ -1,9 +1,8 @@
-// A state on its way in: chunks into a state of their own, beside the one in use.
-//
-// I1. A chunk's rows and the count of chunks are one synced write: after any crash the staged state holds a whole number of
-//     chunks from the first on, and the transfer goes on there.
-// I2. Finished means: every row was read back from this disk, and together they have the hash that was offered. Only such a
-//     state can be installed.
+// Receives a snapshot's chunks into a staged state, next to the one in use.
+// I1. A chunk's rows and the chunk count are one synced write: after a crash the staged state holds a prefix
+//     of whole chunks, and the transfer resumes there.
+// I2. A state is finished, and can be installed, only when every row was read back from this disk and their
+//     hash matches the offer.
 
 import type { Snapshot } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';

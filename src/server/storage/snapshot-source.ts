@@ -1,9 +1,8 @@
-// A state on its way out: chunks read from one moment of the state on disk, while flushes go on.
-//
-// O1. Memory holds one chunk, and of each chunk that was passed the key at which it begins: where a chunk begins follows
-//     from the rows before it, so that the first reading goes through all of them.
-// O2. What is sent is what was flushed: every row is checked, and the first reading compares all of them with the hash. A state that
-//     turns out to be damaged while it is in use is an error of the disk; the next start gives it up.
+// Reads a snapshot in chunks from a point-in-time view of the state on disk, while flushes continue.
+// O1. Only one chunk and the first key of each earlier chunk are in memory. A chunk's start depends on the
+//     rows before it, so the first pass reads all of them.
+// O2. Only what was flushed is sent: every row is verified, and the first pass compares all of them with the
+//     hash. Damage found in a state that is in use is a disk error; the next start discards that state.
 
 import type { Snapshot } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';

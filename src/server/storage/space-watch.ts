@@ -1,11 +1,12 @@
-// Whether the disk has room for entries. A full disk must be known before a write fails: a failed one ends the peer.
-//
-// A1. Full below `diskFullBytes`, until there are `diskRoomBytes` again: what lies below is the reserve, for terms, votes,
-//     compaction, and for what was under way when it was said.
-// A2. The disk is asked every `diskLookMs`, since others fill it, too, and as soon as what was written since the last time
-//     may have reached the reserve.
-// A3. Others may take the reserve, too. What then finds no room says so, and is made again at each look, for as long as
-//     somebody listens: meanwhile the peer acknowledges nothing, and goes on by itself when there is room.
+// Watches the free space for entries. A full disk must be detected before a write fails, because that stops
+// the peer.
+// A1. The disk is full from below `diskFullBytes` until `diskRoomBytes` are free again. The remainder is a
+//     reserve for terms, votes, compaction and writes already in flight.
+// A2. The disk is polled every `diskLookMs`, because other programs also fill it, and as soon as the writes
+//     since the last poll may have reached the reserve.
+// A3. Other programs may use up the reserve. A write that then finds no space reports it, and is retried at
+//     each poll for as long as there is a listener. The peer acknowledges nothing meanwhile, and resumes when
+//     there is space.
 
 import { raftDefaults } from '../../../raft/config.ts';
 import { assert } from '../../lib/assert.ts';

@@ -1,7 +1,7 @@
-// The state that another peer sends, until it is installed or dropped: at most one, beside the one in use.
-//
-// G1. What is staged is gone on with only for the same index, term and hash; anything else there is dropped first.
-// G2. A staged state that is damaged was never there: it is dropped, and the transfer begins anew.
+// The state received from another peer, until it is installed or dropped: at most one, next to the one in
+// use.
+// G1. A staged transfer resumes only for the same index, term and hash; anything else is dropped first.
+// G2. A damaged staged state is dropped, and the transfer starts again.
 
 import type { LogIndex, Snapshot } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';

@@ -1,9 +1,8 @@
-// What an error met at a state on disk means: its files are damaged, or the disk is full, or the disk failed.
-// Why it matters: a damaged state is given up, and built anew from the log or another peer; a full disk is waited for; only a
-// disk that failed stops the peer.
+// Classifies errors of a state on disk. A damaged state is discarded, and rebuilt from the log or another
+// peer; a full disk is waited for; only a failed disk stops the peer.
 //
-// LevelDB tells errors of its system calls as text alone. Two of them do not come from the disk but from files that say
-// something wrong: a name that is not there, and a position outside of a file.
+// LevelDB reports errors of system calls only as text. Two of them indicate corrupt files, not a failed disk:
+// a missing file, and a position outside a file.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { diskFailed, diskFull, isOutOfSpace } from './faults.ts';

@@ -1,14 +1,14 @@
-// The state on disk: StateStore over LevelDB, for restarts and for peers that need a whole state.
-// Owns: which database is the one in use, the views of it, and the one being staged. Does not own: how a state is
-// written and checked (StateDatabase), where it stands (StateLayout).
-//
-// T1. A flush is one synced write: all of its rows and the point they add up to, or nothing (B1).
-// T2. What is loaded has the hash that was written with it, or is set aside, and the state begins empty. The log, the term and the
-//     vote stay: the peer applies the log again, or, where that was cut, takes a snapshot.
-// T3. A flush that finds no room (`DISK_FULL`) may be made again with its rows and newer ones: LevelDB is then opened anew, which
-//     keeps of the failed write all or nothing, and either is what the next one is written over.
-// T4. An install reads the staged state first, then moves the pointer, then drops the state before. A crash leaves the one or
-//     the other, whole. Which one, and whether the log still has to follow, `installed` tells.
+// StateStore on LevelDB, for restarts and for snapshots.
+// Owns: which database is in use, its views, and the one being staged. Does not own: how a state is written
+// and verified (StateDatabase), where it is stored (StateLayout).
+// T1. A flush is one atomic, synced write of its rows and their log position (B1).
+// T2. A loaded state matches the hash that was written with it, or is set aside, and the state starts empty.
+//     The log, term and vote stay: the peer applies the log again or, if that was compacted, installs a
+//     snapshot.
+// T3. A flush that fails with `DISK_FULL` may be retried with its rows and newer ones. LevelDB is reopened
+//     first, which keeps all or none of the failed write; the retry is correct in both cases.
+// T4. An install reads the staged state, then moves the pointer, then drops the old state. A crash leaves one
+//     of the two, complete. `installed` shows which, and whether the log still has to be reset.
 
 import { asIndex, type Snapshot } from '../../../raft/types.ts';
 import { assert, present } from '../../lib/assert.ts';

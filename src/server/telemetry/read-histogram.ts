@@ -1,4 +1,4 @@
-// A histogram that somebody else counts: read at each scrape, as other metrics are.
+// A histogram that is counted elsewhere, and read at each scrape like other metrics.
 
 import { Gauge, type Registry } from 'prom-client';
 

@@ -1,9 +1,10 @@
-// A connection: one TCP socket that carries frames both ways.
-// Owns: the socket, its decoder and its bound. Does not own: what the frames mean, or when to dial again.
-// C1. Bytes wait only up to the bound given with each frame; beyond it the frame is dropped, whoever does not read.
+// One TCP socket that carries frames in both directions.
+// Owns: the socket, its decoder and its buffer limit. Does not own: the meaning of frames, or when to dial
+// again.
+// C1. Bytes are buffered only up to the limit given with each frame; beyond it the frame is dropped.
 // C2. Frames sent in one turn of the event loop leave in one write, unless one is urgent.
-// C3. `onEnd` is called exactly once, and no frame is handed over after it.
-// C4. A connection that is not established within `limits.dialMs` ends by itself.
+// C3. `onEnd` is called exactly once, and no frame is delivered after it.
+// C4. A connection that is not established within `limits.dialMs` is closed.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,7 +1,8 @@
-// A dialer: tries to reach one peer until a link stands, and again when it has ended.
-// Owns: tries and the pauses between them. Does not own: links.
-// D1. At most one try is under way; it is one opening for each purpose, with one attempt number, and they fail together.
-// D2. Every pause is jittered and bounded, so that a peer that is back is reached within about a second.
+// Dials one peer until a link is up, and again when it goes down.
+// Owns: attempts and the backoff between them. Does not own: links.
+// D1. At most one attempt is in flight. It has one opening per purpose and one attempt number, and they fail
+//     together.
+// D2. The backoff is jittered and bounded, so a peer that returns is reached within about a second.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';

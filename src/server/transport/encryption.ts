@@ -1,9 +1,10 @@
-// What protects the connections between peers: TLS where both sides have credentials.
-//
-// N1. In a locked cluster nothing is read from a caller without the certificate of a peer, and a peer speaks for itself alone.
-// N2. While the cluster is converted, peers without credentials speak plain text. So a peer with credentials that dials tries TLS
-//     first, and plain text once when the other side does not understand it.
-// N3. Of two peers with credentials none is content with plain text: a peer that dialled so by mistake is refused, and tries TLS again.
+// Encryption between peers: TLS whenever both sides have credentials.
+// N1. In a secure cluster nothing is read from a caller without a peer certificate, and a peer may use only
+//     its own identity.
+// N2. While the cluster is being converted, peers without credentials use plain text. So a peer with
+//     credentials dials with TLS first, and once with plain text if the other side does not support it.
+// N3. Two peers with credentials never settle for plain text: one that dials with it is rejected, and retries
+//     with TLS.
 
 import type { LookupFunction, Socket } from 'node:net';
 import type { PeerId } from '../../../raft/types.ts';

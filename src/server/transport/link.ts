@@ -1,10 +1,11 @@
-// A link: the connections to one peer, one for each purpose, from the moment all stand until one ends.
-// Owns: what travels on which connection, and the pings that find out a silent peer.
-// L1. Control carries small messages only; appends keep their order among themselves, as all go on data, and so do the
-//     messages of a transfer, as all go on snapshot.
-// L2. `onEnd` is called exactly once, with every connection closed; no message is handed over after it.
-// L3. Silence is counted in own pings, not in time: a process that was paused itself reads before it judges.
-// L4. A Raft message is handed over only if its sender and its receiver are the two ends of the link.
+// A link: the connections to one peer, one per purpose, from when all are established until one closes.
+// Owns: which message uses which connection, and the pings that detect a silent peer.
+// L1. The control connection carries only small messages. Appends all use the data connection and transfer
+//     messages the snapshot connection, so each kind stays in order.
+// L2. `onEnd` is called exactly once, with every connection closed; no message is delivered after it.
+// L3. Silence is counted in pings sent, not in time, so a paused process reads its sockets before it gives
+//     up.
+// L4. A Raft message is delivered only if its sender and recipient are the two ends of the link.
 
 import type { StoreId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';

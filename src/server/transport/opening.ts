@@ -1,7 +1,9 @@
 // An opening: one connection from its first byte until both sides have accepted it.
-// Owns: the order of the handshake's frames. Does not own: the judgement, or what becomes of the connection.
-// O1. `onJoined` is called at most once, and the connection is held from then on: it waits for the others of its try.
-// O2. A refusal is told to the other side before the connection ends, and its reason handed to `onRefused`.
+// Owns: the order of the handshake's frames. Does not own: admission, or the later use of the connection.
+// O1. `onJoined` is called at most once. The connection is then held until the others of its attempt are
+//     ready.
+// O2. A refusal is sent to the other side before the connection closes, and its reason is passed to
+//     `onRefused`.
 
 import type { Socket } from 'node:net';
 import type { PeerId } from '../../../raft/types.ts';

@@ -1,8 +1,8 @@
-// A probe: finds out whether a process that ended its connections is dead, by whether anybody still listens where it did.
-// Owns: its tries. Does not own: what follows from a death.
-// P1. Only a refusal proves a death: silence, an unreachable host and an open door prove nothing. Of a host with several addresses
-//     every one that this machine has a route to must refuse.
-// P2. A few tries with short pauses, for the door of a dying process may be the last thing that it loses.
+// Detects whether a process that closed its connections is dead, by connecting to its address.
+// Owns: the attempts. Does not own: the consequences of a death.
+// P1. Only a refused connection proves a death; a timeout, an unreachable host or an accepted connection
+//     prove nothing. If the host has several addresses, all that this machine has a route to must refuse.
+// P2. There are a few attempts with short pauses, because a dying process may close its listener last.
 
 import type { LookupFunction } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,4 +1,4 @@
-// The shapes of what cores say to each other (raft/types.ts), entries included.
+// Validation of Raft messages (raft/types.ts) and their entries.
 
 import { raftDefaults } from '../../../raft/config.ts';
 import type { Entry, Message } from '../../../raft/types.ts';

@@ -1,14 +1,13 @@
-// A remote: one other peer, with the link to it, or the parts of one that wait for the others.
-// Invariants:
-// M1. At most one link, and parts of at most one; what is newer (a later run of the peer, a later attempt) replaces what
-//     is older.
-// M2. `onUp` and `onDown` alternate, each link having exactly one of both.
-// M3. A run that is older than one already linked is refused: it is a process that should be gone.
-// M4. A run whose link the other side ended is probed; it is lost when nobody listens there any more, or when a later run
-//     is linked, and only once.
-// M5. While it is listed, its addresses are tried in turn until a link stands, and again when that has ended. The side that
-//     usually waits for the other one does so too, but later: the other may not know where this peer is now.
-// M6. A hint is one more address to try, between two others: wrong hints, however many, keep no right address from being tried.
+// A remote peer, with its link or the connections that wait to form one.
+// M1. There is at most one link, and at most one partial link; a later run or attempt replaces an earlier
+//     one.
+// M2. `onUp` and `onDown` alternate, and each link has exactly one of each.
+// M3. A run that is older than one already linked is refused: its process should have exited.
+// M4. A run whose link the other side closed is probed. It is reported lost, once, when its address refuses
+//     connections or a later run is linked.
+// M5. While the peer is listed and has no link, its addresses are dialled in turn. The side that usually
+//     waits dials too, but later, because the other side may not know its current address.
+// M6. A hint is one more address to try, between two others, so wrong hints never starve the right address.
 
 import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Address } from '../../lib/address.ts';

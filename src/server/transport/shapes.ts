@@ -1,4 +1,4 @@
-// Values that what peers send is made of, and their checks: the words of wire.ts and raft-wire.ts.
+// Validators for the basic values in peer messages, shared by wire.ts and raft-wire.ts.
 
 import type { Configuration, Genesis, Learner, Member, Membership, Snapshot } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';

@@ -1,12 +1,14 @@
-// The transport between peers over TCP: listens, dials, and routes messages by store id.
-// Of two peers the one with the smaller id dials, so that there is one pair of connections and no race about it. A peer
-// that may not know the other yet is dialled whatever the ids, and takes such a connection only while it does not know it.
-// If the smaller one does not come, the other dials as well. It is refused, but has said where it is now, and is dialled there.
-// T1. `onDown` follows each `onUp` exactly once, also on `stop`; no event comes after `stop` has resolved.
-// T2. Whoever connects is nobody until the handshake says who it is, and at most `limits.linkConnectionsMax` may.
-// T3. One store id has at most one link, whatever peer id claims it.
-// T4. Who came through the handshake is judged once more when its link comes up: of two copies of a disk that shook hands at
-//     the same moment, the one whose link is up first is remembered, and the other refused.
+// The TCP transport between peers: listens, dials, and routes messages by store id.
+// The peer with the smaller id dials, so the two never race. A peer that may not know the other yet is
+// dialled regardless of ids, and accepts such a connection only while it does not know the caller. If the
+// smaller one does not connect, the other dials too: it is refused, but has sent its current address, and is
+// dialled there.
+// T1. `onDown` follows each `onUp` exactly once, also on `stop`; there are no events after `stop` has
+//     resolved.
+// T2. A connection is anonymous until its handshake, and there are at most `limits.linkConnectionsMax`.
+// T3. A store id has at most one link, whichever peer id claims it.
+// T4. Admission is checked again when a link comes up: if two copies of a disk handshake at the same moment,
+//     the one whose link is up first is recorded, and the other refused.
 
 import { createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { asPeerId, type PeerId, type StoreId } from '../../../raft/types.ts';

@@ -1,6 +1,6 @@
-// The shapes of what other peers send, checked before anything inside relies on them.
-// By hand rather than by a schema: these checks run for every message, and the vocabulary is small.
-// W1. A value that passes holds everything its type promises; one that does not is `undefined`, never an exception.
+// Validates messages from other peers before anything relies on them. Hand-written instead of a schema,
+// because it runs for every message and there are few kinds.
+// W1. A value that passes satisfies its type; an invalid one gives `undefined`, never an exception.
 
 import type { Alarm, CallReply, ForwardReply, PeerMessage } from '../peer/ports.ts';
 import { isRaftMessage } from './raft-wire.ts';

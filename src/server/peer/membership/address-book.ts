@@ -1,8 +1,8 @@
-// The address book: where each member of the cluster is reached, as far as this peer knows.
-// Owns: what members said of their addresses in handshakes. Does not own: the configuration, or which addresses are dialled (roster.ts).
-//
-// A1. A member knows best where it is. Its last word counts until the configuration gives it another address than it had then.
-// A2. The book survives restarts where the disk allows it. Without it, a peer is only found more slowly.
+// The known addresses of each member.
+// Owns: the addresses that members sent in handshakes. Does not own: the configuration, or which addresses
+// are dialled (roster.ts).
+// A1. A member's own address takes precedence, until the configuration changes that member's address.
+// A2. The book survives restarts if the disk allows it. Without it, finding a peer only takes longer.
 
 import type { Member, Place, StoreId } from '../../../../raft/types.ts';
 import { isDialable, parseAddress } from '../../../lib/address.ts';

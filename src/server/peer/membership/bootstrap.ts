@@ -1,8 +1,7 @@
-// Founding: how a peer with an empty log comes by entry 1, the genesis record (rules: raft/genesis.ts).
-// Owns: when to judge again, and writing what was judged. Does not own: the judgement.
-//
-// G1. Genesis is durable in the log before the core exists, and before anyone hears of it.
-// G2. Only a peer that never voted nor acknowledged anything may drop its genesis for another.
+// Bootstrap: how a peer with an empty log gets entry 1, the genesis record.
+// Owns: when to decide again, and writing the result. Does not own: the decision (raft/genesis.ts).
+// G1. Genesis is durable in the log before the core exists, and before it is sent to any peer.
+// G2. Only a peer that never voted or acknowledged anything may replace its genesis.
 
 import { decideGenesis, type GenesisDecision, type Identity, makeGenesis } from '../../../../raft/genesis.ts';
 import type { RaftStatus } from '../../../../raft/status.ts';

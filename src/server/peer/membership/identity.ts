@@ -1,4 +1,4 @@
-// Who a peer is: what it says of itself in every handshake, and whether its disk is that of its cluster.
+// The identity that a peer sends in every handshake, and the check that its disk belongs to its cluster.
 
 import type { Genesis, Member } from '../../../../raft/types.ts';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,9 +1,9 @@
-// Member changes that users request, by peer name and address, through any peer.
-// Owns: finding the disk behind a name, the messages of refusals. Does not own: the change itself (the core).
-//
-// M1. A change is based on the configuration that it was judged by: if another change came in between, the core refuses it.
-// M2. A new member must first answer at its address, which tells its store id. Nothing is appended before.
-// M3. It ends within `limits.requestMs`: done; refused, with nothing changed; or OUTCOME_UNKNOWN.
+// Membership changes that users request, by peer name and address, through any peer.
+// Owns: resolving a name to a store, the error messages. Does not own: the change itself (the core).
+// M1. A change is based on the configuration that it was validated against; the core rejects it if that has
+//     changed.
+// M2. A new member must first respond at its address with its store id. Nothing is appended before that.
+// M3. A request ends within `limits.requestMs`: done; refused, with nothing changed; or OUTCOME_UNKNOWN.
 
 import { membersOf } from '../../../../raft/membership.ts';
 import {

@@ -1,5 +1,5 @@
-// The port of snapshots: what a state store offers beside the flushes of its own peer (ports.ts), so that a state can
-// take the place of a log's beginning on another one (§5.1).
+// The snapshot port of a state store (see also ../ports.ts): reading and staging a state, so that it can
+// replace a log prefix on another peer (§5.1).
 
 import type { LogIndex, Snapshot, Term } from '../../../../raft/types.ts';
 import type { Row, RowKey } from '../../state/row.ts';
