@@ -1,8 +1,7 @@
-// Streams of log lines out of one agent, each as fast as its reader takes it.
-// Owns: the streams of one session and their credit. Ends with the session: its readers are told.
-//
-// F1. An agent sends no more lines than it has credit for; one that does breaks the protocol.
-// F2. Credit is given back when the reader has taken the lines, never before.
+// Log streams from one agent, each paced by its reader.
+// Owns: the streams of one session and their credit. Readers are notified when the session closes.
+// F1. An agent that sends more lines than it has credit for breaks the protocol.
+// F2. Credit is returned only when the reader has consumed the lines.
 
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';

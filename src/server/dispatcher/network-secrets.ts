@@ -1,8 +1,9 @@
-// Tells agents the secrets that their proxies need: private keys of certificates, and passwords of routes. Each is sealed for each agent.
+// Sends agents the secrets that their proxies need: private keys of certificates, and passwords of routes,
+// sealed per agent.
 // Owns: which sessions have the current ones.
-//
-// N1. Sealing costs processor time: agents are told a few at a time (G6 of gateway.ts). Proxies go on with the secrets that they have.
-// N2. A session that has no room waits for its turn.
+// N1. Sealing costs CPU time, so agents are updated a few at a time (G6 of dispatcher.ts). Proxies keep using
+//     the secrets that they have.
+// N2. A session under backpressure waits for its turn.
 
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';

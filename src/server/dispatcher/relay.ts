@@ -1,9 +1,9 @@
-// Relays: an agent that reaches this peer, but not the leader, speaks with the leader through this one. Its node is not lost then.
-//
-// Y1. The connection to the leader is opened first, and the agent gets the leader's capabilities: each side sees the other as it is.
-// Y2. Everything passes as it came, pings and pongs too, so that each side notices the silence of the other.
-// Y3. A side that does not take what it is sent holds back the other one.
-// Y4. If the leader cannot be reached from here either, the agent is accepted as without a relay, and redirected.
+// Relays the connection of an agent that reaches this peer but not the leader, so that its node is not lost.
+// Y1. The connection to the leader is opened first, and the agent gets the leader's capabilities, so the
+//     relay is transparent.
+// Y2. Everything passes unchanged, including pings and pongs, so each side detects the other's silence.
+// Y3. Backpressure propagates from each side to the other.
+// Y4. If this peer cannot reach the leader either, the agent is accepted as without a relay, and redirected.
 
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Security } from '../../lib/endpoint.ts';

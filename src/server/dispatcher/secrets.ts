@@ -1,4 +1,5 @@
-// Secrets for the agents: each with its key sealed anew, to the agent's own box. Their data passes through as it is.
+// Secrets for agents: each secret's key is sealed again to the agent's own key. The data passes through
+// unchanged.
 
 import { isOrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';

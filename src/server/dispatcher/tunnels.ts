@@ -1,11 +1,12 @@
-// Tunnels between clients and nodes (src/protocol/agent/tunnel.ts): joins the connection of a client with the one that the agent opens for it.
-// Owns: tunnels that are open or being opened. Does not own: who may open one (src/server/api/resources/tunnels.ts).
-//
-// J1. The id of a tunnel is random, and good for one connection, for a few seconds, from the node that was asked alone.
-// J2. A tunnel ends with the session of its node, and with the term: the client is told which.
-// J3. Each side waits for the other one: little is held here.
-// J4. An event says who ran what, or copied files, and where. It names the program alone: arguments may hold passwords. Connections to
-//     ports are only in the log of this peer.
+// Tunnels between clients and nodes (src/protocol/agent/tunnel.ts): joins a client's connection to the one
+// that the agent opens for it.
+// Owns: tunnels that are open or opening. Does not own: authorisation (src/server/api/resources/tunnels.ts).
+// J1. A tunnel id is random, and valid for one connection, for a few seconds, and only from the requested
+//     node.
+// J2. A tunnel closes with its node's session or with the term, and the client gets the reason.
+// J3. Backpressure propagates both ways, so little is buffered here.
+// J4. An event records who ran a command or copied files, and where. It names only the program, because
+//     arguments may contain passwords. Connections to ports appear only in this peer's log.
 
 import { randomBytes } from 'node:crypto';
 import { type WebSocket, WebSocketServer } from 'ws';

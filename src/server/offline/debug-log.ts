@@ -1,5 +1,5 @@
-// `orion debug log`: a peer's log in readable form, and whether all of it is sound. Nothing is changed.
-// Why the lock is taken, although nothing is written: what a running peer has half written would look like damage.
+// `orion debug log`: prints and verifies a peer's log. It is read-only, but takes the lock, because a running
+// peer's partial write would look like damage.
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';

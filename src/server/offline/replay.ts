@@ -1,4 +1,4 @@
-// The whole log of a peer that does not run, applied to its state, as if all of it were committed.
+// Applies the whole log of a stopped peer to its state, as if all of it were committed.
 
 import { asIndex, type Entry } from '../../../raft/types.ts';
 import { present } from '../../lib/assert.ts';

@@ -1,10 +1,9 @@
-// Alarms: problems of this peer, and problems of others that it knows of. Users can ask any peer for all alarms.
+// Alarms: this peer's problems, and known problems of other peers. Any peer can list all alarms.
 // Owns: the active alarms, and their exchange between peers. Does not own: the consequences of an alarm.
-//
-// A1. There is at most one alarm of a kind about a peer. It is active until the peer that raised it clears it.
-// A2. This peer sends all its alarms to every linked peer on each change and when a link comes up, and repeats that while the link
-//     does not accept them.
-// A3. Alarms of other peers count only while those are linked, since no other peer could clear them.
+// A1. There is at most one alarm per kind and peer. It is active until the peer that raised it clears it.
+// A2. This peer sends all its alarms to every linked peer on each change and when a link comes up, and
+//     retries while the link does not accept them.
+// A3. Alarms of other peers count only while those are linked, because no other peer could clear them.
 
 import type { PeerId, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,9 +1,11 @@
-// Read barriers: reads that wait until this peer's state is known to hold every write acknowledged before them.
-// Owns: the reads that wait for a confirmed index, or for that index to be applied. Does not own: the confirmation (R12, the core).
-//
-// B1. All reads of one turn of the event loop share one request to the core; a later read never joins an earlier request.
-// B2. Each settles exactly once. A refused read has read nothing, and may be tried again.
-// B3. A read whose time is up leaves nothing behind, however long nothing is applied.
+// Read barriers: reads that wait until this peer's state is known to include every write acknowledged before
+// them.
+// Owns: the reads that wait for a confirmed index, or for that index to be applied. Does not own: the
+// confirmation (R12, the core).
+// B1. All reads of one turn of the event loop share one request to the core; a later read never joins an
+//     earlier request.
+// B2. Each read settles exactly once. A rejected read has read nothing, and may be retried.
+// B3. A read that times out is removed, however long apply is stalled.
 
 import { asRequestId, type ReadOutcome, type RequestId } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';

@@ -1,9 +1,8 @@
-// Forwarding: a follower sends a user's write to the leader over the peer link, and the leader answers.
+// Forwarding: a follower sends a user's write to the leader over the peer link, and the leader responds.
 // Owns: both sides of the exchange. Does not own: the choice of the leader, and retries.
-//
-// F1. A write is meant for one term: a peer that does not lead that term refuses it.
-// F2. A leader appends only commands that it can decode: a committed command of a later version would stop every peer that does
-//     not know it.
+// F1. A write is addressed to one term: a peer that does not lead that term rejects it.
+// F2. A leader appends only commands that it can decode: a committed command of a later version would stop
+//     every peer that does not support it.
 
 import type { StoreId, Term } from '../../../raft/types.ts';
 import { asIndex } from '../../../raft/types.ts';

@@ -1,13 +1,13 @@
-// The leadership tracker: which peer leads, whether this peer may decide for the cluster, and callers that wait for a change.
+// Tracks which peer leads, whether this peer may control the cluster, and callers that wait for a change.
 // Owns: the last status of the core, the waiters. Does not own: any decision.
-//
-// L1. `controlTerm` is defined only while this peer may decide for the cluster.
-// L2. It ends with the lease that the core reported last: a process that slept may not decide before it has a new one. Listeners see
-//     only whole terms, in order: a leader that lacks its lease for a moment (its process paused, an answer came late) and then leads
-//     on keeps its sessions and its knowledge of the nodes.
-// L3. A waiter wakes on any change of leader or link, or when its time is up, and then checks the situation itself.
-// L4. A leader whose state differs from that of the other peers does not decide. Neither does a peer that is stopping, though its core
-//     may still lead for a moment.
+// L1. `controlTerm` is defined only while this peer may control the cluster.
+// L2. It ends with the lease that the core last reported: a paused process needs a new lease first. Listeners
+//     see only whole terms, in order: a leader whose lease lapses briefly (a pause, a late response) keeps
+//     its sessions and its knowledge of the nodes.
+// L3. A waiter wakes on any change of leader or link, or on its timeout, and then checks the situation
+//     itself.
+// L4. A leader whose state differs from the other peers' does not control. Neither does a stopping peer,
+//     although its core may still lead for a moment.
 
 import type { RaftStatus } from '../../../raft/status.ts';
 import type { StoreId, Term } from '../../../raft/types.ts';

@@ -1,5 +1,6 @@
-// Links: the connected peers, their handshakes, and when each was last heard.
-// K1. There is at most one live link for each peer id. The handshake of an older incarnation is dropped with its link.
+// The connected peers, their handshakes, and the time of the last message from each.
+// K1. There is at most one live link per peer id. The handshake of an older incarnation is dropped with its
+//     link.
 
 import type { ClusterId, PeerId, StoreId } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';

@@ -1,12 +1,11 @@
-// Requests to other peers over their links, each pending until its answer arrives.
+// Requests to other peers over their links, each pending until its response arrives.
 // Owns: the pending requests and their numbers. Does not own: the content of a request, and retries.
-//
-// Q1. A request that was not queued to the link certainly had no effect. If it was queued, and the link goes down or the time is up
-//     before an answer, its outcome is unknown.
-// Q2. At most `waitingMax` requests are pending; the next is refused.
-// Q3. A number is never used again, not even by a later run of this peer: a late answer to a request of an earlier run must not
-//     settle another request.
-// Q4. Only the peer that was asked can answer, and only once.
+// Q1. A request that was not queued to the link certainly had no effect. If it was queued, and the link goes
+//     down or it times out before a response, its outcome is unknown.
+// Q2. At most `waitingMax` requests are pending; further ones are rejected.
+// Q3. A number is never reused, not even after a restart: a late response to a request of an earlier run must
+//     not settle another request.
+// Q4. Only the addressed peer can respond, and only once.
 
 import type { StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';

@@ -1,6 +1,6 @@
-// Peer stats: the disk and state statistics of each peer, collected by the leader for `GET /api/cluster/stats` and watches.
-// Owns: the last answer of each peer. The leader asks only while a client requests the stats, and does not wait for the answers:
-// each request returns the answers to the request before it.
+// Disk and state statistics of each peer, collected by the leader for `GET /api/cluster/stats` and watches.
+// Owns: the last response of each peer. The leader polls only while a client requests the stats, and does not
+// wait: each request returns the responses to the previous one.
 
 import type { Member, PeerId, StoreId } from '../../../raft/types.ts';
 import type { PeerStats } from '../../protocol/api/watch.ts';

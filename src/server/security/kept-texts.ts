@@ -1,4 +1,5 @@
-// Texts that the cluster keeps sealed for itself, as secrets of services are (secrets.ts): every peer can open them.
+// Texts that the cluster seals for its own use, like service secrets (secrets.ts): every peer can decrypt
+// them.
 
 import type { SealedSecret } from '../../model/security/security.ts';
 import { sealSecretFor } from '../../platform/pki/secrets.ts';

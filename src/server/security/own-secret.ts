@@ -1,4 +1,5 @@
-// Secrets of services that the cluster itself uses, as tokens of DNS providers: opened on the leader, which needs them.
+// Service secrets that the cluster itself uses, such as tokens of DNS providers. They are decrypted on the
+// leader.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { openSecret } from '../../platform/pki/secrets.ts';

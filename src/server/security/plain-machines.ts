@@ -1,4 +1,5 @@
-// The machines that still speak plain text in a cluster that is being locked, and would be cut off if that ended now.
+// The machines that still use plain text while a cluster is being locked, and would be cut off if it finished
+// now.
 
 import type { Node } from '../../model/objects.ts';
 import type { MachineRole } from '../../model/security/security.ts';

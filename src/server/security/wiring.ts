@@ -1,4 +1,4 @@
-// The parts of a peer that protect its cluster, put together: invitations and joining, certificates and their renewal, and the founding.
+// Wires up a peer's security: invitations and joining, certificates and their renewal, and the initial setup.
 
 import { present } from '../../lib/assert.ts';
 import { systemClock } from '../../lib/clock.ts';

@@ -1,9 +1,9 @@
-// The log's index, in memory: where each entry stands on disk, and which terms the entries have.
-// Sparse: one extent covers about 64 KiB of neighbouring batches, so that a long log costs little memory.
-//
-// X1. Extents are sorted, and together cover every index from the one behind `base` to `lastIndex` exactly once.
-// X2. A batch that truncates begins an extent: within one, indexes rise with the offset.
-// X3. The term runs begin with that of the base's entry, if there is one.
+// The log's in-memory index: the position of each entry on disk, and the terms of the entries. It is sparse,
+// to save memory: one extent covers about 64 KiB of adjacent batches.
+// X1. Extents are sorted, and together cover every index from the one after `base` to `lastIndex` exactly
+//     once.
+// X2. A batch that truncates starts a new extent, so within one, indexes increase with the offset.
+// X3. The term runs start with that of the base's entry, if there is one.
 
 import {
   asIndex,

@@ -1,9 +1,8 @@
-// Matches the log to the state on the same disk: whether the log continues the state, and how it must start anew if not.
-//
-// Z1. The last entry applied to the state must be in the log; the entries behind it are applied again. The only exception is a
-//     snapshot whose installation was interrupted (R10): there the state is ahead of the log.
-// Z2. If they do not match, this disk lost entries, and the log starts anew behind the state. Without a state it starts with
-//     genesis alone, and the other peers send the rest.
+// Checks whether the log continues the state on the same disk, and decides how to reset it if not.
+// Z1. The last applied entry must be in the log; later entries are applied again. The only exception is a
+//     snapshot whose installation was interrupted (R10): then the state is ahead of the log.
+// Z2. If they do not match, this disk lost entries, and the log restarts after the state. Without a state it
+//     starts with only genesis, and the other peers send the rest.
 
 import { asIndex, asTerm, type Entry, type Genesis, type LogBase, noBase } from '../../../raft/types.ts';
 import type { EntryIndex } from './entry-index.ts';

@@ -1,8 +1,8 @@
-// A segment: one file of the log, as a run of batches that only ever grows.
-// Owns: the files' names, and judging what cannot be read. Does not own: which segments make up the log.
+// A segment: one append-only file of batches.
+// Owns: the file names, and classifying unreadable data. Does not own: which segments make up the log.
 //
-// Files are named SEQUENCE-FIRSTINDEX.log. The sequence orders them: a first index alone would not, since after a
-// truncation the same index comes again. It is there for people: 0 when the first batch holds no entry.
+// Files are named SEQUENCE-FIRSTINDEX.log. The sequence orders them, because a truncation makes an index
+// recur. The first index is for operators, and is 0 if the first batch has no entry.
 
 import { join } from 'node:path';
 import type { Entry } from '../../../raft/types.ts';

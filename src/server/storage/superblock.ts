@@ -1,16 +1,16 @@
-// The superblock: the identity of a disk, and whether it lost entries or was rolled back. It is stored in two copies, each a file of
-// one sector.
-//
-// S1. The older copy is written first, so that a crash in the middle leaves the other one.
-// S2. A change is durable in both copies before the peer tells any other of it. The newest sound copy counts, so that the loss of
-//     either copy loses nothing that was told.
-// S3. Without a sound copy the disk counts as new only if it never took part in a cluster: there is no log, and no complete copy.
-// S4. Its format is that of everything beside it: a version that knows the superblock knows the segments, too. Format 1
-//     had neither an epoch nor impairment, format 2 no retirement, format 3 no ids of runs; they are read as disks without them.
-// S5. With the incarnation each start draws the id of its run; the last `limits.diskRunsMax` are kept (src/server/peer/membership/disk-rollback.ts).
-// S6. Changes run one after the other, each on top of the one before, even if they are requested at the same time.
-//
-// A copy is one frame (frame.ts).
+// The superblock: the identity of a disk, and whether it lost entries or was rolled back. It is stored in two
+// copies, each a file of one sector with one frame (frame.ts).
+// S1. The older copy is written first, so a crash during the write leaves the other one.
+// S2. A change is durable in both copies before any other peer learns of it. The newest intact copy counts,
+//     so losing either copy loses nothing that was announced.
+// S3. Without an intact copy the disk counts as new only if it never took part in a cluster: there is no log,
+//     and no complete copy.
+// S4. Its format also covers the files next to it: a version that can read the superblock can read the
+//     segments. Format 1 has neither epoch nor impairment, format 2 no retirement, format 3 no run ids; they
+//     are read as disks without them.
+// S5. Each start draws a run id with its incarnation; the last `limits.diskRunsMax` are kept
+//     (src/server/peer/membership/disk-rollback.ts).
+// S6. Concurrent changes are serialised, each on top of the previous one.
 
 import { join } from 'node:path';
 import {

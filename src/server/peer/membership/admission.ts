@@ -1,15 +1,16 @@
-// Admission: which peers may connect to this one, judged by their handshake.
-//
-// A1. Peers of another cluster are refused. A store that is merely absent from the configuration is accepted, since this peer may
-//     lag (§4.1).
+// Admission: which peers may connect to this one, based on their handshake.
+// A1. Peers of another cluster are refused. A store that is merely absent from the configuration is accepted,
+//     because this peer may lag (§4.1).
 // A2. A store that a committed configuration removed is refused.
-// A3. A peer of this cluster in a lower epoch is refused: a recovery began the cluster anew without it. A peer that hears of a higher
-//     epoch refuses all others.
-// A4. A store is refused if its disk was rolled back to an older copy, which lacks votes and entries that it promised since
-//     (disk-rollback.ts). A recovery of the cluster voids promises from before it: A3 comes first.
-// A5. If two disks connect under the name of one peer, the linked one stays, unless the other has a higher role: voter, then learner,
-//     then non-member. Otherwise a second process under the name of a peer would end its links again and again.
-// A6. A build that does not support the active level of the cluster is refused: it could not apply the log (src/model/level.ts).
+// A3. A peer of this cluster in a lower epoch is refused: the cluster was recovered without it. A peer that
+//     sees a higher epoch refuses all others.
+// A4. A store is refused if its disk was rolled back to an older copy, which lacks votes and entries that it
+//     promised since (disk-rollback.ts). A recovery voids earlier promises, so A3 comes first.
+// A5. If two disks connect under the same peer name, the linked one stays, unless the other has a higher
+//     role: voter, then learner, then non-member. Otherwise a second process with that name would keep
+//     closing the links of the first.
+// A6. A build that does not support the cluster's active level is refused: it could not apply the log
+//     (src/model/level.ts).
 
 import type { RaftStatus } from '../../../../raft/status.ts';
 import type { ClusterId, Configuration, Genesis, PeerId, StoreId } from '../../../../raft/types.ts';

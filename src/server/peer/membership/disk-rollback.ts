@@ -1,23 +1,25 @@
-// Disk rollback detection: peers refuse a disk that was replaced by an older copy of itself, and such a disk retires.
+// Disk rollback detection: peers refuse a disk that was replaced by an older copy of itself, and that disk
+// retires.
 //
-// Each run of a disk has a number, one higher than that of the run before, and a random id. Number and id are durable before any
-// other peer learns of the run, together with the ids of the last few runs. Each peer remembers the last run that it admitted of
-// each store (seen-runs.ts). A disk has been rolled back if it comes with a lower number than the remembered one, or with
-// another id under the remembered number. Other peers may hold votes and acknowledgements of the remembered run, and this disk
-// lacks them.
+// Each run of a disk has a number, one higher than that of the previous run, and a random id. Both are
+// durable, with the ids of the last few runs, before any other peer learns of the run. Each peer records the
+// last run that it admitted of each store (seen-runs.ts). A disk has been rolled back if it presents a lower
+// number than the recorded one, or another id for the recorded number. Other peers may rely on votes and
+// acknowledgements of the recorded run, which this disk lacks.
 //
-// A sound disk is never refused for this. It keeps every run that another peer learned of, and each start adds one: a crash before
-// a run is durable leaves a run that no peer knows, a crash afterwards skips a number. If the id of a run is not known (written by
-// an older version, or more than `diskRunsMax` starts ago), only its number counts. A peer that was cut off or lost its data
-// remembers fewer runs, and so refuses less.
-// If two copies of one disk run at the same time, different peers may admit different copies, and then both are refused: each copy
-// lacks promises that the other one made, so neither may count.
+// An intact disk is never refused. It keeps every run that another peer learned of, and each start adds one:
+// a crash before a run is durable leaves a run that no peer knows, and a crash afterwards skips a number. If
+// the id of a run is unknown (written by an older version, or more than `diskRunsMax` starts ago), only its
+// number counts. A peer that was partitioned or lost its data has recorded fewer runs, and so refuses less.
+// If two copies of one disk run at the same time, different peers may admit different copies, and then both
+// are refused: each lacks promises that the other made.
 //
-// V1. A remembered run becomes durable soon after the link is up, not before: a run that ends within that moment may be
-//     forgotten.
-// V2. A peer that knows of its own rollback closes all links for good: its later starts must not pass for later runs of the disk
-//     that was copied.
-// V3. A recovery of the cluster voids earlier promises: runs are compared within one epoch, and runs of a higher epoch are later.
+// V1. A recorded run becomes durable shortly after the link is up, not before: a run that ends within that
+//     moment may be forgotten.
+// V2. A peer that learns of its own rollback closes all links permanently: its later starts must not be
+//     mistaken for later runs of the original disk.
+// V3. A recovery voids earlier promises: runs are compared within one epoch, and runs of a higher epoch are
+//     later.
 
 import type { ClusterId } from '../../../../raft/types.ts';
 import { OrionError } from '../../../lib/errors.ts';

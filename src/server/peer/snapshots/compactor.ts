@@ -1,9 +1,10 @@
-// The compactor: removes the beginning of the log once the state on disk includes it (§5.1).
-// Owns: when to compact, and up to which entry. Does not own: the removal itself (the log), followers that need more (the core).
-//
-// Z1. No entry above the flushed index is removed (R9). The core is told first, and from then on sends none of the entries.
-// Z2. These entries stay: the newest `keepEntries`, or as many of them as fit `keepBytes`; and those that a follower heard within
-//     `retainHeardMs` still needs, unless the log is larger than `retainBytesMax`.
+// Log compaction: removes a prefix of the log once the state on disk includes it (§5.1).
+// Owns: when to compact, and up to which entry. Does not own: the removal itself (the log), followers that
+// need more (the core).
+// Z1. No entry above the flushed index is removed (R9). The core is notified first, and then sends none of
+//     the entries.
+// Z2. These entries stay: the newest `keepEntries`, or as many of them as fit `keepBytes`; and those needed
+//     by a follower that responded within `retainHeardMs`, unless the log is larger than `retainBytesMax`.
 // Z3. One compaction runs at a time, and only if it frees about `cutBytesMin` or more.
 
 import type { RaftStatus } from '../../../../raft/status.ts';

@@ -1,15 +1,17 @@
-// The receiver of snapshots: it stages the state that a leader sends because its log no longer reaches back far enough.
-// Owns: the incoming transfer, and the staged state. Does not own: whether the state is installed (the core), and how (the applier).
-//
-// V1. There is one transfer at a time. A new offer of the same sender replaces the earlier one. An offer of a new leader replaces it
-//     only once the old sender was silent for `limits.snapshotSilenceMs`: the incoming state is committed under any leader, while the
-//     state of another leader would have to be sent from the beginning. An offer of an older term is refused.
-// V2. The core learns of a state only when it is complete, matches its hash, and is durable. Until the core has decided, no other
-//     state is staged: it would replace the one given to the core.
-// V3. Chunks that were staged before a link or a process ended are not sent again.
-// V4. Operations of the store run one after the other. A failed disk ends the peer; any other error ends the transfer.
-// V5. When the disk is full, the staged state is deleted, complete or not: the log needs the room, and there may be no other way to
-//     free any. Only a state given to the core stays, since it replaces the one in use.
+// Receives snapshots: stages the state that a leader sends in place of compacted entries.
+// Owns: the incoming transfer, and the staged state. Does not own: whether the state is installed (the core),
+// and how (the applier).
+// V1. There is one transfer at a time. A new offer from the same sender replaces the earlier one. An offer
+//     from a new leader replaces it only once the old sender has been silent for `limits.snapshotSilenceMs`:
+//     the incoming state is committed under any leader, and another one would have to start from the
+//     beginning. An offer of an older term is rejected.
+// V2. A state is reported to the core only when it is complete, matches its hash, and is durable. Until the
+//     core has decided, no other state is staged, because it would replace that one.
+// V3. Chunks that were staged before a link closed or a process exited are not sent again.
+// V4. Store operations run sequentially. A failed disk stops the peer; any other error aborts the transfer.
+// V5. When the disk is full, the staged state is deleted, complete or not: the log needs the space, and there
+//     may be no other way to free any. Only a state reported to the core stays, because it replaces the one
+//     in use.
 
 import type { RaftStatus } from '../../../../raft/status.ts';
 import { asIndex, type Snapshot, type StoreId, type Term } from '../../../../raft/types.ts';

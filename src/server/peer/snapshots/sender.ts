@@ -1,14 +1,15 @@
-// The sender of snapshots: a leader streams its state to followers that need compacted entries.
-// Owns: the transfers, and their queue. Does not own: which follower needs one (the core), which state is read (KeptSnapshot), its
-// division into chunks (the store).
-//
-// N1. Each request is answered exactly once, by `onSent`: with the index that the follower holds, or undefined.
-// N2. At most `limits.snapshotSendsMax` transfers at once; further requests wait in their order. All together send at most
-//     `limits.snapshotBytesPerSecond`, so that writes go on.
-// N3. A transfer ends with the link to its receiver, and all end when this peer stops. When this peer stops leading, queued transfers
-//     end, but running ones go on: a committed state stays committed under any leader. If each new leader began again, no follower
-//     would catch up while leaders change more often than a transfer takes.
-// N4. All transfers end if this peer's state differs from that of the others: two equal wrong states would pass for right.
+// Sends snapshots: a leader streams its state to followers that need compacted entries.
+// Owns: the transfers, and their queue. Does not own: which follower needs one (the core), which state is
+// read (KeptSnapshot), its division into chunks (the store).
+// N1. Each request gets exactly one `onSent`: with the index that the follower has, or undefined.
+// N2. At most `limits.snapshotSendsMax` transfers run at once; further requests wait in order. Together they
+//     send at most `limits.snapshotBytesPerSecond`, so that writes continue.
+// N3. A transfer is aborted when its link closes or this peer stops. When this peer steps down, queued
+//     transfers are aborted, but running ones continue: a committed state stays committed under any leader.
+//     If each new leader started again, no follower would catch up while leaders change faster than a
+//     transfer completes.
+// N4. All transfers are aborted if this peer's state differs from the others': two states with the same error
+//     would look correct.
 
 import type { RaftStatus } from '../../../../raft/status.ts';
 import type { LogIndex, SnapshotRequest, StoreId, Term } from '../../../../raft/types.ts';
