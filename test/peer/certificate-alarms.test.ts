@@ -57,7 +57,9 @@ test('the alarm of a certificate for a route comes when a third of its lifetime 
   const at = (day: string, one = certificate) =>
     certificateAlarms({ security, certificates: [one] }, Date.parse(day));
   expect(at('2026-06-04')).toEqual([]);
-  expect(at('2026-06-05')[0]?.message).toMatch(/"shop" for shop.example.org expires on 2026-06-07: .*describe/);
+  expect(at('2026-06-05')[0]?.message).toMatch(
+    /"shop" for shop.example.org expires on 2026-06-07: .*describe/,
+  );
   expect(
     at('2026-06-06', { ...certificate, spec: { ...certificate.spec, issuer: 'file' } })[0]?.message,
   ).toContain('orion cert set shop');

@@ -160,7 +160,7 @@ export class SnapshotReceiver {
   /** V1. */
   #refusal(from: StoreId, { term }: Offer, ownTerm: Term): string | undefined {
     if (this.#state.kind === 'stopped') return 'the receiver is stopping';
-    if (this.#state.kind === 'handedOver') return 'the receiver is still installing another snapshot';
+    if (this.#state.kind === 'handedOver') return 'the receiver is still busy with another snapshot';
     const it = this.#state.kind === 'receiving' ? this.#state.it : undefined;
     const newest = Math.max(ownTerm, it?.offer.term ?? 0);
     if (term < newest) return `term ${term} is over: the current term is ${newest}`;
