@@ -20,10 +20,10 @@ const layers = [
 const exceptions = [
   { from: /^src\/cli\/install\//, to: /^agent\// }, // `doctor` and `upgrade` inspect the installed agent
   // The lists of the feature registry.
-  { from: /^src\/server\/features\.ts/, to: /^src\/features\// },
+  { from: /^src\/server\/(api\/)?features\.ts/, to: /^src\/features\// },
   // These call features directly.
   { from: /^src\/server\/main\.ts/, to: /^src\/features\/(archives|plugins)\// },
-  { from: /^src\/server\/api\/api\.ts/, to: /^src\/features\// },
+  { from: /^src\/server\/api\/api\.ts/, to: /^src\/features\/(archives|plugins|webhooks)\// },
   { from: /^src\/server\/offline\/restore\.ts/, to: /^src\/features\/archives\/restoring\.ts/ },
   { from: /^src\/server\/security\/registrar\.ts/, to: /^src\/features\/certificates\// },
 ];

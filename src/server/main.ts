@@ -1,12 +1,12 @@
-// One peer as a process: builds its parts, starts them in order, stops them in reverse.
-// Owns: the order, and nothing else. Everything it knows comes from cluster.toml and its data directory.
+// The peer process: builds its parts, starts them in order, and stops them in reverse.
+// All configuration comes from cluster.toml and the data directory.
 //
-// S1. Nothing listens before the disk has been judged, but what says that there is no room to do so; the API listens before
-//     the peer has found a cluster, so that `/livez`, `/readyz` and `/api/cluster` can say why it has not.
-// S2. A peer that cannot go on closes its sockets before it tells anybody else.
+// S1. Nothing listens before storage is verified, except the API that reports a full disk. The API listens before the peer has
+//     found a cluster, so that `/livez`, `/readyz` and `/api/cluster` can report why it has not.
+// S2. After a fatal error, a peer closes its sockets before it reports the error.
 //
-// Why no flags for V8: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more processor time, and it would have to
-// be switched on for load. V8 shrinks the heap by itself within two minutes of a start.
+// Why no V8 flags: without the optimising compiler an idle peer needs 9 MiB less, but up to a third more CPU time, and the compiler
+// would have to be enabled under load. V8 shrinks the heap by itself within two minutes of a start.
 
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
@@ -64,7 +64,7 @@ import { Metrics } from './telemetry/metrics.ts';
 import { createTcpTransport } from './transport/tcp-transport.ts';
 
 export interface PeerProcess {
-  /** Answers what it was asked, then stops deciding, serving, talking and writing, in that order; resolves when the disk is closed. */
+  /** Drains requests, then stops the peer and its other parts; resolves when storage is closed. */
   stop(): Promise<void>;
 }
 
@@ -74,18 +74,18 @@ export interface PeerProcessOptions {
   /** Which of its `[[peer]]` this process is. */
   readonly id: string;
   readonly dataDir: string;
-  /** URLs of peers of a running cluster that this one waits to be added to: the order for that is printed with them. Empty for a founder. */
+  /** URLs of peers of a running cluster that this one waits to be added to; they appear in the logged command. Empty at bootstrap. */
   readonly join: readonly string[];
   readonly log: Log;
-  /** Aborts when the process is told to end: a start that waits for room on its disk ends then. */
+  /** Aborts at shutdown, which cancels a start that waits for disk space. */
   readonly signal: AbortSignal;
-  /** The peer cannot go on (its disk failed, or an invariant broke) and has stopped: the process should end. */
+  /** The peer has stopped after a disk failure or a broken invariant; the process should exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
  * Starts one peer; resolves once its API listens. Throws `USAGE` (no such file), `CONFIG_INVALID`, `DIRECTORY_LOCKED`,
- * `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `DISK_FAILED`, or once `signal` aborts `DISK_FULL` or `UNREACHABLE` (it waited for room, or for
+ * `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `DISK_FAILED`, or once `signal` aborts `DISK_FULL` or `UNREACHABLE` (it waited for disk space, or for
  * the address of its own name), with everything closed again.
  */
 export async function startPeer(options: PeerProcessOptions): Promise<PeerProcess> {
@@ -324,7 +324,7 @@ export async function startPeer(options: PeerProcessOptions): Promise<PeerProces
     const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
     closers.push(() => bodies.close());
     const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
-      const mayControl = peer.controlTerm() !== undefined; // elsewhere nobody knows of sessions
+      const mayControl = peer.controlTerm() !== undefined; // Only the leader tracks sessions.
       return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs() };
     };
     const {

@@ -8,11 +8,9 @@
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
-import { archiveContentRoute, archiveRoutes } from '../../features/archives/routes.ts';
-import { certificateRoutes } from '../../features/certificates/routes.ts';
+import { archiveContentRoute } from '../../features/archives/routes.ts';
 import { PluginRequests } from '../../features/plugins/requests.ts';
-import { queueRoutes } from '../../features/queues/queues.ts';
-import { hookRoute, hookRoutes } from '../../features/webhooks/routes.ts';
+import { hookRoute } from '../../features/webhooks/routes.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
@@ -28,6 +26,7 @@ import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import { featureRoutes } from './features.ts';
 import { LargeWrites } from './large-writes.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -121,7 +120,7 @@ export function buildApi(options: ApiOptions): Api {
   addRoutes(app, context);
   watchRoutes(app, context, hub);
   sessionRoutes(app, context, { credentials, clock });
-  queueRoutes(app, context, clock);
+  for (const add of featureRoutes) add(app, context, clock);
   routeUpgrades(app.server, {
     routes: {
       ...options.upgrades,
@@ -161,10 +160,8 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   deleteRoutes(app, context);
   serviceRoutes(app, context);
   jobRoutes(app, context);
-  hookRoutes(app, context);
   settingRoutes(app, context);
   secretRoutes(app, context);
-  certificateRoutes(app, context);
   tokenRoutes(app, context);
   nodeRoutes(app, context);
   rebalanceRoutes(app, context);
@@ -174,7 +171,6 @@ function addRoutes(app: FastifyInstance, context: ApiContext): void {
   logRoutes(app, context);
   tunnelRoute(app);
   usageRoutes(app, context);
-  archiveRoutes(app, context);
   backupRoutes(app, context);
   clusterRoutes(app, context);
   pauseRoutes(app, context);
