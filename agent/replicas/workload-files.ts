@@ -14,6 +14,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { isErrno } from '../files.ts';
 
 export interface SettingFiles {
@@ -30,7 +31,8 @@ export function writeFiles({ assignmentId, workload }: SettingFiles): string | u
     if (place.kind === 'none') return cannot(place.why);
     const { directory } = place;
     try {
-      replace({ directory, name: basename(place.path), beside: `.${assignmentId}.orion`, data });
+      const temporary = join(directory, `.${assignmentId}.orion`);
+      replaceFile(join(directory, basename(place.path)), data, { temporary }); // F1
     } catch (error) {
       return cannot(messageOf(error));
     }
@@ -59,22 +61,4 @@ export function placeOfFile(
 
 function isBelow(path: string, root: string): boolean {
   return path === root || path.startsWith(root.endsWith(sep) ? root : root + sep);
-}
-
-// F1
-function replace(file: {
-  readonly directory: string;
-  readonly name: string;
-  readonly beside: string;
-  readonly data: string;
-}): void {
-  const beside = join(file.directory, file.beside);
-  fs.rmSync(beside, { force: true }); // An agent died here.
-  try {
-    fs.writeFileSync(beside, file.data, { flag: 'wx', mode: 0o600 });
-    fs.renameSync(beside, join(file.directory, file.name));
-  } catch (error) {
-    fs.rmSync(beside, { force: true });
-    throw error;
-  }
 }

@@ -8,6 +8,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { Workload } from '../../src/model/objects.ts';
+import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
 import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
@@ -142,9 +143,7 @@ export class SecretOpening {
       user,
     };
     const file = this.#requestOf(assignmentId);
-    const beside = `${file}.new`;
-    fs.writeFileSync(beside, JSON.stringify(request), { mode: 0o600 });
-    fs.renameSync(beside, file);
+    replaceFile(file, JSON.stringify(request));
     return file;
   }
 

@@ -7,6 +7,7 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { readBeginning } from '../../files.ts';
@@ -92,11 +93,10 @@ export class EventLoops {
   }
 
   #install(): void {
-    const temporary = `${this.#copy}.${process.pid}`;
-    fs.rmSync(temporary, { force: true });
-    fs.writeFileSync(temporary, fs.readFileSync(recorder), { mode: 0o644, flag: 'wx' });
-    fs.chmodSync(temporary, 0o644); // Whatever the umask.
-    fs.renameSync(temporary, this.#copy);
+    replaceFile(this.#copy, fs.readFileSync(recorder), {
+      mode: 0o644,
+      temporary: `${this.#copy}.${process.pid}`,
+    });
     this.#isCopied = true;
   }
 }

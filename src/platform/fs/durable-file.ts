@@ -1,17 +1,32 @@
-// A file that is replaced as a whole, readable by its owner alone. A write that fails leaves the old file and nothing else.
+// Atomic file replacement: write a temporary file, then rename it. A failed write leaves the old file and nothing else.
 
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, fchmodSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Of the file that is written first. Only a process that dies meanwhile leaves one behind. */
+/** Suffix of the default temporary file, which remains only if the process dies while writing. */
 export const unfinishedSuffix = '.new';
 
-/** Readers find the old content or the new one. Without `flush`, a power cut may lose both. */
-export function replaceFile(path: string, data: string | Uint8Array, { flush } = { flush: false }): void {
-  const temporary = `${path}${unfinishedSuffix}`;
-  const file = openSync(temporary, 'w', 0o600);
+export interface ReplaceOptions {
+  /** Sync the content before the rename. Without it, a power cut may lose both the old and the new content. */
+  readonly flush?: boolean;
+  /** Exact permissions, regardless of the umask. By default only the owner has access. */
+  readonly mode?: number;
+  /**
+   * Path of the temporary file, for a directory that other processes write to. It is removed first and created exclusively, so a
+   * planted link is never followed.
+   */
+  readonly temporary?: string;
+}
+
+/** Readers see either the old content or the new content. */
+export function replaceFile(path: string, data: string | Uint8Array, options: ReplaceOptions = {}): void {
+  const { flush = false, mode, temporary = `${path}${unfinishedSuffix}` } = options;
+  const isExclusive = options.temporary !== undefined;
+  if (isExclusive) rmSync(temporary, { force: true });
+  const file = openSync(temporary, isExclusive ? 'wx' : 'w', 0o600);
   try {
     writeFileSync(file, data);
+    if (mode !== undefined) fchmodSync(file, mode);
     if (flush) fsyncSync(file);
     renameSync(temporary, path);
   } catch (error) {
