@@ -17,7 +17,6 @@ import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { Prng } from '../../src/lib/prng.ts';
-import { hasOwnFiles } from '../../src/model/manifest/workload-rules.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
 import type { Replica, ReplicaRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -25,16 +24,20 @@ import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { HealthChecks } from '../checks/health-checks.ts';
 import type { HealthFiles } from '../checks/health-files.ts';
 import type { Place } from '../hooks/hooks.ts';
+import type { Logs } from '../logs/logs.ts';
 import { dataOf } from '../mounts/replica-data.ts';
-import { untilReached } from '../network/reaching.ts';
 import { isSameHandle, type Handle, type Runtime } from '../runtimes/runtime.ts';
+import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { AgentTiming } from '../timing.ts';
 import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { LaunchGate } from './launch-gate.ts';
-import { Launcher, type LauncherOptions } from './launcher.ts';
+import { Launcher } from './launcher.ts';
 import type { Lease } from './lease.ts';
+import type { PortBook } from './ports.ts';
+import type { Records } from './records.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { statusOf, type Status, withIsolation, withWait } from './status.ts';
+import type { Launch, ReplicaStep } from './step.ts';
 import { Waits } from './waits.ts';
 
 const lastLinesMax = 10;
@@ -88,7 +91,12 @@ export type LiveReplica = RunningReplica & Place;
 
 type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
 
-export interface SupervisorOptions extends LauncherOptions {
+export interface SupervisorOptions {
+  readonly steps: readonly ReplicaStep[];
+  readonly runtimes: Runtimes;
+  readonly ports: PortBook;
+  readonly logs: Logs;
+  readonly records: Records;
   readonly lease: Pick<Lease, 'isOver' | 'publish'>;
   readonly timing: AgentTiming;
   readonly healthFiles: HealthFiles;
@@ -133,7 +141,7 @@ export class Supervisor {
         if (unit !== undefined) this.#report(unit);
       },
     });
-    this.#launcher = new Launcher(options, this.#waits);
+    this.#launcher = new Launcher(options.steps, options.log);
     this.#checks = new HealthChecks({
       files: options.healthFiles,
       clock: systemClock,
@@ -162,9 +170,9 @@ export class Supervisor {
     await Promise.all(left);
     const every = (delayMs: number, look: () => void): number =>
       this.#timers.push(setInterval(look, delayMs));
-    every(timing.adoptedPollMs, () => this.#lookAtAdopted());
-    every(timing.stoppingPollMs, () => this.#lookAtStopping());
-    every(timing.adoptedPollMs, () => this.#lookAtLease());
+    every(timing.adoptedPollMs, () => this.#pollAdopted());
+    every(timing.stoppingPollMs, () => this.#pollStopping());
+    every(timing.adoptedPollMs, () => this.#pollLease());
     this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
 
@@ -357,18 +365,17 @@ export class Supervisor {
     if (replica.phase.kind !== before.phase.kind) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
-      if (before.phase.kind === 'launching') this.#endGuardOfFailedStart(unit);
+    }
+    if (input.kind === 'restored' && before.phase.kind === 'launching' && input.process === undefined) {
+      this.#launcher.teardown(replica.assigned, 'startFailed'); // The previous agent exited during the launch.
     }
     this.#checkWhileLive(unit);
     // V1: the record of a launch is written with its ports, and follows that of an end at once if nothing is waited for. An agent that
     // finds the record before that learns of the end from the runtime.
     const isLaunched = replica.phase.kind === 'launching' || effects.some(isAtOnce);
-    if (!isLaunched) this.#saveOrTell(unit, before);
+    if (!isLaunched) this.#saveOrLog(unit, before);
     for (const effect of effects) this.#perform(unit, effect);
-    if (replica.phase.kind === 'ended') {
-      this.#options.ports.release(replica.assigned.assignmentId);
-      this.#runtimeOf(unit).release(replica.assigned);
-    }
+    if (replica.phase.kind === 'ended') this.#launcher.teardown(replica.assigned, 'ended');
     if (replica.phase.kind !== before.phase.kind || input.kind === 'restored') this.#report(unit);
     if (unit.forgotten && replica.phase.kind === 'ended') this.#drop(unit);
     this.#gate.review();
@@ -423,34 +430,38 @@ export class Supervisor {
     const { assignmentId } = unit.replica.assigned;
     const isWanted = (): boolean => this.#phase !== 'closed' && unit.replica.wanted === 'running';
     this.#waits.end(assignmentId); // The gate has let it pass.
-    if (hasOwnFiles(unit.replica.assigned.workload)) {
-      const obstacle = await this.#launcher.prepare(unit.replica, isWanted);
-      if (obstacle !== undefined) return this.#input(unit, { ...obstacle, kind: 'launchFailed' });
-    }
-    while (unit.replica.assigned.held === true && isWanted()) await this.#hold(unit);
-    if (unit.replica.assigned.urls !== undefined) {
-      const reached = untilReached(() => refreshUrls(unit, this.#options.urlOf), isWanted);
-      await this.#waits.during(assignmentId, 'the proxy of its node', reached);
-    }
-    const { replica, ports } = unit;
-    const launched = await this.#launcher.launch({
-      replica,
-      held: ports,
+    const launch: Launch = {
+      replica: unit.replica,
+      ports: unit.ports,
+      latest: () => unit.replica.assigned,
       isWanted,
-      onStart: () => this.#guard(unit, undefined),
-      onExit: (process) => {
-        // The runtime lost its watcher, but the process lives: the supervisor polls it from now on.
-        if (this.#runtimeOf(unit).isAlive(process)) unit.adopted = true;
-        else void this.#onEnded(unit, process);
+      waitFor: (what, work) => this.#waits.during(assignmentId, what, work),
+      onProgress: () => this.#waits.progress(assignmentId),
+      untilReleased: async () => {
+        while (unit.replica.assigned.held === true && isWanted()) await this.#hold(unit);
+        launch.replica = unit.replica;
       },
-    });
+      refreshUrls: () => {
+        const urls = refreshUrls(unit, this.#options.urlOf);
+        launch.replica = unit.replica;
+        return urls;
+      },
+    };
+    const onExit = (process: Handle): void => {
+      // The runtime lost its watcher, but the process lives: the supervisor polls it from now on.
+      if (this.#runtimeOf(unit).isAlive(process)) unit.adopted = true;
+      else void this.#onEnded(unit, process);
+    };
+    const launched = await this.#launcher.launch(launch, () =>
+      this.#runtimeOf(unit).start({ assigned: launch.replica.assigned, ports: launch.ports, onExit }),
+    );
     if (launched.kind === 'failed') {
       const { reason, message } = launched;
       return this.#input(unit, { kind: 'launchFailed', reason, message });
     }
     unit.adopted = false;
-    unit.ports = launched.ports;
-    unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
+    unit.ports = launch.ports;
+    unit.data = dataOf(launch.replica.assigned, this.#runtimeOf(unit));
     const { process, startedAt } = launched;
     this.#options.log({ assignment: assignmentId, pid: process.pid }, 'replica started');
     this.#guard(unit, process);
@@ -468,18 +479,12 @@ export class Supervisor {
     this.#waits.end(assignmentId);
   }
 
-  /** V6. Without `process`: of the one that is about to be started. */
-  #guard(unit: Unit, process: Handle | undefined): void {
+  /** V6. */
+  #guard(unit: Unit, process: Handle): void {
     const { assigned } = unit.replica;
     if (assigned.onIsolation !== 'stop') return;
     this.#options.lease.publish();
     this.#runtimeOf(unit).guard(assigned, process);
-  }
-
-  #endGuardOfFailedStart(unit: Unit): void {
-    const { assigned, phase } = unit.replica;
-    if (assigned.onIsolation !== 'stop' || processOf(phase) !== undefined) return;
-    this.#runtimeOf(unit).endGuard(assigned, undefined);
   }
 
   #wakeAfter(unit: Unit, delayMs: number): void {
@@ -510,7 +515,7 @@ export class Supervisor {
     if (isDeepStrictEqual(before.assigned.health, health)) return;
     const { health: _health, ...rest } = before.assigned;
     unit.replica = { ...before, assigned: { ...rest, ...(health !== undefined && { health }) } };
-    this.#saveOrTell(unit, before);
+    this.#saveOrLog(unit, before);
     this.#checks.change(unit.replica.assigned);
   }
 
@@ -520,7 +525,7 @@ export class Supervisor {
     if (before.assigned.onIsolation === onIsolation) return;
     const { onIsolation: _onIsolation, ...rest } = before.assigned;
     unit.replica = { ...before, assigned: { ...rest, ...(onIsolation !== undefined && { onIsolation }) } };
-    this.#saveOrTell(unit, before);
+    this.#saveOrLog(unit, before);
     const live = processOf(unit.replica.phase);
     if (onIsolation === undefined) this.#runtimeOf(unit).endGuard(unit.replica.assigned, live?.process);
     else if (live !== undefined) this.#guard(unit, live.process);
@@ -569,7 +574,7 @@ export class Supervisor {
     return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
   }
 
-  #lookAtAdopted(): void {
+  #pollAdopted(): void {
     for (const unit of this.#units.values()) {
       const live = unit.adopted ? processOf(unit.replica.phase) : undefined;
       if (live === undefined || live.kind === 'stopping') continue;
@@ -633,7 +638,7 @@ export class Supervisor {
     this.#input(unit, { kind: 'want', wanted, isServing: isServing && !isHeldBack });
   }
 
-  #lookAtLease(): void {
+  #pollLease(): void {
     for (const unit of this.#units.values()) {
       if (unit.replica.assigned.onIsolation === 'stop') this.#want(unit);
     }
@@ -645,7 +650,7 @@ export class Supervisor {
     return attempt === 0 ? 0 : backoffMs(attempt - 1, prng.fraction(), timing.restartBackoff);
   }
 
-  #lookAtStopping(): void {
+  #pollStopping(): void {
     for (const unit of this.#units.values()) {
       const { phase, assigned } = unit.replica;
       if (phase.kind !== 'stopping') continue;
@@ -680,7 +685,7 @@ export class Supervisor {
   }
 
   /** A record that was not saved costs only what the next agent knows: the process is found by its mark (V2). */
-  #saveOrTell(unit: Unit, before: Replica): void {
+  #saveOrLog(unit: Unit, before: Replica): void {
     if (unit.replica === before) return;
     try {
       this.#options.records.save({ format: 1, replica: unit.replica, ports: unit.ports });
@@ -696,17 +701,7 @@ export class Supervisor {
     const { assignmentId } = assigned;
     if (this.#units.get(assignmentId) !== unit) return;
     this.#units.delete(assignmentId);
-    try {
-      this.#options.records.remove(assignmentId);
-      this.#options.healthFiles.remove(assignmentId);
-      this.#runtimeOf(unit).remove(assigned);
-      this.#options.logs.retire(assigned);
-    } catch (error) {
-      this.#options.log(
-        { assignment: assignmentId, error: messageOf(error) },
-        'replica files cannot be removed',
-      );
-    }
+    this.#launcher.teardown(assigned, 'removed');
   }
 }
 

@@ -9,7 +9,6 @@
 
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
-import { unreachable } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -30,6 +29,13 @@ import { openWebSocket } from '../../src/platform/net/sockets.ts';
 import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
+import {
+  dispatch,
+  isHandledBy,
+  type Handlers,
+  type MessageHandlers,
+  type SessionMessageType,
+} from './handlers.ts';
 import type { PeerBook } from './peers.ts';
 import { tellRefusal } from './refusal.ts';
 
@@ -37,7 +43,8 @@ import { tellRefusal } from './refusal.ts';
 const tellAgainMs = 60_000;
 
 type Welcome = Extract<AgentDown, { type: 'welcome' }>;
-type InSession = Exclude<AgentDown, { type: 'welcome' | 'redirect' | 'peers' | 'refused' }>;
+
+const beforeWelcome = 'a message before the welcome';
 
 export interface SessionOptions {
   readonly peers: PeerBook;
@@ -50,8 +57,7 @@ export interface SessionOptions {
   readonly heartbeat: () => AgentUp;
   /** The leader listens from now on. Answers why it is not to be followed, or undefined. */
   readonly onWelcome: (welcome: Welcome) => string | undefined;
-  /** Answers why the session cannot go on, or undefined. */
-  readonly onMessage: (message: InSession) => string | undefined;
+  readonly handlers: MessageHandlers;
   /** The leader has what was sent at this time, in seconds since boot. */
   readonly onHeard: (sentSeconds: number) => void;
   readonly onClosed: () => void;
@@ -85,6 +91,13 @@ export class Session {
   #greetedSeconds = 0;
   /** By URL, the last end of a session that was told. */
   readonly #told = new Map<string, { readonly reason: string; readonly atMs: number }>();
+  readonly #handlers: Handlers<SessionMessageType> = {
+    welcome: (welcome) => this.#onWelcome(welcome),
+    redirect: ({ leader, peers }) =>
+      this.#leave('this peer does not lead', this.#options.peers.redirected(leader, peers)),
+    peers: ({ peers }) => (this.#state.kind === 'live' ? this.#options.peers.learn(peers) : beforeWelcome),
+    refused: ({ reason }) => this.#leave(`refused: ${reason}`, this.#options.peers.refused()),
+  };
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -202,41 +215,10 @@ export class Session {
 
   /** Why this connection must end, or undefined. */
   #onMessage(message: AgentDown): string | undefined {
-    switch (message.type) {
-      case 'welcome':
-        return this.#onWelcome(message);
-      case 'redirect':
-        this.#leave('this peer does not lead', this.#options.peers.redirected(message.leader, message.peers));
-        return undefined;
-      case 'peers':
-        if (this.#state.kind !== 'live') return 'a message before the welcome';
-        this.#options.peers.learn(message.peers);
-        return undefined;
-      case 'refused':
-        this.#leave(`refused: ${message.reason}`, this.#options.peers.refused());
-        return undefined;
-      case 'assignments':
-      case 'network':
-      case 'network.secrets':
-      case 'hook.run':
-      case 'logs.open':
-      case 'logs.previous':
-      case 'logs.access':
-      case 'logs.credit':
-      case 'logs.close':
-      case 'logs.keep':
-      case 'logs.remove':
-      case 'usage.read':
-      case 'tunnel':
-      case 'credentials.ask':
-      case 'credentials':
-      case 'shutdown':
-        return this.#state.kind === 'live'
-          ? this.#options.onMessage(message)
-          : 'a message before the welcome';
-      default:
-        return unreachable(message);
-    }
+    if (isHandledBy<SessionMessageType>(this.#handlers, message))
+      return dispatch(this.#handlers, message.type, message);
+    if (this.#state.kind !== 'live') return beforeWelcome;
+    return dispatch(this.#options.handlers, message.type, message);
   }
 
   #onWelcome(welcome: Welcome): string | undefined {

@@ -1,0 +1,345 @@
+// Creates the agent's components and connects them. main.ts starts and stops them.
+
+import { randomInt } from 'node:crypto';
+import * as os from 'node:os';
+import { join } from 'node:path';
+import { ArchiveClient } from '../src/client/archives.ts';
+import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
+import { systemClock } from '../src/lib/clock.ts';
+import { Prng } from '../src/lib/prng.ts';
+import { Discovery } from '../src/platform/discovery/discovery.ts';
+import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
+import { nodeHttp } from '../src/platform/net/node-http.ts';
+import { AgentRenewal } from '../src/platform/pki/agent-renewal.ts';
+import { CredentialFile } from '../src/platform/pki/credentials.ts';
+import { LookupProcess } from '../src/platform/resolver/lookup-process.ts';
+import { Resolver } from '../src/platform/resolver/resolver.ts';
+import { agentProtocolVersion, type AgentUp } from '../src/protocol/agent/agent.ts';
+import { HealthFiles } from './checks/health-files.ts';
+import type { AgentDirectory } from './directory.ts';
+import { Inventory } from './fingerprint/inventory.ts';
+import { Machine } from './fingerprint/machine.ts';
+import { addressOf, capacityOf, createLoadMeter } from './fingerprint/node-facts.ts';
+import { Hooks } from './hooks/hooks.ts';
+import { agentLimits } from './limits.ts';
+import { Logs } from './logs/logs.ts';
+import { LogStreams } from './logs/streams.ts';
+import type { AgentOptions } from './main.ts';
+import { AccessLogs } from './network/access-logs.ts';
+import { Network } from './network/network.ts';
+import { chooseProxyPorts } from './network/ports.ts';
+import { Lease } from './replicas/lease.ts';
+import { PortBook } from './replicas/ports.ts';
+import { Records } from './replicas/records.ts';
+import { createSequence, forFirstRelease, type Status } from './replicas/status.ts';
+import { replicaSteps } from './replicas/steps.ts';
+import { Supervisor } from './replicas/supervisor.ts';
+import { Cgroups } from './runtimes/process/cgroups.ts';
+import { EventLoops } from './runtimes/process/event-loops.ts';
+import { hasProc } from './runtimes/process/process-table.ts';
+import { createRuntimes } from './runtimes/runtimes.ts';
+import { Masking } from './secrets/masking.ts';
+import { SecretOpening } from './secrets/opening.ts';
+import { Acceptance } from './session/acceptance.ts';
+import { Departure } from './session/departure.ts';
+import { DesiredSet } from './session/desired.ts';
+import { Enrolment } from './session/enrolment.ts';
+import { PeerBook } from './session/peers.ts';
+import { Session } from './session/session.ts';
+import { Sources } from './sources/sources.ts';
+import { defaultTiming } from './timing.ts';
+import { Tunnels } from './tunnels/tunnels.ts';
+import { UsageMeter } from './usage/meter.ts';
+import { openMemoryDirectory } from './users/memory-directory.ts';
+import { withEnvironment } from './users/split-directory.ts';
+import { lacksWithoutRoot, type Users } from './users/users.ts';
+
+export type Components = Awaited<ReturnType<typeof createComponents>>;
+
+export async function createComponents(options: AgentOptions, directory: AgentDirectory, users: Users) {
+  const { log, nodeId, insecure = false } = options;
+  const { agentId, start } = directory.identity;
+  const prng = new Prng(randomInt(2 ** 32));
+  const timing = { ...defaultTiming, ...options.timing };
+  if (!hasProc) log({}, 'no /proc here: what started as an earlier agent died is not found again');
+  if (users.workloads !== undefined && users.proxy === undefined) {
+    log({}, 'the proxy runs as root: create the user orion-proxy, or pass --proxy-as');
+  }
+  const credentials = new CredentialFile(directory.path);
+  const peers = new PeerBook({
+    configured: options.peers,
+    directory: directory.path,
+    mayLeaveMachine: () => insecure || credentials.current !== undefined,
+    prng,
+    log,
+  });
+  const desired = new DesiredSet(directory.path, options.acceptCluster);
+  const fileBytesMax = options.logFileBytesMax ?? agentLimits.logFileBytesMax;
+  const logs = new Logs({ directory: directory.path, fileBytesMax, pollMs: timing.logPollMs, log });
+  const records = new Records(directory.path, log);
+  const user = users.workloads && withEnvironment(users.workloads, directory.path);
+  const memory = user && openMemoryDirectory(agentId, user);
+  const lease = new Lease(agentId, timing.lease, log, memory);
+  const controlGroups = new Cgroups(agentId);
+  const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(controlGroups.isUsable);
+  if (lacks !== undefined) log({ lacks }, 'the agent is not root');
+  const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
+  const secrets = new SecretOpening(agentId, directory.path, user);
+  const machine = new Machine(join(directory.path, 'programs'), user);
+  let reportAgain: ((assignmentId: string) => void) | undefined; // Before that, no report has been made.
+  const runtimes = createRuntimes({
+    agentId,
+    nodeId,
+    clusterId: () => desired.clusterId,
+    directory: directory.path,
+    onReport: (assignmentId) => reportAgain?.(assignmentId),
+    leaseFile: lease.file,
+    logFileOf: (assignmentId) => logs.pathOf(assignmentId),
+    runFileOf: (assignmentId) => records.runFileOf(assignmentId),
+    eventLoops,
+    controlGroups,
+    secrets,
+    machine,
+  });
+  const inventory = new Inventory({
+    machine,
+    runtimes,
+    lacks,
+    lookMs: timing.lookMs,
+    onChange: () => session.reopen('this node can run something else now'),
+  });
+  await inventory.start();
+  const nextSequence = createSequence(start);
+  const masking = new Masking(directory.path, secrets, log);
+  const onStatus = (status: Status): void => {
+    network.onReplicas();
+    tunnels.onReplicas();
+    masking.status(status, supervisor.placeOf(status.assignmentId)?.assigned, (masked) =>
+      session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked)),
+    );
+  };
+  const lookups = new LookupProcess();
+  const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
+  const hooks = new Hooks({
+    directory: directory.path,
+    agentId,
+    nodeId,
+    logs,
+    lookup: resolver.lookup,
+    placeOf: (assignmentId) => supervisor.placeOf(assignmentId),
+    send: (message) => session.capabilities.has('hooks') && session.send(message),
+    fraction: () => prng.fraction(),
+    secrets,
+    masking,
+    runtimes,
+    machine,
+    log,
+  });
+  const sources = new Sources({
+    directory: directory.path,
+    agentId,
+    nodeId,
+    machine,
+    logs,
+    archives: new ArchiveClient(nodeHttp, () =>
+      peers.anyFirst.map((target) => ({ target, security: credentials.current })),
+    ),
+    assigned: () => supervisor.assigned,
+    log,
+  });
+  const ports = new PortBook();
+  const healthFiles = new HealthFiles(directory.path, log);
+  const shared = { runtimes, lease, ports, logs, records, healthFiles };
+  const supervisor = new Supervisor({
+    ...shared,
+    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources }),
+    timing,
+    prng,
+    nextSequence,
+    onStatus,
+    urlOf: (service) => network.urlOf(service),
+    isWaking: (service) => network.isWaking(service),
+    log,
+  });
+  reportAgain = (assignmentId) => supervisor.reportAgain(assignmentId);
+  const network = new Network({
+    nodeId,
+    directory: directory.path,
+    clusterId: () => desired.clusterId,
+    credentials,
+    insecure,
+    ports: chooseProxyPorts(options.proxyPorts ?? {}, log),
+    users,
+    onAccessLog: (service, lines) => accessLogs.append(service, lines),
+    replicas: () => supervisor.serving,
+    send: (message) => void (session.capabilities.has('network') && session.send(message)),
+    fraction: () => prng.fraction(),
+    log,
+  });
+  const isAssigned = (assignmentId: string): boolean => supervisor.indexOf(assignmentId) !== undefined;
+  const acceptance = new Acceptance({
+    desired,
+    run: (set) => supervisor.apply(set),
+    isHere: isAssigned,
+    nextSequence,
+    onStatus,
+    retryMs: timing.saveRetryMs,
+    log,
+  });
+  const accessLogs = new AccessLogs(directory.path, log);
+  const streams = new LogStreams({
+    logs,
+    accessLogOf: (service) => accessLogs.of(service),
+    indexOf: (assignmentId) => supervisor.indexOf(assignmentId),
+    send: (chunk) => session.send(chunk),
+    runsOf: (service, replica) => supervisor.runsOf(service, replica),
+    hasRoom: () => session.hasRoom,
+    isTolerant: () => session.capabilities.has('tolerant'),
+  });
+  const tunnels = new Tunnels({
+    agentId,
+    peer: () => peers.taken,
+    security: () => credentials.current,
+    lookup: resolver.lookup,
+    liveOf: (assignmentId) => supervisor.liveOf(assignmentId),
+    log,
+  });
+  const measure = createLoadMeter();
+  const usage = new UsageMeter({
+    running: () => supervisor.running,
+    onMemory: (replica, memory) => supervisor.checkMemory(replica, memory),
+    isAssigned,
+    directory: directory.path,
+    gpus: async () => (session.capabilities.has('hardware') ? machine.measureGpus() : undefined),
+    sampleMs: timing.usageSampleMs,
+    send: (message) => session.capabilities.has('usage') && session.send(message),
+    log,
+  });
+  let hasLocalPeers = hasOnlyLocalPeers(options.peers);
+  const session = new Session({
+    peers,
+    lookup: resolver.lookup,
+    security: () => credentials.current,
+    hello: (localAddress) => {
+      if (localAddress !== undefined) hasLocalPeers = isLoopback(localAddress);
+      const digest = session.capabilities.has('network') ? network.digest : undefined;
+      return {
+        ...helloOf({ options, agentId, supervisor, desired, localAddress }),
+        ...inventory.helloFor(session.capabilities),
+        ...(digest !== undefined && { network: digest }),
+      };
+    },
+    heartbeat: () => ({ type: 'heartbeat', timestamp: Date.now(), metrics: measure() }),
+    onWelcome: ({ clusterId }) => {
+      const reason = desired.refuseCluster(clusterId);
+      if (reason !== undefined) return reason;
+      for (const status of supervisor.statuses) onStatus(status);
+      departure.onWelcome();
+      hooks.onWelcome();
+      network.onWelcome();
+      return undefined;
+    },
+    handlers: {
+      assignments: (message) => acceptance.onSet(message),
+      'usage.read': (message) => usage.onRead(message),
+      'credentials.ask': (message) => enrolment.onMessage(message),
+      credentials: (message) => enrolment.onMessage(message),
+      'hook.run': (message) => hooks.onRun(message),
+      tunnel: (message) => tunnels.onRequest(message),
+      network: (message) => network.onMessage(message),
+      'network.secrets': (message) => network.onMessage(message),
+      'logs.open': (message) => streams.onMessage(message),
+      'logs.previous': (message) => streams.onMessage(message),
+      'logs.access': (message) => streams.onMessage(message),
+      'logs.credit': (message) => streams.onMessage(message),
+      'logs.close': (message) => streams.onMessage(message),
+      'logs.keep': (message) => logs.pruneRuns(message),
+      'logs.remove': (message) => logs.pruneRuns(message),
+      shutdown: () => departure.onAnswer(),
+    },
+    onHeard: (sentSeconds) => lease.renew(sentSeconds),
+    onClosed: () => {
+      streams.clear();
+      tunnels.clear();
+    },
+    log,
+  });
+  const enrolment = new Enrolment({
+    directory: directory.path,
+    nodeId,
+    credentials,
+    send: (message) => void session.send(message),
+    onEnrolled: () => {
+      session.reopen('this agent has other credentials');
+      renewal.start();
+    },
+    log,
+  });
+  const departure = new Departure(session);
+  const renewal = new AgentRenewal({
+    credentials,
+    peers: () => peers.urls,
+    log,
+  });
+  const discovery = new Discovery({
+    clusterId: () => desired.clusterId,
+    interfaces: () => (hasLocalPeers ? [] : machineAddresses()),
+    self: () => undefined,
+    isSearching: () => peers.isLost,
+    onFound: ({ api }) => peers.found(api),
+    clock: systemClock,
+    report: log,
+  });
+  return {
+    directory,
+    desired,
+    supervisor,
+    isAssigned,
+    inventory,
+    controlGroups,
+    eventLoops,
+    secrets,
+    masking,
+    sources,
+    hooks,
+    logs,
+    streams,
+    accessLogs,
+    network,
+    session,
+    acceptance,
+    departure,
+    renewal,
+    usage,
+    discovery,
+    lookups,
+  };
+}
+
+function helloOf(parts: {
+  readonly options: AgentOptions;
+  readonly agentId: string;
+  readonly supervisor: Supervisor;
+  readonly desired: DesiredSet;
+  readonly localAddress: string | undefined;
+}): Omit<Extract<AgentUp, { type: 'hello' }>, 'runtimes'> {
+  const { options, agentId, supervisor, desired, localAddress } = parts;
+  return {
+    type: 'hello',
+    protocol: agentProtocolVersion,
+    agentId,
+    nodeId: options.nodeId,
+    name: options.name ?? os.hostname(),
+    address:
+      options.address ?? addressOf({ localAddress, hasOnlyLocalPeers: hasOnlyLocalPeers(options.peers) }),
+    labels: { ...options.labels },
+    capacity: options.capacity ?? capacityOf(),
+    running: supervisor.statuses.flatMap(({ assignmentId, pid, startedAt }) =>
+      pid === undefined || startedAt === undefined ? [] : [{ assignmentId, pid, startedAt }],
+    ),
+    ...(desired.version === undefined ? {} : { lastVersion: desired.version }),
+  };
+}
+
+const hasOnlyLocalPeers = (urls: readonly string[]): boolean =>
+  urls.every((url) => isLoopback(addressOfUrl(url).host));

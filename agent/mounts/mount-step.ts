@@ -1,0 +1,37 @@
+// Creates and validates the sources of a replica's mounts. There is no teardown: they hold users' data.
+
+import { messageOf } from '../../src/lib/errors.ts';
+import { hasOwnFiles } from '../../src/model/manifest/workload-rules.ts';
+import type { Records } from '../replicas/records.ts';
+import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
+import type { Runtimes } from '../runtimes/runtimes.ts';
+import { prepareMounts } from './directories.ts';
+import { mountProblem } from './guard.ts';
+import { findUnmounted } from './mount-points.ts';
+
+export const mountStep = (directory: string, records: Records, runtimes: Runtimes): ReplicaStep => ({
+  name: 'mounts',
+  async run({ replica: { assigned } }) {
+    const problem = await prepareMounts(assigned, {
+      hasStarted: records.hasStarted(assigned.assignmentId),
+      create: (path) => runtimes[assigned.workload.runtime].createMountSource(assigned, path),
+    });
+    return failureIf(
+      'SPAWN_FAILED',
+      problem ?? mountProblem(assigned) ?? findUnmounted(directory, assigned.workload),
+    );
+  },
+});
+
+/** Runs `mounts` before the hold as well, so that a rollout fails before the old replica stops. */
+export const earlyMountStep = (mounts: ReplicaStep): ReplicaStep => ({
+  name: 'early mounts',
+  async run(launch) {
+    if (!hasOwnFiles(launch.replica.assigned.workload)) return undefined;
+    try {
+      return await mounts.run?.(launch);
+    } catch (error) {
+      return failure('SPAWN_FAILED', messageOf(error));
+    }
+  },
+});

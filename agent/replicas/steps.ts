@@ -1,0 +1,67 @@
+// The steps before a replica starts, in order. Teardown runs in reverse. To add one, implement `ReplicaStep` in the directory of its
+// feature, and list it here.
+
+import type { HealthFiles } from '../checks/health-files.ts';
+import { healthStep } from '../checks/health-step.ts';
+import { hookStep } from '../hooks/hook-step.ts';
+import type { Hooks } from '../hooks/hooks.ts';
+import { logRetentionStep } from '../logs/log-step.ts';
+import { logMarkStep } from '../logs/log-step.ts';
+import type { Logs } from '../logs/logs.ts';
+import { mountStep } from '../mounts/mount-step.ts';
+import { earlyMountStep } from '../mounts/mount-step.ts';
+import { proxyStep } from '../network/proxy-step.ts';
+import { imageStep } from '../runtimes/runtime-step.ts';
+import { filesStep } from '../runtimes/runtime-step.ts';
+import { runtimeStep } from '../runtimes/runtime-step.ts';
+import type { Runtimes } from '../runtimes/runtimes.ts';
+import { sourceStep } from '../sources/source-step.ts';
+import type { Sources } from '../sources/sources.ts';
+import { deadlineStep } from './deadline-step.ts';
+import { holdStep } from './hold-step.ts';
+import { leaseStep } from './lease-step.ts';
+import type { Lease } from './lease.ts';
+import { portStep } from './port-step.ts';
+import type { PortBook } from './ports.ts';
+import { recordStep } from './record-step.ts';
+import type { Records } from './records.ts';
+import type { ReplicaStep } from './step.ts';
+
+export interface StepDependencies {
+  /** The agent's data directory. */
+  readonly directory: string;
+  readonly runtimes: Runtimes;
+  readonly sources: Sources;
+  readonly ports: PortBook;
+  readonly hooks: Hooks;
+  readonly logs: Logs;
+  readonly records: Records;
+  readonly healthFiles: HealthFiles;
+  readonly lease: Lease;
+}
+
+export function replicaSteps(dependencies: StepDependencies): readonly ReplicaStep[] {
+  const { directory, runtimes, sources, ports, hooks, logs, records, healthFiles, lease } = dependencies;
+  const mounts = mountStep(directory, records, runtimes);
+  return [
+    logRetentionStep(logs),
+    // Slow preparation, while the old replica may still run.
+    sourceStep(sources),
+    imageStep(runtimes),
+    earlyMountStep(mounts),
+    holdStep,
+    // The old replica has stopped, if it had to.
+    proxyStep,
+    portStep(ports),
+    filesStep(runtimes),
+    mounts,
+    hookStep(hooks, records),
+    // Synchronous from here on: a replica that has its run file counts as started.
+    deadlineStep,
+    runtimeStep(runtimes),
+    healthStep(healthFiles),
+    recordStep(records),
+    logMarkStep(logs),
+    leaseStep(lease, runtimes),
+  ];
+}

@@ -1,0 +1,31 @@
+// Replica steps that the workload's runtime carries out.
+
+import { failureIf, type ReplicaStep } from '../replicas/step.ts';
+import type { Runtimes } from './runtimes.ts';
+
+/** Pulls the image. It has no teardown: replicas share images. */
+export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
+  name: 'image',
+  async run({ replica: { assigned }, isWanted, onProgress, waitFor }) {
+    const pull = runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted, onProgress);
+    return pull && failureIf('IMAGE_FAILED', await waitFor('its image', pull));
+  },
+});
+
+/** Writes settings as files. They are never removed; replicas/workload-files.ts explains why. */
+export const filesStep = (runtimes: Runtimes): ReplicaStep => ({
+  name: 'files',
+  run: async ({ replica: { assigned } }) =>
+    failureIf('FILE_FAILED', await runtimes[assigned.workload.runtime].writeFiles?.(assigned)),
+});
+
+/** Creates the run file. Its teardown also frees what the start itself created: cgroup or container, and secret files. */
+export const runtimeStep = (runtimes: Runtimes): ReplicaStep => ({
+  name: 'runtime',
+  run: ({ replica: { assigned } }) => void runtimes[assigned.workload.runtime].prepare(assigned),
+  teardown(assigned, cause) {
+    const runtime = runtimes[assigned.workload.runtime];
+    if (cause === 'ended') runtime.release(assigned);
+    if (cause === 'removed') runtime.remove(assigned);
+  },
+});
