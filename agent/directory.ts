@@ -1,16 +1,16 @@
-// An agent's directory: who the agent is, and that there is only one of it.
+// The agent's data directory: it holds the agent's identity, and only one agent may use it at a time.
 //
 //   LOCK           the process that uses the directory
-//   identity.json  the agent's id, and how often it was started
-//   peers.json     where peers were last known to be
+//   identity.json  the agent's id and start count
+//   peers.json     the last known addresses of peers
 //   desired.json   the last accepted set of assignments
-//   hooks.json     which runs of hooks this agent has started, and how they ended
-//   replicas/      for each assignment its record, and what the keeper of its process wrote down
-//   sources/       files of services that the cluster distributes (sources/versions.ts)
-//   logs/          one file for each assignment, and beside it when its parts were read; in previous/ those of replicas that are gone
+//   hooks.json     the hook runs that this agent has started, and their results
+//   replicas/      each assignment's record, and the run file that its shim writes
+//   sources/       service files that the cluster distributes (sources/versions.ts)
+//   logs/          a log and its timestamps for each assignment; previous/ has those of removed replicas
 //
-// L1. The lock is a file that appears with its whole content (link), and names a process by pid, start time and boot id.
-// L2. A stale lock is moved aside before it is replaced, and judged again there: of two agents that find it, one wins.
+// L1. The lock file appears atomically with its content (link), and identifies a process by pid, start time and boot id.
+// L2. A stale lock is moved aside and checked again before it is replaced, so only one of two competing agents wins.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

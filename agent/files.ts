@@ -1,4 +1,4 @@
-// Small files that must be whole: an agent that dies while it writes finds the old one or the new one.
+// Helpers for small files. Writes are atomic: after a crash, a file has either its old or its new content.
 
 import * as fs from 'node:fs';
 import { OrionError, messageOf } from '../src/lib/errors.ts';

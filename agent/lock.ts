@@ -1,5 +1,5 @@
-// The lock of an agent's directory, as others read it. Read by hand: `orion agent stop` must not load a schema library while a machine
-// shuts down.
+// Reads the lock of an agent's directory. It is parsed by hand, because `orion agent stop` must not load a schema library during a
+// shutdown.
 
 import { readFileSync } from 'node:fs';
 import type { ProcessIdentity } from '../src/protocol/agent/agent-directory.ts';

@@ -1,4 +1,4 @@
-// Directories in places that all users share, for one user alone.
+// Creates private directories in locations that all users share.
 
 import * as fs from 'node:fs';
 import { isErrno } from './files.ts';

@@ -1,4 +1,4 @@
-// Stops the agent of a directory, from another process: by a signal to the process that holds its lock.
+// Stops an agent from another process, by signalling the holder of its directory's lock.
 
 import { join } from 'node:path';
 import { messageOf, OrionError } from '../src/lib/errors.ts';

@@ -1,4 +1,4 @@
-// The agent's own paces, apart from what limits.ts bounds. Tests bring faster ones.
+// The agent's intervals and delays. Tests override them with shorter ones.
 
 import type { BackoffOptions } from '../src/lib/backoff.ts';
 import { limits } from '../src/lib/limits.ts';

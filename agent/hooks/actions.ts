@@ -1,4 +1,4 @@
-// The actions of a hook, one after the other: each is tried until it passes, or has no retries left, which ends the hook.
+// Runs a hook's actions in order. Each is retried until it passes; one that runs out of retries fails the hook.
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { backoffMs } from '../../src/lib/backoff.ts';

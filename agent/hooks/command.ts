@@ -1,9 +1,9 @@
-// A command of a hook: a program beside a replica, with an end of its own.
+// Runs a hook's command as a separate process next to a replica.
 //
-// C1. Its output goes through a pipe to the log of the replica, and never through the agent: a hook that writes without end costs the
-//     agent nothing. The relay keeps the last bytes, and outlives the program by a signal.
-// C2. It belongs to no replica: a crash or a stop of that one leaves it alone. So its environment does not name the assignment.
-// C3. Its whole process group ends with it: what it left in the background, too.
+// C1. Output goes through a pipe to the replica's log, never through the agent, so endless output costs the agent nothing. The relay
+//     keeps the last bytes, and survives a signal that kills the program.
+// C2. The command belongs to no replica and is unaffected when one crashes or stops, so its environment omits the assignment.
+// C3. When it exits, its whole process group is killed, background processes included.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';

@@ -1,4 +1,4 @@
-// Which runs of hooks this agent has started, and how they ended: durable, so that none is started twice.
+// A durable record of the hook runs that this agent has started and their results, so that none starts twice.
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';

@@ -1,8 +1,8 @@
-// Hooks of the services of this node: `beforeStart` for its own replicas, the others when the leader asks for them.
+// Runs service hooks on this node: `beforeStart` for local replicas, the others at the leader's request.
 //
-// K1. A run of the leader is started at most once: it is in the memory first. Its end is told whenever the leader asks again.
-// K2. No hook waits for another one, or for the agent. Each runs by itself, for a limited time.
-// K3. Hooks end with the agent.
+// K1. A requested run starts at most once, because it is recorded first. Its result is sent again whenever the leader asks.
+// K2. Hooks run independently of each other and of the agent, each with a timeout.
+// K3. Hooks are killed when the agent stops.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -87,7 +87,7 @@ export class Hooks {
     }, wantedMs);
     const occasion = { hook: 'beforeStart', revision: assigned.revision } as const;
     const end = await this.#run(place, occasion, actions, unwanted.signal).finally(() => clearInterval(look));
-    if (!unwanted.signal.aborted) this.#tellStart(assigned, end);
+    if (!unwanted.signal.aborted) this.#reportStart(assigned, end);
     if (end.hasPassed) return undefined;
     return `beforeStart failed: ${end.words}${end.output === '' ? '' : `; it wrote last:\n${end.output}`}`;
   }
@@ -128,7 +128,7 @@ export class Hooks {
     this.#closing.abort();
   }
 
-  #tellStart({ service, assignmentId }: Assigned, end: HookEnd): void {
+  #reportStart({ service, assignmentId }: Assigned, end: HookEnd): void {
     const message = { type: 'hook.end', service, assignmentId, end } as const;
     if (!this.#options.send(message) && this.#waiting.length < waitingMax) this.#waiting.push(message);
   }

@@ -1,6 +1,5 @@
-// Programs that the agent runs beside replicas, hooks and builds, and that an earlier agent left when it was killed: nobody limits their
-// time any more, so the next agent ends them. They are known by their environment, which names the agent and the program, and no
-// assignment (command.ts, C2).
+// Kills hooks and builds that a killed agent left behind, since nothing enforces their timeouts any more. They are identified by their
+// environment, which names the agent and the program but no assignment (command.ts, C2).
 
 import * as fs from 'node:fs';
 import { agentVariable, assignmentVariable, identify, isAlive } from '../runtimes/process/process-table.ts';

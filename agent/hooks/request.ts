@@ -1,4 +1,4 @@
-// A request of a hook. Redirects are not followed: what is told to one address is not for another.
+// Sends a hook's HTTP request. Redirects are not followed, so its content reaches only the configured address.
 
 import { request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';

@@ -1,11 +1,11 @@
-// The lease of a node: until when the cluster leaves its replicas to it. Services with `onIsolation: stop` run only within it.
+// The node's lease: the time during which the cluster does not replace its replicas. Services with `onIsolation: stop` run only within it.
 //
-// I1. The leader gives a node up `nodeDownMs` after it heard it last. The agent counts from the moment at which it sent what the
-//     leader has answered, so its count is never the later one.
-// I2. The lease is over after `leaseMs` (limits.ts): the agent asks the replicas to stop. What is left after `leaseKillMs` is killed by a guard
-//     (guard.ts), also while no agent runs.
-// I3. The clock is the one since boot, which goes on while the machine is suspended.
-// I4. A lease that cannot be written for the guards is over.
+// I1. The leader marks a node down `nodeDownMs` after its last message. The agent counts from when it sent the last acknowledged
+//     message, so its count never starts later than the leader's.
+// I2. The lease expires after `leaseMs` (limits.ts), and the agent stops the replicas. After `leaseKillMs`, a guard (lease-guard.ts) kills
+//     what remains, even if no agent is running.
+// I3. Time is measured since boot, which includes time spent suspended.
+// I4. A lease that cannot be written for the guards counts as expired.
 
 import * as fs from 'node:fs';
 import { tmpdir, uptime } from 'node:os';

@@ -1,9 +1,9 @@
-// Which port belongs to which replica of this node.
+// Allocates this node's ports to replicas.
 //
-// N1. A port is given to one replica at a time, and kept by it over its restarts while nobody else took it.
-// N2. It is reserved before the kernel is asked, so that two replicas that start at once never choose the same.
-// N3. A port is free if nothing listens on it at any address, in either version of IP: a client that resolves `localhost`
-//     to ::1 would otherwise reach another program.
+// N1. A port belongs to one replica at a time, which keeps it across restarts unless another program has taken it.
+// N2. A port is reserved before it is probed, so two replicas that start together never choose the same one.
+// N3. A port is free only if nothing listens on it at any IPv4 or IPv6 address. Otherwise a client that resolves `localhost` to ::1
+//     would reach another program.
 
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';

@@ -1,5 +1,5 @@
-// The replicas of this agent on disk, one file each, so that the next agent finds them.
-// A record that cannot be read is told and left out: its process, if it lives, is found by its mark.
+// Stores one record file per replica, so that the next agent can adopt it.
+// An unreadable record is logged and skipped. Its process, if alive, is found by its mark.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';

@@ -183,7 +183,7 @@ function onRestored(
       if (found.process !== undefined) return adopt(replica, phase, timing);
       return onExited(replica, found.exit ?? { code: undefined, signal: undefined, lastLines: '' });
     case 'stopping':
-      return stop(replica, phase, leaveMsAnew(replica, timing));
+      return stop(replica, phase, leaveMsAfterRestore(replica, timing));
     case 'waiting':
       return replica.wanted === 'stopped'
         ? onWant(replica)
@@ -201,7 +201,7 @@ function adopt(
   timing: ReplicaTiming,
 ): Step {
   const running: Live = { kind: 'running', process, startedAt };
-  if (replica.wanted === 'stopped') return stop(replica, running, leaveMsAnew(replica, timing));
+  if (replica.wanted === 'stopped') return stop(replica, running, leaveMsAfterRestore(replica, timing));
   return {
     replica: { ...replica, phase: running },
     effects: [{ kind: 'wakeAfter', delayMs: timing.stableMs }],
@@ -349,7 +349,7 @@ function stop(replica: Replica, live: Live, leaveMs = 0): Step {
 }
 
 /** S7, for an agent that does not know whether the last one had begun to stop the replica. */
-const leaveMsAnew = ({ assigned }: Replica, { leaveMs }: ReplicaTiming): number =>
+const leaveMsAfterRestore = ({ assigned }: Replica, { leaveMs }: ReplicaTiming): number =>
   assigned.workload.ports.length > 0 ? leaveMs : 0;
 
 function endOf(

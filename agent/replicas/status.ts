@@ -1,5 +1,5 @@
-// What a replica looks like from outside: its status report, made of its phase and nothing else.
-// Sequences rise over the starts of an agent: the number of the start is their upper part.
+// Derives a replica's status report from its phase.
+// Sequence numbers increase across agent restarts, because the agent's start count forms their upper part.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import type { ReplicaReason } from '../../src/model/services/replica.ts';

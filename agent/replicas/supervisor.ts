@@ -1,14 +1,14 @@
-// Runs the replicas of this node: hands what happens to each one's state machine, and does what it answers.
+// Runs the replicas of this node: feeds events to each replica's state machine (replica.ts), and performs the resulting effects.
 //
-// V1. A replica's record is durable before its process is started; what follows is saved as it happens.
-// V2. Whatever one replica does, the others and the agent go on.
-// V3. A fresh agent starts nothing before a leader has spoken or `launchHoldMs` has passed; it adopts at once.
-// V4. An assignment that is no longer in the set is stopped, reported, and then forgotten with its record; its log is kept for a while.
+// V1. A replica's record is durable before its process starts. Later changes are saved as they happen.
+// V2. The failure of one replica never affects the others or the agent.
+// V3. A restarted agent adopts replicas at once, but starts none until a leader has sent a set or `launchHoldMs` has passed.
+// V4. An assignment that leaves the set is stopped, reported, and then removed with its record. Its log is kept for a while.
 //     Until it has ended, no replica of its service starts here (launch-gate.ts).
-// V5. When the agent ends, its processes are left as they are.
-// V6. A replica with `onIsolation: stop` runs only within the lease of the node (lease.ts).
-// V7. Health checks run from the start of a process until it ends or is asked to.
-// V8. A replica of a waking service runs as soon as it is ready, even before `aliveMs`: requests wait for it.
+// V5. Processes keep running when the agent exits.
+// V6. A replica with `onIsolation: stop` runs only within the node's lease (lease.ts).
+// V7. Health checks run from the start of a process until it exits or is asked to stop.
+// V8. A replica of a waking service counts as running as soon as it is ready, even before `aliveMs`, because requests are waiting.
 // V9. A held replica gets its files and its image, and then waits until the leader releases it.
 
 import { isDeepStrictEqual } from 'node:util';

@@ -1,10 +1,8 @@
-// What becomes of a set that a leader sends: it is saved, and then run.
-// Owns: the tries to save the last one.
+// Persists the leader's assignments, then applies them. Retries if they cannot be saved.
 //
-// C1. A set that cannot be saved is obeyed as far as it stops something: that may be what fills the disk. Nothing of it is
-//     started before it is saved; each replica that waits for that is reported, once, as failed, and as stopped if it should not run any
-//     more.
-// C2. The session goes on meanwhile: another one would bring the same set, and cost an entry in every log.
+// C1. If a set cannot be saved, only its stops are applied: a stopped replica may be what fills the disk. Nothing starts before the set
+//     is saved. Each waiting replica is reported once as failed, and as stopped if it is no longer wanted.
+// C2. The session stays open meanwhile. A new one would deliver the same set, and cost an entry in every peer's log.
 
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';

@@ -1,7 +1,7 @@
-// The departure of a node whose machine shuts down: the leader is told, so that it has the replicas replaced at once.
+// Notifies the leader that this machine is shutting down, so that its replicas are replaced at once.
 //
-// P1. It is told again over every new connection: the first leader may shut down with this machine.
-// P2. A shutdown never waits for longer than `agentShutdownMs` for that. The cluster then finds out by the silence of the node.
+// P1. The notice is repeated on every new connection, because the leader may be shutting down with this machine.
+// P2. A shutdown waits at most `agentShutdownMs` for the acknowledgement. The cluster then notices the missing heartbeats.
 
 import { agentLimits } from '../limits.ts';
 import type { Session } from './session.ts';

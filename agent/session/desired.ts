@@ -1,9 +1,9 @@
-// What this node should run, as the last accepted leader said it.
+// The assignments that this node should run, as sent by the last accepted leader.
 //
-// A1. Accepted only if its (epoch, term, version) is not below the highest one accepted; in `set` once it is durable.
-// A2. Accepted only from the cluster that this agent belongs to; it joins the first that speaks to it.
-// A3. Changes are applied to exactly the set that they were made for; anything else asks for a complete set.
-// A4. It is kept as the leader said it. Everybody else gets the paths that files of services have on this node.
+// A1. A set is accepted only if its (epoch, term, version) is not below the highest accepted. It appears in `set` once it is durable.
+// A2. A set is accepted only from this agent's cluster. A new agent joins the first cluster that sends one.
+// A3. Changes apply only to the exact set they were computed for. Otherwise the agent needs a complete set.
+// A4. The set is stored as received. Callers get it with this node's paths of service files filled in.
 
 import { join } from 'node:path';
 import { desiredSchema, type Desired } from '../../src/protocol/agent/agent-directory.ts';

@@ -1,4 +1,4 @@
-// The agent of an open cluster that is being locked gets credentials from the leader, over the session that it has.
+// Obtains credentials from the leader over the existing session, while an insecure cluster is being secured.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { messageOf } from '../../src/lib/errors.ts';

@@ -1,13 +1,13 @@
-// Where the leader may be: the peers that the agent was given or told of, which one to try next, and when.
+// The agent's list of configured and learned peers. It decides which one to try next in search of the leader, and when.
 //
-// B1. A leader that was named is tried at once, a few times in a row at most; then the others, in turn: the one that
-//     was asked longest ago comes first, since each peer names them in another order.
-// B2. There is a wait only after every peer was tried, with jitter: short while any of them answers, since an election
-//     is over soon, growing while none does, or while the leader will not have this agent, or not for a heartbeat.
-// B3. With a leader that does not answer here, the agent speaks through a peer that still names it.
-// B4. Without credentials, a peer on another machine is spoken to only if that is asked for.
-// B5. While no peer answers, addresses at which peers were found by other means (src/platform/discovery) are tried before the others.
-// B6. Only a leader makes the agent forget a peer. A redirect only adds addresses: a removed or wiped peer names old members.
+// B1. A redirect is followed at once, up to a few times in a row. Then the peers are tried least recently used first, since each peer
+//     lists them in a different order.
+// B2. The agent waits, with jitter, only after trying every peer. The wait is short while any peer responds, since elections are quick.
+//     It grows while none responds, or while the leader refuses this agent or drops it before the first heartbeat.
+// B3. If the leader is unreachable from here, the agent relays through a peer that still names it as leader.
+// B4. Without credentials, the agent connects to a peer on another machine only if that is explicitly allowed.
+// B5. While no peer responds, discovered addresses (src/platform/discovery) are tried first.
+// B6. Only a leader can remove a peer from the list. A redirect only adds addresses, because a removed or wiped peer lists old members.
 
 import { join } from 'node:path';
 import { addressOfUrl, isLoopback } from '../../src/lib/address.ts';

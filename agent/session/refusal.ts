@@ -1,11 +1,11 @@
-// What a peer says that refuses a request of an agent: its problem in words, else the status of its answer.
+// Describes a peer's refusal of an agent's request: the problem details if there are any, otherwise the HTTP status.
 
 import type { StreamResponse } from '../../src/lib/http.ts';
 import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
 import { agentLimits } from '../limits.ts';
 
 /** Reads the answer to its end, or to its bound. It never rejects. */
-export async function tellRefusal({ status: code, body }: StreamResponse): Promise<string> {
+export async function describeRefusal({ status: code, body }: StreamResponse): Promise<string> {
   const status = `answered ${code}`;
   try {
     const decoder = new TextDecoder();

@@ -1,11 +1,11 @@
-// The agent's session with the leader: finds it, says hello, stays until it is gone, and finds the next one.
+// The agent's session with the leader: connects, sends the hello, and reconnects when the leader is lost.
 //
-// E1. One connection at a time; what an earlier one still has to say is not heard.
-// E2. Every message is judged by its schema; after one that is not understood the connection ends.
-// E3. A leader from which nothing comes for `agentSilenceMs` is gone, whatever its socket says. An agent that stood still
-//     itself, and so heard nobody, begins to count anew.
-// E4. Nothing is queued here: what is not sent is said again on the next connection, by the owner of the session.
-// E5. What goes on for long is told once in a while: an agent that nobody takes for days does not fill its disk with that.
+// E1. There is one connection at a time. Events from earlier connections are ignored.
+// E2. Every message is validated against its schema. An invalid one closes the connection.
+// E3. A leader that is silent for `agentSilenceMs` counts as lost, even if its socket is open. The count restarts if the agent itself
+//     was paused.
+// E4. Nothing is queued here. Senders repeat unsent messages on the next connection.
+// E5. A repeated failure is logged only occasionally, so an agent that is refused for days does not fill its disk.
 
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
@@ -37,10 +37,10 @@ import {
   type SessionMessageType,
 } from './handlers.ts';
 import type { PeerBook } from './peers.ts';
-import { tellRefusal } from './refusal.ts';
+import { describeRefusal } from './refusal.ts';
 
 /** Until the end of a session for the same reason is told again, in milliseconds. */
-const tellAgainMs = 60_000;
+const logAgainMs = 60_000;
 
 type Welcome = Extract<AgentDown, { type: 'welcome' }>;
 
@@ -172,7 +172,7 @@ export class Session {
     let problem = 'the connection was closed';
     socket.on('error', (error) => (problem = messageOf(error)));
     socket.on('unexpected-response', (_request, response) => {
-      void tellRefusal({ status: response.statusCode ?? 0, body: response }).then((reason) => {
+      void describeRefusal({ status: response.statusCode ?? 0, body: response }).then((reason) => {
         if (isCurrent()) this.#leave(reason, this.#options.peers.failed());
       });
     });
@@ -267,7 +267,7 @@ export class Session {
   #tell(url: string, reason: string, delayMs: number): void {
     const nowMs = performance.now();
     const told = this.#told.get(url);
-    if (told?.reason === reason && nowMs - told.atMs < tellAgainMs) return;
+    if (told?.reason === reason && nowMs - told.atMs < logAgainMs) return;
     if (this.#told.size >= agentLimits.agentPeersMax) this.#told.clear();
     this.#told.set(url, { reason, atMs: nowMs });
     this.#options.log({ url, reason, delayMs }, 'session ended');

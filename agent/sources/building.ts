@@ -1,7 +1,7 @@
-// The build of one version: a shell in its folder, whose output goes to the log of a replica that waits for it.
+// Builds one version in a shell in its directory. The output goes to the log of a replica that waits for it.
 //
-// B1. It has the environment of that replica, without ports and secrets: the result serves other replicas, too.
-// B2. Nothing of it outlives it, wherever its processes went. The next agent ends the processes that a killed one left.
+// B1. The build gets that replica's environment without ports and secrets, because other replicas use the result too.
+// B2. No process outlives the build, even one that detached. The next agent kills those that a killed agent left.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';

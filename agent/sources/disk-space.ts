@@ -1,4 +1,4 @@
-// How much room a disk has for files of services. A part stays free for everything else on it.
+// The disk space available for service files. A reserve stays free for other uses.
 
 import { statfs } from 'node:fs/promises';
 import { OrionError } from '../../src/lib/errors.ts';
@@ -6,26 +6,26 @@ import { mebibytes } from '../../src/model/quantity.ts';
 import { sourceLimits } from './limits.ts';
 
 /** Bytes that may be used; below 0 once the reserve is touched. */
-export async function roomIn(directory: string): Promise<number> {
+export async function freeBytesIn(directory: string): Promise<number> {
   const { bavail, blocks, bsize } = await statfs(directory);
   return bavail * bsize - Math.min(sourceLimits.reserveBytes, (blocks * bsize) / 10);
 }
 
 /** `bytes`: what they need at least. */
-export const noRoom = (directory: string, bytes: number): OrionError =>
+export const diskFull = (directory: string, bytes: number): OrionError =>
   new OrionError(
     'DISK_FULL',
     `there is no room for them: they need more than ${mebibytes(bytes)} in ${directory}, beside what stays free; free some disk space`,
   );
 
 /** Ends `work` as soon as the reserve is touched, whoever fills the disk, and rejects with `problem`. */
-export async function withinRoom<T>(
+export async function withinFreeSpace<T>(
   { directory, signal, problem }: { directory: string; signal: AbortSignal; problem: Error },
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const full = new AbortController();
   const look = async (): Promise<void> => {
-    const bytes = await roomIn(directory).catch(() => 0);
+    const bytes = await freeBytesIn(directory).catch(() => 0);
     if (bytes < 0) full.abort(problem);
   };
   const timer = setInterval(() => void look(), sourceLimits.roomLookMs);

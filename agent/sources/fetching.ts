@@ -1,7 +1,7 @@
-// Fetches an archive to a file, from whichever peers answer.
+// Downloads an archive to a file from any reachable peer.
 //
-// F1. The part that arrived stays: another try, or another agent, goes on from there.
-// F2. It is complete only if its digest is right; else it is given up, since nothing tells which part is wrong.
+// F1. A partial download is kept, and a retry or the next agent resumes it.
+// F2. A download with the wrong digest is discarded entirely, since the damaged part cannot be located.
 
 import { createHash, type Hash } from 'node:crypto';
 import { constants } from 'node:fs';

@@ -1,9 +1,9 @@
-// The files of services on this node: before a replica starts, its version is there. Owns the versions, and the work on them.
+// Provides a replica's source version before it starts. Owns the versions on this node, and the jobs that fetch and build them.
 //
-// S1. Replicas of one version share its folder, and the work that makes it.
-// S2. That work ends when no replica waits for it any more, and with the agent.
-// S3. A version that is there needs no peer.
-// S4. Versions that no replica uses stay for a while, so that `orion rollout undo` needs no build; they make room for new ones.
+// S1. Replicas of one version share its directory and its job.
+// S2. A job is aborted when no replica waits for it, or the agent stops.
+// S3. A version that is present needs no peer.
+// S4. Unused versions are kept for a while, so that `orion rollout undo` needs no build. They are evicted when space is needed.
 
 import { createReadStream, mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -18,7 +18,7 @@ import type { Logs } from '../logs/logs.ts';
 import { giveDirectory } from '../users/ownership.ts';
 import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
-import { noRoom, roomIn, withinRoom } from './disk-space.ts';
+import { diskFull, freeBytesIn, withinFreeSpace } from './disk-space.ts';
 import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
 import { sourceLimits } from './limits.ts';
@@ -148,9 +148,9 @@ export class Sources {
     try {
       await this.#versions.remove(version);
       const bytes = version.source.bytes * 2; // the archive, and what is in it
-      await this.#makeRoom(bytes);
-      const within = { directory, signal, problem: noRoom(directory, bytes) };
-      const problem = await withinRoom(within, (ending) => this.#fill(version, assigned, ending));
+      await this.#freeUpSpace(bytes);
+      const within = { directory, signal, problem: diskFull(directory, bytes) };
+      const problem = await withinFreeSpace(within, (ending) => this.#fill(version, assigned, ending));
       if (problem === undefined) {
         this.#versions.complete(version);
         void this.#prune();
@@ -162,7 +162,7 @@ export class Sources {
       const isFull = isErrno(error, 'ENOSPC', 'EDQUOT', 'DISK_FULL');
       if (isFull) rmSync(archive, { force: true });
       await this.#versions.remove(version).catch(() => {});
-      const why = isFull ? noRoom(directory, version.source.bytes * 2) : error;
+      const why = isFull ? diskFull(directory, version.source.bytes * 2) : error;
       return `the files of this service cannot be prepared: ${messageOf(why)}`;
     } finally {
       endWatch();
@@ -182,7 +182,7 @@ export class Sources {
     const { archives, logs } = this.#options;
     const { source, build, key } = version;
     const archive = this.#versions.archiveOf(version);
-    const folder = this.#versions.folderOf(version);
+    const folder = this.#versions.directoryOf(version);
     const note = (text: string): void => logs.note(assigned.assignmentId, text);
     note(`fetches its files (${Math.ceil(source.bytes / 1024)}Ki)`);
     await fetchArchive(source, archive, { archives, signal });
@@ -215,11 +215,11 @@ export class Sources {
   }
 
   /** S4. Throws DISK_FULL. */
-  async #makeRoom(bytes: number): Promise<void> {
+  async #freeUpSpace(bytes: number): Promise<void> {
     const { directory } = this.#versions;
-    while ((await roomIn(directory)) < bytes) {
+    while ((await freeBytesIn(directory)) < bytes) {
       const oldest = this.#unused.at(-1);
-      if (oldest === undefined) throw noRoom(directory, bytes);
+      if (oldest === undefined) throw diskFull(directory, bytes);
       await this.#versions.remove(oldest);
     }
   }

@@ -1,13 +1,13 @@
-// The files of services on this node. Each version has a folder of its own below `sources/` in the agent's directory:
+// Service files on disk. Each version has a directory under `sources/` in the agent's directory:
 //
 //   KEY/          the files, as `build` left them
-//   KEY.json      its record: the folder is complete
-//   KEY.tar       its archive: being fetched, or kept for another try
+//   KEY.json      its record, which marks the directory as complete
+//   KEY.tar       its archive, being downloaded or kept for a retry
 //   gone-…        files that are being removed
 //
-// D1. A folder without its record is as if it were not there: it is made again from nothing.
-// D2. A record also counts after a loss of power only if the files were synced. That happens in the background, so that no start waits for it.
-// D3. A replica gets its path when it is assigned, whether or not the folder is there, and keeps it.
+// D1. A directory without a record is ignored, and recreated from scratch.
+// D2. After a power loss, a record is valid only if the files were synced. They are synced in the background, so no start waits for it.
+// D3. A replica's path is fixed when it is assigned, whether or not the directory exists yet.
 
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -90,7 +90,7 @@ export class Versions {
     return { key: key ?? keyOf(assigned, source), source, build };
   }
 
-  folderOf({ key }: Pick<Version, 'key'>): string {
+  directoryOf({ key }: Pick<Version, 'key'>): string {
     return join(this.directory, key);
   }
 
@@ -100,7 +100,7 @@ export class Versions {
 
   isComplete({ key }: Pick<Version, 'key'>): boolean {
     const record = this.#read(key);
-    return record !== undefined && isValid(record) && fs.existsSync(this.folderOf({ key }));
+    return record !== undefined && isValid(record) && fs.existsSync(this.directoryOf({ key }));
   }
 
   /** The folder of `version` is ready. Throws what the disk has to say. */
@@ -147,7 +147,7 @@ export class Versions {
 
   /** Removes what no version needs: leftovers of earlier agents, and archives that nobody waits for. `needed`: versions of assignments. */
   async clear(needed: readonly Version[]): Promise<void> {
-    const wanted = new Set(needed.flatMap((version) => [this.folderOf(version), this.archiveOf(version)]));
+    const wanted = new Set(needed.flatMap((version) => [this.directoryOf(version), this.archiveOf(version)]));
     const kept = new Set(this.kept.flatMap(({ key }) => [key, `${key}${recordSuffix}`]));
     const names = fs.readdirSync(this.directory);
     await this.#discard(names.filter((name) => !kept.has(name) && !wanted.has(join(this.directory, name))));
@@ -171,7 +171,7 @@ export class Versions {
 
   /** D2. Also finds out how much room the version takes. */
   async #settle(key: string): Promise<void> {
-    const directory = this.folderOf({ key });
+    const directory = this.directoryOf({ key });
     try {
       const { stdout } = await run('du', ['-sk', directory]);
       await run('sync', ['-f', directory]);
