@@ -8,6 +8,5 @@ export const proxyStep: ReplicaStep = {
   async run({ replica, refreshUrls, isWanted, waitFor }) {
     if (replica.assigned.urls !== undefined)
       await waitFor('the proxy of its node', untilReached(refreshUrls, isWanted));
-    return undefined;
   },
 };

@@ -4,5 +4,5 @@ import type { ReplicaStep } from './step.ts';
 
 export const holdStep: ReplicaStep = {
   name: 'hold',
-  run: async ({ untilReleased }) => void (await untilReleased()),
+  run: ({ untilReleased }) => untilReleased(),
 };

@@ -8,10 +8,9 @@ export const leaseStep = (lease: Lease, runtimes: Runtimes): ReplicaStep => ({
   name: 'lease guard',
   run({ latest }) {
     const assigned = latest();
-    if (assigned.onIsolation !== 'stop') return undefined;
+    if (assigned.onIsolation !== 'stop') return;
     lease.publish();
     runtimes[assigned.workload.runtime].guard(assigned, undefined);
-    return undefined;
   },
   teardown(assigned, cause) {
     if (cause === 'startFailed' && assigned.onIsolation === 'stop')

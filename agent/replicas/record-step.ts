@@ -5,7 +5,7 @@ import type { ReplicaStep } from './step.ts';
 
 export const recordStep = (records: Records): ReplicaStep => ({
   name: 'record',
-  run: ({ replica, ports }) => void records.save({ format: 1, replica, ports }),
+  run: ({ replica, ports }) => records.save({ format: 1, replica, ports }),
   teardown({ assignmentId }, cause) {
     if (cause === 'removed') records.remove(assignmentId);
   },

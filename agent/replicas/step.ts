@@ -41,7 +41,7 @@ export interface ReplicaStep {
   /** For the log. */
   readonly name: string;
   /** Runs before every start, restarts included. An exception fails the start with SPAWN_FAILED. */
-  run?(launch: Launch): Promise<Failure | undefined> | Failure | undefined;
+  run?(launch: Launch): Promise<Failure | void> | Failure | void;
   /**
    * Must be idempotent, must not rely on `run` having been called in this process (the replica may be adopted), and must never
    * delete users' data.

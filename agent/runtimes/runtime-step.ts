@@ -22,7 +22,7 @@ export const filesStep = (runtimes: Runtimes): ReplicaStep => ({
 /** Creates the run file. Its teardown also frees what the start itself created: cgroup or container, and secret files. */
 export const runtimeStep = (runtimes: Runtimes): ReplicaStep => ({
   name: 'runtime',
-  run: ({ replica: { assigned } }) => void runtimes[assigned.workload.runtime].prepare(assigned),
+  run: ({ replica: { assigned } }) => runtimes[assigned.workload.runtime].prepare(assigned),
   teardown(assigned, cause) {
     const runtime = runtimes[assigned.workload.runtime];
     if (cause === 'ended') runtime.release(assigned);
