@@ -53,7 +53,7 @@ export async function renderGroupHelp(word: string): Promise<string> {
     '',
     ...lines,
     '',
-    `More about one: ${definitions[0]?.path.split(' [')[0]} --help.`,
+    `For details: ${definitions[0]?.path.split(' [')[0]} --help.`,
     '',
   ].join('\n');
 }

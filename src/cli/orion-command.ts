@@ -76,9 +76,9 @@ export abstract class OrionCommand extends Command<Context> {
 export abstract class ClientCommand extends OrionCommand {
   peers = Option.String('--peers', {
     description:
-      'URLs of peers, separated by commas (default: ORION_PEERS, the `orion dev` of this folder, the current context, http://127.0.0.1:6060)',
+      'Comma-separated peer URLs (default: ORION_PEERS, the `orion dev` of this directory, the current context, http://127.0.0.1:6060)',
   });
-  cluster = Option.String('--context', { description: 'Name of the cluster (orion context ls)' });
+  cluster = Option.String('--context', { description: 'Context to use (see orion context ls)' });
   #access: ClusterAccess | undefined;
 
   protected access(): ClusterAccess {
@@ -133,7 +133,7 @@ export abstract class ListCommand extends OutputCommand {
     description: 'Select by fields: spec.node=pi-1,status.state!=running',
   });
   watch = Option.Boolean('-w,--watch', false, { description: 'Also print each change until interrupted' });
-  noHeaders = Option.Boolean('--no-headers', false, { description: 'Omit the titles of tables' });
+  noHeaders = Option.Boolean('--no-headers', false, { description: 'Omit table headers' });
 
   protected override tableStyle(format: OutputFormat): TableStyle {
     return { ...super.tableStyle(format), hasTitles: !this.noHeaders };

@@ -35,16 +35,16 @@ export class DevCommand extends OrionCommand {
     category: 'This machine',
     description: 'Run a whole cluster on this machine, with a process for each peer and agent.',
     details:
-      'Ctrl-C stops everything, including services; a second Ctrl-C does not wait for them. The next start in the same folder continues with its data. ' +
+      'Ctrl-C stops everything, including services; a second Ctrl-C does not wait for them. The next start in the same directory continues with its data. ' +
       'If you kill a process, the command prints how to start it again.',
     examples: [
-      ['A cluster that runs a service', '$0 dev --apply examples/hello/orion.yaml'],
-      ['The orion.yaml of this folder, deployed again after each change', '$0 dev --watch'],
+      ['Start a cluster and apply a manifest', '$0 dev --apply examples/hello/orion.yaml'],
+      ['Redeploy ./orion.yaml after each change', '$0 dev --watch'],
     ] as [string, string][],
   };
 
-  peerCount = Option.String('--peer-count', { description: 'Peers: 1, 3 or 5 (default: 3)' });
-  agentCount = Option.String('--agent-count', '1', { description: 'Agents, each one node' });
+  peerCount = Option.String('--peer-count', { description: 'Number of peers: 1, 3 or 5 (default: 3)' });
+  agentCount = Option.String('--agent-count', '1', { description: 'Number of agents, each with its own node' });
   directory = Option.String('--dir', defaultDevDirectory, {
     description: 'Where the cluster keeps its data',
   });

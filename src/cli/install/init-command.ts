@@ -12,11 +12,11 @@ export class ClusterInitCommand extends InstalledCommand {
   static override paths = [['cluster', 'init']];
   static override usage = {
     category: 'Cluster',
-    description: 'Create a cluster that begins with this machine.',
+    description: 'Create a cluster with this machine as its first member.',
     details:
-      'The cluster is locked: strangers cannot talk to it. The command starts a peer and an agent, gives you access, and prints the recovery key and the line for the next machine.',
+      'The cluster is secure: it requires TLS and authentication. The command starts a peer and an agent, logs you in, and prints the recovery key and the join command for the next machine.',
     examples: [
-      ['The first of three boxes', '$0 cluster init'],
+      ['On the first machine', '$0 cluster init'],
       ['Without systemd', '$0 cluster init --foreground'],
     ] as [string, string][],
   };

@@ -14,9 +14,9 @@ import { addContext, callerOf, tokensOf } from './user.ts';
 export abstract class InstalledCommand extends MachineCommand {
   address = Option.String('--address', {
     description:
-      'IP address or name of this machine, as others reach it; also HOST:PORT (default port: 6060)',
+      'IP address or host name at which other machines reach this one; also HOST:PORT (default port: 6060)',
   });
-  id = Option.String('--id', { description: 'Name of this box (default: the name of the machine)' });
+  id = Option.String('--id', { description: 'Name of this machine in the cluster (default: its host name)' });
   foreground = Option.Boolean('--foreground', false, {
     description: 'Run peer and agent in this terminal instead of as services',
   });

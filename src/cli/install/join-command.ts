@@ -12,10 +12,10 @@ export class ClusterJoinCommand extends InstalledCommand {
   static override paths = [['cluster', 'join']];
   static override usage = {
     category: 'Cluster',
-    description: 'Let this machine join a cluster.',
+    description: 'Join this machine to a cluster.',
     details:
       'TOKEN comes from `orion cluster init`, the machine that joined before, or `orion cluster invite`. With a token of `orion cluster invite --agent`, this machine only runs services.',
-    examples: [['With the line that the machine before printed', '$0 cluster join TOKEN']] as [
+    examples: [['Use the command that the previous machine printed', '$0 cluster join TOKEN']] as [
       string,
       string,
     ][],

@@ -23,8 +23,8 @@ export class UninstallCommand extends MachineCommand {
     category: 'This machine',
     description: 'Remove peer, agent and services from this machine.',
     details:
-      'Without --data, the data stays, and `orion cluster init` starts the same box again. The program that you run stays, too.',
-    examples: [['Before this machine gets another task', '$0 uninstall --data']] as [string, string][],
+      'Without --data, the data is kept, and `orion cluster init` starts this machine again with it. The program that you run is kept too.',
+    examples: [['Also remove all data', '$0 uninstall --data']] as [string, string][],
   };
 
   data = Option.Boolean('--data', false, {

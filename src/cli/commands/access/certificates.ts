@@ -15,8 +15,8 @@ export class CertSetCommand extends OutputCommand {
     category,
     description: 'Set a certificate from files. Routes with `tls: NAME` use it.',
     details:
-      'The chain has the certificate and those that signed it, in any order. Only a locked cluster keeps private keys, and nobody can read them again.',
-    examples: [['What an authority sent', '$0 cert set shop --chain fullchain.pem --key privkey.pem']] as [
+      'The chain contains the certificate and its issuers, in any order. Only a secure cluster stores private keys, and they cannot be read back.',
+    examples: [['Use the files issued by a CA', '$0 cert set shop --chain fullchain.pem --key privkey.pem']] as [
       string,
       string,
     ][],
@@ -43,7 +43,7 @@ export class CertCaCommand extends OutputCommand {
   static override paths = [['cert', 'authority']];
   static override usage = {
     category,
-    description: 'Print the authority that signs certificates for local names.',
+    description: 'Print the CA certificate for local host names.',
     details:
       'A browser that trusts it shows no warning for routes such as https://nas.lan. It has no rights in the cluster.',
     examples: [['For a browser, or curl --cacert', '$0 cert authority > orion.pem']] as [string, string][],

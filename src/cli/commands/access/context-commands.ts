@@ -40,7 +40,7 @@ export class ContextListCommand extends ContextCommand {
   static override paths = [['context', 'ls']];
   static override usage = {
     category,
-    description: 'List the clusters that have a name.',
+    description: 'List contexts (named clusters).',
   };
 
   protected override async run(): Promise<void> {
@@ -78,8 +78,8 @@ export class ContextUseCommand extends ContextChange {
     category,
     description: 'Make a cluster the default for all commands.',
     details:
-      'The `orion dev` of a folder takes precedence over it, and --peers, --context and ORION_PEERS over both.',
-    examples: [['The one at home', '$0 context use home']] as [string, string][],
+      'The `orion dev` of the current directory overrides the context; --peers, --context and ORION_PEERS override both.',
+    examples: [['Switch to the context home', '$0 context use home']] as [string, string][],
   };
 
   protected override readonly action = 'in use';
@@ -94,11 +94,11 @@ export class ContextAddCommand extends ContextChange {
   static override paths = [['context', 'add']];
   static override usage = {
     category,
-    description: 'Give a cluster a name. The first one becomes the default.',
-    details: 'One peer is enough. Each command that uses the name updates the list of peers.',
+    description: 'Add a context for a cluster. The first one becomes the default.',
+    details: 'One peer is enough. Each command that uses the context updates its list of peers.',
     examples: [
-      ['Three boxes', '$0 context add home http://pi-1:6060'],
-      ['After all of them got other addresses', '$0 context add home http://10.0.0.7:6060 --replace'],
+      ['Add a cluster by one of its peers', '$0 context add home http://pi-1:6060'],
+      ['Update a context after all peers changed address', '$0 context add home http://10.0.0.7:6060 --replace'],
     ] as [string, string][],
   };
 
@@ -123,7 +123,7 @@ export class ContextRemoveCommand extends ContextChange {
   static override paths = [['context', 'rm']];
   static override usage = {
     category,
-    description: 'Remove the name of a cluster. The cluster itself does not change.',
+    description: 'Remove a context. The cluster itself does not change.',
   };
 
   protected override readonly action = 'removed';

@@ -20,18 +20,18 @@ export class ClusterLockCommand extends ClientCommand {
   static override paths = [['cluster', 'lock']];
   static override usage = {
     category: 'Cluster',
-    description: 'Lock an open cluster while it works on.',
+    description: 'Enable TLS and authentication without downtime.',
     details:
-      'Peers and agents get certificates, you get a recovery key and an admin token, and every port takes plain text and TLS. With --finish, plain text ends.',
+      'Peers and agents get certificates, and you get a recovery key and an admin token. Every port accepts both plain text and TLS until you run the command with --finish.',
     examples: [
-      ['Begin', '$0 cluster lock'],
-      ['When every program has a token', '$0 cluster lock --finish'],
+      ['Start the conversion', '$0 cluster lock'],
+      ['Finish once every client has a token', '$0 cluster lock --finish'],
     ] as [string, string][],
   };
 
-  isFinal = Option.Boolean('--finish', false, { description: 'End plain text' });
+  isFinal = Option.Boolean('--finish', false, { description: 'Stop accepting plain text' });
   isYes = Option.Boolean('--yes', false, {
-    description: 'Do not ask, though machines are cut off that still speak plain text',
+    description: 'Do not ask before disconnecting machines that still use plain text',
   });
 
   protected override async run(): Promise<void> {

@@ -18,11 +18,11 @@ export class LoginCommand extends OrionCommand {
   static override paths = [['login']];
   static override usage = {
     category: 'Access',
-    description: 'Use a locked cluster with a token.',
+    description: 'Log in to a secure cluster with a token.',
     details:
       'Asks for the token, or reads it from standard input or ORION_TOKEN. The cluster is then the current context.',
     examples: [
-      ['The cluster at home', '$0 login https://pi-1:6060'],
+      ['Log in interactively', '$0 login https://pi-1:6060'],
       ['In a script', 'pass show orion | $0 login https://pi-1:6060'],
     ] as [string, string][],
   };

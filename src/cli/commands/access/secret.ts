@@ -18,10 +18,10 @@ export class SecretSetCommand extends OutputCommand {
     category,
     description: 'Set a secret. The replicas of services that use it are replaced.',
     details:
-      'It is encrypted before it is sent, and nobody can read it again. Only a locked cluster keeps secrets. In a manifest, `${secrets.NAME}` stands for it in `env`, and `files` writes it to a file.',
+      'The secret is encrypted before it is sent, and cannot be read back. Only a secure cluster stores secrets. In a manifest, use `${secrets.NAME}` in `env`, or write it to a file with `files`.',
     examples: [
-      ['A file', '$0 secret set tls-key -f tls.key'],
-      ['What a program prints', 'pass show db | $0 secret set db-password -f -'],
+      ['From a file', '$0 secret set tls-key -f tls.key'],
+      ['From standard input', 'pass show db | $0 secret set db-password -f -'],
     ] as [string, string][],
   };
 

@@ -26,8 +26,8 @@ export class CertStatusCommand extends OutputCommand {
   static override paths = [['cert', 'status']];
   static override usage = {
     category: 'Cluster',
-    description: 'Show the certificates of all peers and agents, and those for hosts of routes.',
-    examples: [['When each of them ends', '$0 cert status']] as [string, string][],
+    description: 'Show the certificates of peers, agents and routes.',
+    examples: [['Check expiry dates', '$0 cert status']] as [string, string][],
   };
 
   protected override async run(): Promise<void> {
@@ -55,15 +55,15 @@ export class CertRotateCommand extends OutputCommand {
     category: 'Cluster',
     description: 'Replace the CA and the keys that peers share, without interruption.',
     details:
-      'Machines get new certificates within about a minute. Tokens, contexts and invitations stay valid. After a leak, follow it with --finish: that drops all earlier keys at once, and ends open invitations and every token from before the last rotation. Your own token is replaced, and stored in your context.',
+      'Machines get new certificates within about a minute. Tokens, contexts and invitations stay valid. After a leak, follow it with --finish: that drops all earlier keys at once, and revokes unused invitations and every token issued before the last rotation. Your own token is replaced, and stored in your context.',
     examples: [
-      ['Begin', '$0 cert rotate'],
-      ['After a peer was stolen, or for machines that are off', '$0 cert rotate --finish'],
+      ['Start a rotation', '$0 cert rotate'],
+      ['Finish after a peer was stolen, or without waiting for offline machines', '$0 cert rotate --finish'],
     ] as [string, string][],
   };
 
   isFinal = Option.Boolean('--finish', false, {
-    description: 'Drop the earlier CAs and keys now, and end their tokens',
+    description: 'Drop the earlier CAs and keys now, and revoke their tokens',
   });
 
   protected override async run(): Promise<void> {
@@ -83,15 +83,15 @@ export class ClusterInviteCommand extends OutputCommand {
   static override paths = [['cluster', 'invite']];
   static override usage = {
     category: 'Cluster',
-    description: 'Create a token with which another box joins.',
-    details: 'Standard output has the token alone. It is valid once, and for 15 minutes.',
+    description: 'Create a token that lets another machine join.',
+    details: 'Prints only the token on standard output. It can be used once, within 15 minutes.',
     examples: [
-      ['A box with a peer', '$0 cluster invite'],
-      ['A box that only runs services', '$0 cluster invite --agent'],
+      ['Invite a machine that runs a peer', '$0 cluster invite'],
+      ['Invite a machine that only runs services', '$0 cluster invite --agent'],
     ] as [string, string][],
   };
 
-  isForAgent = Option.Boolean('--agent', false, { description: 'The box gets no peer' });
+  isForAgent = Option.Boolean('--agent', false, { description: 'The machine runs no peer' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();

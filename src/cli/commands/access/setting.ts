@@ -17,11 +17,12 @@ export class SettingSetCommand extends OutputCommand {
   static override paths = [['setting', 'set']];
   static override usage = {
     category,
-    description: 'Write a setting. The replicas of services that use it are replaced.',
+    description: 'Set a setting. The replicas of services that use it are replaced.',
+    details: 'Settings can be read back. Use `orion secret set` for passwords and keys.',
     examples: [
-      ['A word', "$0 setting set greeting 'Good morning'"],
-      ['A file', '$0 setting set nginx-conf -f nginx.conf'],
-      ['What a program prints', 'pass show db | $0 setting set db-password -f -'],
+      ['From an argument', "$0 setting set greeting 'Good morning'"],
+      ['From a file', '$0 setting set nginx-conf -f nginx.conf'],
+      ['From standard input', 'echo debug | $0 setting set log-level -f -'],
     ] as [string, string][],
   };
 
@@ -78,7 +79,7 @@ export class SettingGetCommand extends OutputCommand {
   static override paths = [['setting', 'get']];
   static override usage = {
     category,
-    description: 'Print the text of a setting.',
+    description: 'Print the value of a setting.',
     examples: [['Into a file', '$0 setting get nginx-conf > nginx.conf']] as [string, string][],
   };
 
@@ -101,7 +102,7 @@ export class SettingListCommand extends KindCommand {
   static override paths = [['setting', 'ls']];
   static override usage = {
     category,
-    description: 'List settings, without their texts.',
+    description: 'List settings, without their values.',
   };
 
   protected override async run(): Promise<void> {

@@ -18,7 +18,7 @@ export class TokenCreateCommand extends OutputCommand {
     description: 'Create an access token and print it.',
     details:
       'readonly: reads everything except values of settings, secrets, tokens, the audit and backups. developer: also changes services, settings and secrets, and reads the audit. admin: everything. ' +
-      'Nobody can read the token again: keep it in a safe place.',
+      'The token is shown only once: keep it in a safe place.',
     examples: [
       ['For a CI job, valid for 30 days', '$0 token create --role developer --name ci --ttl 30d'],
     ] as [string, string][],
@@ -26,10 +26,10 @@ export class TokenCreateCommand extends OutputCommand {
 
   role = Option.String('--role', {
     required: true,
-    description: `What its bearer may do: ${roles.join(', ')}`,
+    description: `Role of the token: ${roles.join(', ')}`,
   });
   name = Option.String('--name', {
-    description: 'Names its bearer in the audit (default: the role and a number)',
+    description: 'Name shown in the audit log (default: the role and a number)',
   });
   ttl = Option.String('--ttl', {
     description: 'How long it is valid: 12h, 30d, 1y (default: until it is revoked)',
@@ -85,7 +85,7 @@ export class WhoAmICommand extends OutputCommand {
   static override paths = [['whoami']];
   static override usage = {
     category,
-    description: 'Print the name and role that the cluster knows you by.',
+    description: 'Print your name and role in the cluster.',
   };
 
   protected override async run(): Promise<void> {

@@ -14,11 +14,11 @@ export class AgentStartCommand extends OrionCommand {
     description: 'Run the agent of one node.',
     details:
       'SIGTERM and SIGINT stop the agent; its services continue, and the next start finds them again. ' +
-      'SIGUSR2 tells it that the machine shuts down, like `agent stop --services`. ' +
+      'SIGUSR2 signals a machine shutdown, like `agent stop --services`. ' +
       'After 10 seconds without an agent, other nodes start its replicas. When it returns, it stops the surplus ones.',
     examples: [
       [
-        'A worker that any of three peers may lead',
+        'Start a worker node',
         '$0 agent start --peers http://10.0.0.1:6060,http://10.0.0.2:6060 --node-id pi-4 --data-dir /var/lib/orion/agent --insecure',
       ],
     ] as [string, string][],
@@ -26,7 +26,7 @@ export class AgentStartCommand extends OrionCommand {
 
   peers = Option.String('--peers', {
     required: true,
-    description: 'URLs of peers, separated by commas; one is enough, the agent learns the others from it',
+    description: 'Comma-separated peer URLs; one is enough, the agent discovers the others',
   });
   nodeId = Option.String('--node-id', { required: true, description: 'Name of this node: a DNS label' });
   dataDir = Option.String('--data-dir', {
@@ -39,7 +39,7 @@ export class AgentStartCommand extends OrionCommand {
       'Address of the services on this node (default: the address that the agent uses towards its peers)',
   });
   insecure = Option.Boolean('--insecure', false, {
-    description: 'Allow peers on other machines without credentials: in plain text',
+    description: 'Connect to peers on other machines in plain text, without credentials',
   });
   acceptCluster = Option.String('--accept-cluster', {
     description: 'Id of a restored cluster that this agent may join',
@@ -52,12 +52,12 @@ export class AgentStartCommand extends OrionCommand {
       "User of the proxy; needs root (default: orion-proxy with --run-as if it exists, else the agent's user)",
   });
   httpPort = Option.String('--http-port', {
-    description: 'Port of routes without TLS (default: 80, or 8080 for users who may not open that)',
+    description: 'Port of routes without TLS (default: 80, or 8080 without permission to bind it)',
   });
   httpsPort = Option.String('--https-port', {
-    description: 'Port of routes with TLS (default: 443, or 8443 for users who may not open that)',
+    description: 'Port of routes with TLS (default: 443, or 8443 without permission to bind it)',
   });
-  dnsPort = Option.String('--dns-port', { description: 'Port of the name server (default: 53)' });
+  dnsPort = Option.String('--dns-port', { description: 'Port of the DNS server (default: 53)' });
 
   protected override async run(): Promise<void> {
     const options = {

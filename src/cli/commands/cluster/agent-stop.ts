@@ -10,7 +10,7 @@ export class AgentStopCommand extends OrionCommand {
     category: 'This machine',
     description: 'Stop the agent on this machine.',
     details:
-      'Its services continue, unless you give --services: then they stop, and other nodes start their replicas at once. Use that when the machine shuts down; the systemd units of orion do it. The command ends when the agent has ended.',
+      'Its services continue, unless you give --services: then they stop, and other nodes start their replicas at once. Use that when the machine shuts down; the systemd units of orion do it. The command waits for the agent to exit.',
     examples: [
       ['Before this machine is switched off', '$0 agent stop --services --data-dir /var/lib/orion/agent'],
     ] as [string, string][],

@@ -16,7 +16,7 @@ export class BackupCommand extends ClientCommand {
     category: 'Cluster',
     description: 'Write the state of the cluster to a file for `orion restore`.',
     details:
-      'The backup comes from any peer, and the cluster continues meanwhile. It includes the files of services that the cluster distributes, but not their logs.',
+      'Any peer can serve the backup while the cluster keeps running. It includes the files of services that the cluster distributes, but not their logs.',
     examples: [['Every night', '$0 backup /mnt/nas/orion-$(date +%u).backup --force']] as [string, string][],
   };
 

@@ -9,7 +9,7 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 
 abstract class MembersCommand extends OutputCommand {
-  yes = Option.Boolean('--yes', false, { description: 'Do not ask' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   /** The id of the peer that is added, removed or promoted. */
   abstract id: string;
@@ -86,9 +86,9 @@ export class ClusterRemoveCommand extends MembersCommand {
   static override paths = [['cluster', 'remove']];
   static override usage = {
     category: 'Cluster',
-    description: 'Remove a peer for good. Its disk cannot join again.',
+    description: 'Remove a peer permanently. Its disk cannot join again.',
     details: 'This also revokes the admin tokens that `orion cluster init` or `join` stored on its machine.',
-    examples: [['One of four', '$0 cluster remove pi-4']] as [string, string][],
+    examples: [['Remove a peer', '$0 cluster remove pi-4']] as [string, string][],
   };
 
   id = Option.String({ name: 'ID' });
@@ -121,8 +121,8 @@ export class ClusterPromoteCommand extends MembersCommand {
   static override paths = [['cluster', 'promote']];
   static override usage = {
     category: 'Cluster',
-    description: 'Give a vote to a learner that has caught up.',
-    examples: [['A learner', '$0 cluster promote pi-4']] as [string, string][],
+    description: 'Promote a learner that has caught up to a voter.',
+    examples: [['Promote a learner', '$0 cluster promote pi-4']] as [string, string][],
   };
 
   id = Option.String({ name: 'ID' });

@@ -8,13 +8,13 @@ export class ClusterRecoverCommand extends OrionCommand {
   static override paths = [['cluster', 'recover']];
   static override usage = {
     category: 'Cluster',
-    description: 'Continue the cluster from one peer after most disks were lost.',
+    description: 'Recover the cluster from one peer after most disks were lost.',
     details:
-      'Stop the peer first. Without --yes the command only describes the directory. Run it on every remaining box, then with --yes on the one with the longest log. Writes that only the lost disks had are lost, even if they were acknowledged.',
+      'Stop the peer first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one with the longest log. Writes that only the lost disks had are lost, even if they were acknowledged.',
     examples: [
-      ['What is there?', '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion'],
+      ['Inspect the data directory', '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion'],
       [
-        'Go on with this one',
+        'Recover from this peer',
         '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion --yes',
       ],
     ] as [string, string][],
@@ -26,7 +26,7 @@ export class ClusterRecoverCommand extends OrionCommand {
     required: true,
     description: 'Data directory of the stopped peer',
   });
-  yes = Option.Boolean('--yes', false, { description: 'Change the directory' });
+  yes = Option.Boolean('--yes', false, { description: 'Perform the recovery, which modifies the directory' });
 
   protected override async run(): Promise<void> {
     const recovery = await this.context.programs.recover({

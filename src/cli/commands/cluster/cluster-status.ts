@@ -16,7 +16,7 @@ export class ClusterStatusCommand extends OutputCommand {
   static override usage = {
     category: 'Cluster',
     description: 'Show the peers, the leader, and the quorum.',
-    examples: [['As the first peer that answers sees it', '$0 cluster status']] as [string, string][],
+    examples: [['Show the view of the first peer that responds', '$0 cluster status']] as [string, string][],
   };
 
   protected override async run(): Promise<void> {

@@ -12,13 +12,13 @@ export class ClusterTransferCommand extends OutputCommand {
     category: 'Cluster',
     description: 'Transfer leadership to a peer, by default to the one with the longest log.',
     examples: [
-      ['To whoever is ready', '$0 cluster transfer'],
-      ['To one of them', '$0 cluster transfer pi-2'],
+      ['Transfer to the most up-to-date voter', '$0 cluster transfer'],
+      ['Transfer to a specific peer', '$0 cluster transfer pi-2'],
     ] as [string, string][],
   };
 
   id = Option.String({ name: 'ID', required: false });
-  yes = Option.Boolean('--yes', false, { description: 'Do not ask' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();

@@ -8,10 +8,10 @@ export class DebugLogCommand extends OrionCommand {
   static override usage = {
     category: 'This machine',
     description: 'Print and verify the log of a stopped peer.',
-    details: 'Changes nothing. Ends with 1 if the log is damaged, and shows where.',
+    details: 'Changes nothing. If the log is damaged, shows where and exits with status 1.',
     examples: [
-      ['All of it', '$0 debug log /var/lib/orion'],
-      ['For a program: one JSON object a line', '$0 debug log /var/lib/orion --json'],
+      ['Print the whole log', '$0 debug log /var/lib/orion'],
+      ['Print one JSON object per line', '$0 debug log /var/lib/orion --json'],
     ] as [string, string][],
   };
 

@@ -27,7 +27,7 @@ export class NodeCordonCommand extends NodeCommand {
   static override usage = {
     category: 'Cluster',
     description: 'Place no new replicas on a node.',
-    details: 'The replicas that the node has continue. `node uncordon` undoes it.',
+    details: 'Existing replicas keep running. Undo it with `node uncordon`.',
     examples: [['Before you change something on pi-2', '$0 node cordon pi-2']] as [string, string][],
   };
 
@@ -69,7 +69,7 @@ export class NodeDrainCommand extends NodeCommand {
     description: 'When to stop the replicas that are left: 30s, 10m, 1h',
   });
   wait = Option.Boolean('--wait', false, {
-    description: 'Show the progress, and end when the node is empty',
+    description: 'Show progress and wait until the node is empty',
   });
 
   protected override async run(): Promise<void> {
@@ -127,9 +127,9 @@ export class NodeRemoveCommand extends NodeCommand {
   static override paths = [['node', 'remove']];
   static override usage = {
     category: 'Cluster',
-    description: 'Forget a node that is down.',
+    description: 'Remove a node that is down.',
     details: 'Drain the node first, then stop its agent. If the agent starts again, the node comes back.',
-    examples: [['pi-2 is gone for good', '$0 node remove pi-2']] as [string, string][],
+    examples: [['Remove a retired node', '$0 node remove pi-2']] as [string, string][],
   };
 
   protected override async run(): Promise<void> {

@@ -14,7 +14,7 @@ export class RehearseCommand extends OutputCommand {
   static override paths = [['rehearse']];
   static override usage = {
     category: 'Cluster',
-    description: 'Move and pause the leader, and report what was noticed.',
+    description: 'Move and pause the leader, and report the impact.',
     examples: [
       ['Observe writes, nodes and replicas', '$0 rehearse'],
       ['Also send requests to a service', '$0 rehearse --url http://pi-1:8080/'],
@@ -25,7 +25,7 @@ export class RehearseCommand extends OutputCommand {
     description: `Length of the pause, at most ${limits.pauseSecondsMax} (default: 5)`,
   });
   urls = Option.Array('--url', [], { description: 'Request this URL ten times a second; repeatable' });
-  yes = Option.Boolean('--yes', false, { description: 'Do not ask' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();

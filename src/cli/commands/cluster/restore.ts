@@ -12,7 +12,7 @@ export class RestoreCommand extends OrionCommand {
       'The command needs no running peer. The new cluster has its own id and every object of the backup. The other peers join it.',
     examples: [
       [
-        'On the first box',
+        'On the first machine',
         '$0 restore home.backup --config cluster.toml --id pi-1 --data-dir /var/lib/orion',
       ],
     ] as [string, string][],
@@ -27,7 +27,7 @@ export class RestoreCommand extends OrionCommand {
   });
 
   key = Option.String('--key', {
-    description: 'File with the recovery key, for the backup of a locked cluster',
+    description: 'File with the recovery key, for the backup of a secure cluster',
   });
 
   protected override async run(): Promise<void> {

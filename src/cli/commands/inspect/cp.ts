@@ -20,12 +20,12 @@ export class CpCommand extends ClientCommand {
   static override paths = [['cp']];
   static override usage = {
     category: 'Looking',
-    description: 'Copy files and folders from or to a replica.',
+    description: 'Copy files and directories from or to a replica.',
     details:
-      'Paths of a replica begin at its folder, unless they are absolute. If the target is a folder, the copy is put into it. Links that lead out of what is copied are refused. In place of a local path, - is a tar file on standard input or output.',
+      'Relative paths in a replica start at its working directory. If the target is a directory, the copy is placed inside it. Links that point outside the copied tree are refused. Use - instead of a local path for a tar file on standard input or output.',
     examples: [
-      ['A folder from replica 0', '$0 cp web/0:uploads ./uploads'],
-      ['A file to it', '$0 cp config.json web/0:config.json'],
+      ['Copy a directory from replica 0', '$0 cp web/0:uploads ./uploads'],
+      ['Copy a file to replica 0', '$0 cp config.json web/0:config.json'],
       ['As a tar file', '$0 cp web:uploads - | gzip > uploads.tar.gz'],
     ] as [string, string][],
   };

@@ -9,15 +9,15 @@ export class EventsCommand extends KindCommand {
   static override paths = [['events']];
   static override usage = {
     category: 'Looking',
-    description: 'Show what happened to objects, newest last.',
+    description: 'Show events, newest last.',
     examples: [
-      ['As it happens', '$0 events -w'],
-      ['Of one service', '$0 events --for service/hello'],
-      ['Only what went wrong', '$0 events --field-selector spec.type=Warning'],
+      ['Watch for new events', '$0 events -w'],
+      ['Show the events of one service', '$0 events --for service/hello'],
+      ['Show only warnings', '$0 events --field-selector spec.type=Warning'],
     ] as [string, string][],
   };
 
-  regarding = Option.String('--for', { description: 'Only of this object: KIND/NAME' });
+  regarding = Option.String('--for', { description: 'Only events of this object: KIND/NAME' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();

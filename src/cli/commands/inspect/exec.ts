@@ -22,19 +22,19 @@ export class ExecCommand extends ClientCommand {
   static override paths = [['exec']];
   static override usage = {
     category: 'Looking',
-    description: 'Run a command in the folder and environment of a replica.',
+    description: 'Run a command in the directory and environment of a replica.',
     details: `Exits with the exit code of the command, or with ${exitNotRun} if it could not be run.`,
     examples: [
       ['Open a shell', '$0 exec web -it -- bash'],
       ['One command in replica 1', '$0 exec web/1 -- ls -l'],
-      ['Data through it', 'gunzip < dump.sql.gz | $0 exec db -i -- psql'],
+      ['Pipe data into a command', 'gunzip < dump.sql.gz | $0 exec db -i -- psql'],
     ] as [string, string][],
   };
 
   replica = Option.String({ name: 'SERVICE[/INDEX]' });
   command = Option.Rest({ name: 'COMMAND', required: 1 });
-  interactive = Option.Boolean('-i,--interactive', false, { description: 'Pass standard input on' });
-  terminal = Option.Boolean('-t,--tty', false, { description: 'Give the command a terminal' });
+  interactive = Option.Boolean('-i,--interactive', false, { description: 'Forward standard input' });
+  terminal = Option.Boolean('-t,--tty', false, { description: 'Allocate a terminal' });
 
   protected override codeOf(): number {
     return exitNotRun;

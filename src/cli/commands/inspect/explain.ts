@@ -26,8 +26,8 @@ export class ExplainCommand extends OrionCommand {
     details:
       'KIND is a kind of `orion get`, or `config` for orion.yaml. Fields of list items and map values follow the name of the list or map. `-o json` prints the JSON Schema. The command needs no peer.',
     examples: [
-      ['Everything about ports', '$0 explain service.spec.ports'],
-      ['What an orion.yaml may say of a service', '$0 explain config.spec.services'],
+      ['Describe the ports of a service', '$0 explain service.spec.ports'],
+      ['List the fields of a service in orion.yaml', '$0 explain config.spec.services'],
     ] as [string, string][],
   };
 

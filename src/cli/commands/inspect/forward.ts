@@ -24,9 +24,9 @@ export class ForwardCommand extends ClientCommand {
   static override paths = [['forward']];
   static override usage = {
     category: 'Looking',
-    description: 'Make ports of a replica available on this machine.',
+    description: 'Forward local ports to a replica.',
     details:
-      'PORT is LOCAL:PORT, with a port of the service by name or number. A number alone stands for both; if the service has no such port, it leads to the first one. :PORT uses a free local port. Runs until interrupted. New connections reach the replica that runs at that time.',
+      'PORT is LOCAL:PORT, with a port of the service by name or number. A number alone is used for both; if the service has no such port, its first port is used. :PORT uses a free local port. Runs until interrupted. New connections reach the replica that runs at that time.',
     examples: [
       ['Port http of any replica at 127.0.0.1:8080', '$0 forward web 8080:http'],
       ['Two ports of replica 1', '$0 forward web/1 8080:http 9229:debug'],

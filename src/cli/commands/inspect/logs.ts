@@ -32,16 +32,16 @@ export class LogsCommand extends ClientCommand {
   static override usage = {
     category: 'Looking',
     description: 'Print the output of a service, job or run: replica index, time, line.',
-    details: `Lines of all replicas are in the order of time. \`--since\` and \`--until\` take how long ago (\`30s\`, \`10m\`, \`2h\`, \`7d\`) or a time (\`14:30\`, \`2026-01-31 14:30\`, \`2026-01-31T14:30:00Z\`).
+    details: `Lines of all replicas are sorted by time. \`--since\` and \`--until\` take how long ago (\`30s\`, \`10m\`, \`2h\`, \`7d\`) or a time (\`14:30\`, \`2026-01-31 14:30\`, \`2026-01-31T14:30:00Z\`).
 
-Ends with 1 if the log of a replica is missing because its node is disconnected; the other logs are printed. Nodes keep the logs of replaced replicas for ${keptDays} days, up to ${keptMiB} MiB per node.`,
+Exits with status 1 if the log of a replica is missing because its node is disconnected; the other logs are printed. Nodes keep the logs of replaced replicas for ${keptDays} days, up to ${keptMiB} MiB per node.`,
     examples: [
-      ['The last ten lines, and what follows', '$0 logs hello -f --tail 10'],
-      ['What it wrote before it crashed, or was replaced', '$0 logs hello --previous'],
+      ['Print the last ten lines and follow', '$0 logs hello -f --tail 10'],
+      ['Show the output from before a crash or replacement', '$0 logs hello --previous'],
       ['Failures of the last ten minutes', "$0 logs hello --since 10m --grep '/time(d )?out|refused/' -i"],
-      ['Warnings and errors, as they come', '$0 logs hello -f --level warn'],
+      ['Follow warnings and errors', '$0 logs hello -f --level warn'],
       ['All kept runs of a job', '$0 logs job/backup'],
-      ['Requests as they come', '$0 logs hello --access -f'],
+      ['Follow the access log', '$0 logs hello --access -f'],
     ] as [string, string][],
   };
 
@@ -64,7 +64,7 @@ Ends with 1 if the log of a replica is missing because its node is disconnected;
     description: 'Lines with this text, or that match a regular expression: /time(d )?out/',
   });
   ignoreCase = Option.Boolean('-i,--ignore-case', false, {
-    description: 'With --grep: upper and lower case are the same',
+    description: 'Make --grep case-insensitive',
   });
   level = Option.String('--level', {
     description: `JSON lines of this level or above (${logLevels.join(', ')}), and lines without a level`,

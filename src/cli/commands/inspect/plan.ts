@@ -10,13 +10,13 @@ export class PlanCommand extends OutputCommand {
   static override paths = [['plan']];
   static override usage = {
     category: 'Looking',
-    description: 'Show what the loss of a node would mean, and change nothing.',
+    description: 'Simulate the loss of a node, and change nothing.',
     details:
-      'Lists where each replica of the node would be placed, and replicas of lower priority that would make room. The exit code is 1 if a replica would find no room.',
+      'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. Exits with status 1 if a replica would fit on no node.',
     examples: [['Can pi-2 be switched off?', '$0 plan --lose pi-2']] as [string, string][],
   };
 
-  lose = Option.String('--lose', { required: true, description: 'Node that would be gone' });
+  lose = Option.String('--lose', { required: true, description: 'Node whose loss is simulated' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();

@@ -12,10 +12,10 @@ export class TuiCommand extends ClientCommand {
   static override usage = {
     category: 'Looking',
     description: 'Show and operate the cluster on one screen.',
-    details: 'Press `?` to see all keys. If the peer is lost, the screen continues with another one.',
+    details: 'Press `?` to see all keys. If the peer becomes unreachable, the screen switches to another one.',
     examples: [
-      ['The cluster that other commands find, too', '$0 tui'],
-      ['Only look', '$0 tui --read-only'],
+      ['Open the current cluster', '$0 tui'],
+      ['Open it without actions', '$0 tui --read-only'],
     ] as [string, string][],
   };
 

@@ -13,7 +13,7 @@ export class UiCommand extends ClientCommand {
     category: 'Looking',
     description: 'Open the dashboard in a browser, logged in.',
     details:
-      'Prints the link, and opens it with the program in BROWSER or the default browser. In a locked cluster, the link logs in once, with the role of your token.',
+      'Prints the link, and opens it with the program in BROWSER or the default browser. In a secure cluster, the link logs in once, with the role of your token.',
     examples: [
       ['Open the dashboard', '$0 ui'],
       ['A link for another device', '$0 ui --print'],

@@ -25,11 +25,11 @@ export class WaitCommand extends OutputCommand {
     category: 'Looking',
     description: 'Wait until an object meets a condition, or is deleted.',
     details:
-      'Ends with 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec.',
+      'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec.',
     examples: [
-      ['A service that runs as asked', '$0 wait service hello --for condition=Available --timeout 30s'],
-      ['A field', '$0 wait service hello --for status.ready=3'],
-      ['Until it is gone', '$0 wait assignment hello-0-17 --for delete'],
+      ['Wait until a service is available', '$0 wait service hello --for condition=Available --timeout 30s'],
+      ['Wait for the value of a field', '$0 wait service hello --for status.ready=3'],
+      ['Wait for a deletion', '$0 wait assignment hello-0-17 --for delete'],
     ] as [string, string][],
   };
 

@@ -23,14 +23,14 @@ export class WhyCommand extends OutputCommand {
   static override paths = [['why']];
   static override usage = {
     category: 'Looking',
-    description: 'Explain the status of a service, replica or job, or what answers a URL.',
+    description: 'Explain the status of a service, replica or job, or how a URL is routed.',
     details:
       'Shows conditions, failures of replicas, the last events, and for each node which requirement of another replica it does not meet. For an assignment, it shows where the replica would be placed now. `-o wide` includes the requirements that are met.',
     examples: [
       ['Why are there fewer replicas than asked for?', '$0 why hello'],
       ['What is wrong with this one?', '$0 why hello-0-17'],
       ['Why did the backup not run?', '$0 why job/backup'],
-      ['Why does this page answer 503?', '$0 why https://shop.example.org/cart'],
+      ['Why does this page return 503?', '$0 why https://shop.example.org/cart'],
     ] as [string, string][],
   };
 

@@ -14,8 +14,8 @@ export class CancelCommand extends OutputCommand {
     description: 'Cancel a run, or all active runs of a job.',
     details: 'Its processes get their stop signal, and it is not retried. The run and its log are kept.',
     examples: [
-      ['One run', '$0 cancel backup-12'],
-      ['All pending and running ones of a job', '$0 cancel job/backup'],
+      ['Cancel one run', '$0 cancel backup-12'],
+      ['Cancel all pending and running runs of a job', '$0 cancel job/backup'],
     ] as [string, string][],
   };
 

@@ -23,7 +23,7 @@ export class RunCommand extends OutputCommand {
     category: 'Jobs',
     description: 'Start a run of a job now.',
     details:
-      'With -f, the command prints the output of the run and exits with its exit code, or with 1 if the run did not succeed and has none. With -f and -o json, it prints the finished run instead. Ctrl-C leaves the run going; `orion cancel` stops it.',
+      'With -f, the command prints the output of the run and exits with its exit code, or with 1 if the run did not succeed and has none. With -f and -o json, it prints the finished run instead. Ctrl-C does not stop the run; `orion cancel` stops it.',
     examples: [
       ['In the background', '$0 run backup'],
       ['Deploy only if it succeeds', '$0 run migrate -f && $0 apply -f orion.yaml'],

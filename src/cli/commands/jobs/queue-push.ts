@@ -15,8 +15,8 @@ export class QueuePushCommand extends QueueCommand {
     description: 'Add a message to a queue, and print its id.',
     details: 'The first message creates the queue. Consumers get the text unchanged.',
     examples: [
-      ['One message', `$0 queue push mail '{"to": "ada@example.org"}'`],
-      ['One for each line', 'ls *.jpg | $0 queue push resize --lines -f -'],
+      ['Push one message', `$0 queue push mail '{"to": "ada@example.org"}'`],
+      ['Push one message per line', 'ls *.jpg | $0 queue push resize --lines -f -'],
     ] as [string, string][],
   };
 

@@ -152,7 +152,7 @@ export class QueueNextCommand extends QueueCommand {
 
 export class QueueAckCommand extends QueueCommand {
   static override paths = [['queue', 'ack']];
-  static override usage = { category, description: 'Delete a message that is done.' };
+  static override usage = { category, description: 'Acknowledge a message, which deletes it.' };
 
   id = Option.String({ name: 'ID' });
 

@@ -15,14 +15,14 @@ export class ApplyCommand extends FollowCommand {
   static override paths = [['apply']];
   static override usage = {
     category: 'Services',
-    description: 'Create and change services as files describe them, all or nothing.',
+    description: 'Create or update services from manifests, atomically.',
     details:
-      'All files together are one request, which is applied completely or not at all. Paths in a file are relative to the file. Services of other manifests (with another `metadata.name`) do not change. On a terminal, or with --wait, the command follows the rollouts; Ctrl-C ends the command, not the rollouts. In a script it checks for up to 5 seconds whether the services run, and warns about those that do not; --no-wait skips the check.',
+      'All files together are one request, which is applied completely or not at all. Paths in a file are relative to the file. Services of other manifests (with another `metadata.name`) do not change. On a terminal, or with --wait, the command follows the rollouts; Ctrl-C stops following, and the rollouts continue. In a script it checks for up to 5 seconds whether the services run, and warns about those that do not; --no-wait skips the check.',
     examples: [
-      ['What the file says', '$0 apply -f orion.yaml'],
-      ['All manifests of a folder, and one that a program writes', '$0 apply -f services/ -f -'],
-      ['What it would do, and where replicas would run', '$0 apply -f orion.yaml --dry-run'],
-      ['In a script: fails unless everything runs', '$0 apply -f orion.yaml --prune --wait --timeout 2m'],
+      ['Apply a manifest', '$0 apply -f orion.yaml'],
+      ['Apply all manifests in a directory, and one from standard input', '$0 apply -f services/ -f -'],
+      ['Preview the changes and the placement of replicas', '$0 apply -f orion.yaml --dry-run'],
+      ['In a script: fail unless every rollout completes', '$0 apply -f orion.yaml --prune --wait --timeout 2m'],
     ] as [string, string][],
   };
 

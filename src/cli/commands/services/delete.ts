@@ -11,7 +11,7 @@ export class DeleteCommand extends OutputCommand {
     category: 'Services',
     description: 'Delete a service, a job, a route, a setting, or a node that is down.',
     examples: [
-      ['Stop and forget hello', '$0 delete service hello'],
+      ['Stop and delete a service', '$0 delete service hello'],
       ['The same', '$0 delete service/hello'],
     ] as [string, string][],
   };

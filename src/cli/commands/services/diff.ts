@@ -17,7 +17,7 @@ export class DiffCommand extends OutputCommand {
     description: 'Show what applying files would change, and change nothing.',
     details:
       'Exit codes are those of diff(1): 0 without differences, 1 with differences, 2 for failures that are 1 elsewhere, such as an invalid manifest.',
-    examples: [['Does the cluster want what the file says?', '$0 diff -f orion.yaml']] as [string, string][],
+    examples: [['Compare a manifest with the cluster', '$0 diff -f orion.yaml']] as [string, string][],
   };
 
   files = Option.Array('-f,--file', { required: true, description: manifestOption });

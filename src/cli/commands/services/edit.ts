@@ -34,8 +34,8 @@ export class EditCommand extends FollowCommand {
     category: 'Services',
     description: 'Change a service in an editor.',
     details:
-      'Opens the service as a manifest in VISUAL, EDITOR or vi, and applies it when the editor ends. An unchanged or empty file changes nothing. An invalid manifest opens again with its errors as comments. If another user has changed the service meanwhile, nothing is applied, and your text stays in its file.',
-    examples: [['Its replicas, its environment, anything', '$0 edit service hello']] as [string, string][],
+      'Opens the service as a manifest in VISUAL, EDITOR or vi, and applies it when the editor exits. An unchanged or empty file changes nothing. An invalid manifest opens again with its errors as comments. If another user has changed the service meanwhile, nothing is applied, and your text stays in its file.',
+    examples: [['Edit a service', '$0 edit service hello']] as [string, string][],
   };
 
   kind = Option.String({ name: 'KIND' });

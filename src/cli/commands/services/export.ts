@@ -20,7 +20,7 @@ export class ExportCommand extends ClientCommand {
     details:
       'It has everything that was asked for, with the routes to the services, and without defaults. Files that the cluster keeps are named by their digest.',
     examples: [
-      ['What runs, as a file', '$0 export hello > orion.yaml'],
+      ['Export a service', '$0 export hello > orion.yaml'],
       ['Several in one file', '$0 export web db job/backup > orion.yaml'],
     ] as [string, string][],
   };

@@ -25,9 +25,9 @@ import { printable } from '../../../views/text.ts';
 
 export abstract class FollowCommand extends OutputCommand {
   wait = Option.Boolean('--wait', {
-    description: 'Follow the rollout to its end (default on a terminal; --no-wait disables it)',
+    description: 'Wait for the rollout to finish (default on a terminal; disable with --no-wait)',
   });
-  timeout = Option.String('--timeout', '5m', { description: 'How long to follow it: 30s, 5m, 1h' });
+  timeout = Option.String('--timeout', '5m', { description: 'How long to wait for the rollout: 30s, 5m, 1h' });
 
   /** Whether the rollout is to be followed: as was said, else where somebody watches. */
   protected get follows(): boolean {

@@ -8,9 +8,9 @@ export class ImportCommand extends OrionCommand {
   static override paths = [['import']];
   static override usage = {
     category: 'Services',
-    description: 'Print a manifest made from a Compose file, an ecosystem file of PM2, or a Procfile.',
+    description: 'Convert a Compose file, a PM2 ecosystem file or a Procfile to a manifest.',
     details:
-      'Comments say what has no counterpart, and what to do about it. Paths are relative to this folder, so write the manifest here. An ecosystem file that is a program runs in a process that can neither write files nor start programs.',
+      'Prints the manifest. Comments in it list unsupported options and what to do about them. Paths are relative to the current directory, so save the manifest there. A JavaScript ecosystem file is evaluated in a process that can neither write files nor start programs.',
     examples: [
       ['From Compose', '$0 import compose.yaml > orion.yaml'],
       ['With the services of a profile', '$0 import compose.yaml --profile tools'],
@@ -19,8 +19,8 @@ export class ImportCommand extends OrionCommand {
   };
 
   file = Option.String({ name: 'FILE' });
-  profiles = Option.Array('--profile', [], { description: 'Profile of Compose to include; may be repeated' });
-  environment = Option.String('--env', { description: 'Environment of PM2, such as production' });
+  profiles = Option.Array('--profile', [], { description: 'Compose profile to include; may be repeated' });
+  environment = Option.String('--env', { description: 'PM2 environment, such as production' });
 
   protected override async run(): Promise<void> {
     const { profiles, environment, context } = this;

@@ -14,7 +14,7 @@ export class InitCommand extends OrionCommand {
   static override paths = [['init']];
   static override usage = {
     category: 'This machine',
-    description: `Write a commented ${fileName} that runs the project in this folder.`,
+    description: `Write a commented ${fileName} that runs the project in this directory.`,
     details: `It runs the start script of package.json, or a file such as server.js. If there is neither, the command also writes a small ${serverName}. It never changes existing files.`,
   };
 
@@ -47,7 +47,7 @@ function programText({ program }: Project): string {
   return 'command' in program.run ? program.run.command : program.run.entry;
 }
 
-const serverTemplate = `// A small web service: it says which replica it is.
+const serverTemplate = `// A small web service: it responds with the name of its replica.
 import { createServer } from 'node:http';
 
 const { PORT = '8080', ORION_SERVICE_NAME = 'web', ORION_REPLICA_INDEX = '0' } = process.env;
@@ -59,7 +59,7 @@ server.listen(Number(PORT), '127.0.0.1', () => {
   process.stdout.write(\`listening on http://127.0.0.1:\${PORT}\\n\`);
 });
 
-// orion asks a replica to stop by SIGTERM.
+// orion stops a replica with SIGTERM.
 process.on('SIGTERM', () => server.close(() => process.exit(0)));
 `;
 
@@ -67,48 +67,49 @@ process.on('SIGTERM', () => server.close(() => process.exit(0)));
 export function manifestFor({ name, program }: Project, build?: string): string {
   const run = program?.run ?? { runtime: 'node', entry: serverName };
   const port = program?.port;
-  return `# What shall run. Apply it with: orion apply -f orion.yaml
+  return `# An orion manifest. Apply it with: orion apply -f orion.yaml
 apiVersion: orion/v1
 kind: Config
 
 metadata:
-  # Owner of everything below: another file under the same name replaces this one, one under another name never
-  # touches what this one owns.
+  # Owns everything below. A manifest with the same name replaces this one; a manifest with another name never
+  # changes these objects.
   name: ${plain(name)}
 
 spec:
   services:
     - name: web
-      # Every node gets the files of this folder, without those that .gitignore and .orionignore list.
+      # Nodes get the files of this directory, except those listed in .gitignore and .orionignore.
       source: .
-      # The command that prepares them there, once for each version.
+      # Build command. It runs on each node, once per version.
       ${build === undefined ? '# build: npm ci --omit=dev' : `build: ${plain(build)}`}
 
 ${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
       # path: /web
       # args: [--verbose]
 
-      # How many copies run; each has its own ports.
+      # Number of replicas; each has its own ports.
       replicas: ${program === undefined ? 2 : 1}
 
-      # The agent chooses a free port for each replica and hands it over as PORT (the first) and PORT_HTTP (by name).
-      # \`port: 8080\` fixes it: then at most one replica fits on a node.
+      # The agent picks a free port for each replica and passes it as PORT (the first) and PORT_HTTP (by name).
+      # \`port: 8080\` sets a fixed port, which allows at most one replica per node.
       ports:
         - name: http${port === undefined ? '' : `\n          port: ${port}`}
 
-      # \${settings.NAME} stands for a setting of the cluster: orion setting set NAME.
+      # \${settings.NAME} inserts a setting (orion setting set NAME). For passwords and keys, use \${secrets.NAME}
+      # (orion secret set NAME -f FILE), which needs a secure cluster.
       # env:
-      #   LOG_LEVEL: info
-      #   DATABASE: postgres://app:\${settings.db-password}@db.local/app
+      #   LOG_LEVEL: \${settings.log-level}
+      #   DATABASE: postgres://app:\${secrets.db-password}@db.local/app
 
-      # A file with further variables, which stays here.
+      # A local file with more variables.
       # envFile: .env
 
-      # Settings as files, written before each start; a path that is not absolute starts at \`path\`.
+      # Settings as files, written before each start. Relative paths start at \`path\`.
       # files:
       #   - { setting: app-conf, path: conf/app.conf }
 
-      # What a replica reserves on its node.
+      # Resources that each replica reserves on its node.
       resources:
         cpu: 0.1
         memory: 64Mi
@@ -116,12 +117,12 @@ ${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
       # always, on-failure or never.
       restart: always
 
-      # Asked to stop by this signal; killed after the grace.
+      # A replica gets this signal, and is killed after the grace period.
       stop:
         signal: SIGTERM
         graceSeconds: 10
 
-      # Only nodes whose agents carry these labels; spread, binpack or roundRobin over them.
+      # Use only nodes with these labels. The strategy is spread, binpack or roundRobin.
       # placement:
       #   labels: { disk: ssd }
       #   strategy: spread
@@ -138,14 +139,14 @@ const entryLines = (
   entry: string,
 ): string => `      # node, bun or deno run \`entry\`; \`command\` runs any program.
       runtime: node
-      # Relative to \`path\`, a folder within the source.
+      # Relative to \`path\`, a directory within the source.
       entry: ${plain(entry)}
-      # Instead of \`entry\`: program and arguments. No shell reads them.
+      # Instead of \`entry\`: program and arguments. They run without a shell.
       # command: [node, server.js]`;
 
 const commandLines = (
   command: string,
-): string => `      # \`command\` runs any program: no shell reads it. node, bun or deno run a file that \`entry\` names.
+): string => `      # \`command\` runs any program, without a shell. node, bun or deno run the file in \`entry\`.
       runtime: command
       command: ${command}
-      # It runs in \`path\`, a folder within the source.`;
+      # It runs in \`path\`, a directory within the source.`;

@@ -19,9 +19,9 @@ export class RebalanceCommand extends OutputCommand {
     category: 'Services',
     description: 'Distribute replicas evenly over nodes.',
     details:
-      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the move under way. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are.',
+      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are.',
     examples: [
-      ['What would move?', '$0 rebalance --dry-run'],
+      ['Preview the moves', '$0 rebalance --dry-run'],
       ['After a node has come back', '$0 rebalance'],
     ] as [string, string][],
   };

@@ -10,8 +10,8 @@ export class RestartCommand extends FollowCommand {
     category: 'Services',
     description: 'Replace every replica of a service, one at a time.',
     details:
-      'An old replica stops when its successor runs. A container runs the same image again, even if its tag has moved.',
-    examples: [['And wait until it is done', '$0 restart hello --wait']] as [string, string][],
+      'Each old replica stops once its replacement is running. Containers keep the same image, even if its tag has moved.',
+    examples: [['Restart and wait for the rollout', '$0 restart hello --wait']] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });

@@ -31,7 +31,7 @@ export class RolloutPromoteCommand extends RolloutActionCommand {
     category: 'Services',
     description: 'Continue a rollout without waiting for its canary.',
     details: 'All other replicas get the new revision, too. `rollout status` follows them.',
-    examples: [['The canary works', '$0 rollout promote hello']] as [string, string][],
+    examples: [['Promote a healthy canary', '$0 rollout promote hello']] as [string, string][],
   };
 
   protected override readonly action = 'promote';
@@ -47,7 +47,7 @@ export class RolloutPauseCommand extends RolloutActionCommand {
     description: 'Pause a rollout: no further replica is replaced.',
     details:
       'Missing replicas are still started. The pause ends with `rollout resume`, or with the next revision.',
-    examples: [['To look at what runs', '$0 rollout pause hello']] as [string, string][],
+    examples: [['Pause to inspect the new replicas', '$0 rollout pause hello']] as [string, string][],
   };
 
   protected override readonly action = 'pause';
@@ -60,7 +60,7 @@ export class RolloutResumeCommand extends RolloutActionCommand {
   static override usage = {
     category: 'Services',
     description: 'Continue a paused rollout.',
-    examples: [['And follow it', '$0 rollout resume hello && $0 rollout status hello']] as [string, string][],
+    examples: [['Resume and follow the rollout', '$0 rollout resume hello && $0 rollout status hello']] as [string, string][],
   };
 
   protected override readonly action = 'resume';
@@ -76,7 +76,7 @@ export class RolloutAbortCommand extends RolloutActionCommand {
     description: 'Abort a rollout: return to the last complete revision.',
     details:
       'Replicas that still run that revision continue; only the others are replaced. `rollout undo` returns to an earlier revision after a complete rollout.',
-    examples: [['Back to what worked', '$0 rollout abort hello']] as [string, string][],
+    examples: [['Return to the last complete revision', '$0 rollout abort hello']] as [string, string][],
   };
 
   protected override readonly action = 'abort';

@@ -16,7 +16,7 @@ export class RolloutHistoryCommand extends OutputCommand {
     description: 'List the last revisions of a service, newest first.',
     details:
       'CHANGED names the fields that differ from the previous revision. IMAGE is the digest or id to which it is pinned. `-o yaml` shows complete specs.',
-    examples: [['What happened to hello', '$0 rollout history hello']] as [string, string][],
+    examples: [['List the revisions of a service', '$0 rollout history hello']] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });

@@ -15,10 +15,10 @@ export class RolloutStatusCommand extends FollowCommand {
     category: 'Services',
     description: 'Follow the rollouts of services until they are done.',
     details:
-      'Ends with 0 when every replica has the current revision, and with 1 if a rollout fails or takes longer than --timeout. --no-wait shows the current status, and ends with 1 only if a rollout has failed.',
+      'Exits with status 0 when every replica has the current revision, and with 1 if a rollout fails or takes longer than --timeout. --no-wait shows the current status, and exits with 1 only if a rollout has failed.',
     examples: [
-      ['To its end', '$0 rollout status hello'],
-      ['As it is now, for a script', '$0 rollout status hello web --no-wait -o json'],
+      ['Wait for a rollout', '$0 rollout status hello'],
+      ['Print the current status as JSON', '$0 rollout status hello web --no-wait -o json'],
     ] as [string, string][],
   };
 

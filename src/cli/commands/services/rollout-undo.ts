@@ -13,8 +13,8 @@ export class RolloutUndoCommand extends FollowCommand {
     details:
       'The service gets a new revision with the earlier spec. A second undo goes back one revision more. The number of replicas does not change. `rollout history` lists the available revisions.',
     examples: [
-      ['To the revision before', '$0 rollout undo hello'],
-      ['To a certain one', '$0 rollout undo hello --to-revision 3'],
+      ['Roll back to the previous revision', '$0 rollout undo hello'],
+      ['Roll back to a specific revision', '$0 rollout undo hello --to-revision 3'],
     ] as [string, string][],
   };
 

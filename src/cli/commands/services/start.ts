@@ -26,33 +26,33 @@ export class StartCommand extends FollowCommand {
   static override paths = [['start']];
   static override usage = {
     category: 'Services',
-    description: 'Run a stopped service again, or a program, folder or image without a manifest.',
+    description: 'Start a stopped service, or run a program, directory or image without a manifest.',
     details:
-      'NAME is a service if there is one of that name, otherwise a file or folder, otherwise a container image. The files of a folder are sent to the nodes, where its packages are installed. Started again, a path brings the changed files; replicas, variables and ports stay as they are. A service that came from another folder or image is replaced only if `--name` names it. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. `orion export` prints the manifest.',
     examples: [
-      ['An app, at port 3000 of every node', '$0 start app.js --port 3000'],
-      ['The project in this folder, twice', '$0 start . --replicas 2'],
-      ['An image whose program listens on port 80', '$0 start nginx:alpine --port 8080:80'],
-      ['Anything else', "$0 start ./api --command 'python3 api.py' --port 8000"],
-      ['A job, each night at three', '$0 start backup.js --every "0 3 * * *"'],
-      ['A service that was stopped', '$0 start hello'],
+      ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
+      ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
+      ['Run an image that listens on port 80', '$0 start nginx:alpine --port 8080:80'],
+      ['Run any other command', "$0 start ./api --command 'python3 api.py' --port 8000"],
+      ['Run a job every night at 03:00', '$0 start backup.js --every "0 3 * * *"'],
+      ['Start a stopped service', '$0 start hello'],
     ] as [string, string][],
   };
 
   names = Option.Rest({ name: 'NAME|FILE|DIR|IMAGE', required: 1 });
   name = Option.String('--name', {
-    description: 'Name of the service (default: from the file, folder or image)',
+    description: 'Name of the service (default: from the file, directory or image)',
   });
   port = Option.String('--port', {
     description:
-      'Port of every node that leads to it; with :PORT, the one on which the program always listens',
+      'Port to publish on every node; add :PORT if the program listens on a fixed port',
   });
-  replicas = Option.String('--replicas', { description: 'How many copies run (default: 1)' });
+  replicas = Option.String('--replicas', { description: 'Number of replicas (default: 1)' });
   env = Option.Array('-e,--env', { description: 'Variable, as KEY=value; may be repeated' });
-  command = Option.String('--command', { description: 'Command that runs in the folder' });
+  command = Option.String('--command', { description: 'Command to run in the directory' });
   build = Option.String('--build', { description: 'Shell command that prepares the files on each node' });
   every = Option.Array('--every', {
-    description: 'Run it as a job on this cron schedule, as "0 3 * * *" or @hourly; may be repeated',
+    description: 'Run it as a job on this cron schedule, such as "0 3 * * *" or @hourly; may be repeated',
   });
   timeZone = Option.String('--time-zone', {
     description: 'Time zone of --every (default: that of this machine)',

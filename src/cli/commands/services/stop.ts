@@ -10,12 +10,12 @@ export class StopCommand extends FollowCommand {
   static override paths = [['stop']];
   static override usage = {
     category: 'Services',
-    description: 'Stop all replicas of services, and keep their number.',
+    description: 'Stop all replicas of services, and keep the replica count.',
     details:
       'A stopped service stays stopped when its manifest is applied again. `orion start` runs it with as many replicas as before.',
     examples: [
-      ['Until it is started again', '$0 stop hello'],
-      ['Both, and wait until their processes have ended', '$0 stop web db --wait'],
+      ['Stop a service', '$0 stop hello'],
+      ['Stop two services and wait for their processes to exit', '$0 stop web db --wait'],
     ] as [string, string][],
   };
 

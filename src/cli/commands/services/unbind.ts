@@ -12,10 +12,10 @@ export class UnbindCommand extends OutputCommand {
     category: 'Services',
     description: 'Let a service or job leave the node that has its data.',
     details:
-      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while its node can take it, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those.',
+      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those.',
     examples: [
-      ['The data was copied to pi-2', '$0 unbind db --to pi-2'],
-      ['Its node is gone for good: start without the data', '$0 unbind db'],
+      ['Move a service after copying its data to pi-2', '$0 unbind db --to pi-2'],
+      ['Start without the data after losing the node', '$0 unbind db'],
       ['A job', '$0 unbind job/backup --to pi-2'],
     ] as [string, string][],
   };
