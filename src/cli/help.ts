@@ -9,7 +9,7 @@ const categories = [
   'Services',
   'Jobs',
   'Queues',
-  'Looking',
+  'Inspection',
   'Settings',
   'Cluster',
   'Access',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { commands } from '../../src/cli/commands.ts';
 import { GetCommand } from '../../src/cli/commands/inspect/get.ts';
+import { kinds } from '../../src/cli/kinds.ts';
 import { OrionCli } from '../../src/cli/orion-cli.ts';
 import { nearest } from '../../src/views/nearest.ts';
 import { orion } from './terminal.ts';
@@ -12,6 +13,12 @@ test('help shows every command in a group, each with one line that says what it 
     if (isHidden === true) expect(stdout).not.toContain(path);
     else expect(stdout).toMatch(new RegExp(`^  orion ${path}\\b.*\\n?.*[.:]$`, 'm'));
   }
+});
+
+test('the help of get lists every kind with its short names', async () => {
+  const help = (await orion(['get', '--help'])).stdout.replaceAll(/\s+/g, ' ');
+  const listed = /Kinds: ([^.]+)\./.exec(help)?.[1]?.match(/\w+/g);
+  expect(listed).toEqual(kinds.flatMap(({ plural, short }) => [plural, ...short]));
 });
 
 test('a word with commands below it shows those', async () => {

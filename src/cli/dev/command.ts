@@ -44,7 +44,9 @@ export class DevCommand extends OrionCommand {
   };
 
   peerCount = Option.String('--peer-count', { description: 'Number of peers: 1, 3 or 5 (default: 3)' });
-  agentCount = Option.String('--agent-count', '1', { description: 'Number of agents, each with its own node' });
+  agentCount = Option.String('--agent-count', '1', {
+    description: 'Number of agents, each with its own node',
+  });
   directory = Option.String('--dir', defaultDevDirectory, {
     description: 'Where the cluster keeps its data',
   });

@@ -16,10 +16,9 @@ export class CertSetCommand extends OutputCommand {
     description: 'Set a certificate from files. Routes with `tls: NAME` use it.',
     details:
       'The chain contains the certificate and its issuers, in any order. Only a secure cluster stores private keys, and they cannot be read back.',
-    examples: [['Use the files issued by a CA', '$0 cert set shop --chain fullchain.pem --key privkey.pem']] as [
-      string,
-      string,
-    ][],
+    examples: [
+      ['Use the files issued by a CA', '$0 cert set shop --chain fullchain.pem --key privkey.pem'],
+    ] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });

@@ -98,7 +98,10 @@ export class ContextAddCommand extends ContextChange {
     details: 'One peer is enough. Each command that uses the context updates its list of peers.',
     examples: [
       ['Add a cluster by one of its peers', '$0 context add home http://pi-1:6060'],
-      ['Update a context after all peers changed address', '$0 context add home http://10.0.0.7:6060 --replace'],
+      [
+        'Update a context after all peers changed address',
+        '$0 context add home http://10.0.0.7:6060 --replace',
+      ],
     ] as [string, string][],
   };
 

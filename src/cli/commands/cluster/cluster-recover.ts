@@ -12,7 +12,10 @@ export class ClusterRecoverCommand extends OrionCommand {
     details:
       'Stop the peer first. Without --yes the command only describes the directory. Run it on every remaining machine, then with --yes on the one with the longest log. Writes that only the lost disks had are lost, even if they were acknowledged.',
     examples: [
-      ['Inspect the data directory', '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion'],
+      [
+        'Inspect the data directory',
+        '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion',
+      ],
       [
         'Recover from this peer',
         '$0 cluster recover --config cluster.toml --id pi-1 --data-dir /var/lib/orion --yes',

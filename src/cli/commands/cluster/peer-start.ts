@@ -21,7 +21,10 @@ export class PeerStartCommand extends OrionCommand {
     description: 'Run one peer of the control plane.',
     details: 'SIGTERM and SIGINT stop the peer; services continue. Logs are JSON lines on standard error.',
     examples: [
-      ['Start the first of three peers', '$0 peer start --config cluster.toml --id pi-1 --data-dir /var/lib/orion'],
+      [
+        'Start the first of three peers',
+        '$0 peer start --config cluster.toml --id pi-1 --data-dir /var/lib/orion',
+      ],
       [
         'Join a fourth peer to the running cluster',
         '$0 peer start --config cluster.toml --id pi-4 --data-dir /var/lib/orion --join http://10.0.0.1:6060',

@@ -19,7 +19,7 @@ interface Place extends ReplicaName {
 export class CpCommand extends ClientCommand {
   static override paths = [['cp']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Copy files and directories from or to a replica.',
     details:
       'Relative paths in a replica start at its working directory. If the target is a directory, the copy is placed inside it. Links that point outside the copied tree are refused. Use - instead of a local path for a tar file on standard input or output.',

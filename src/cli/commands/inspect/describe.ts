@@ -27,7 +27,7 @@ interface Description {
 export class DescribeCommand extends OutputCommand {
   static override paths = [['describe']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Show one object in full, with its replicas and events.',
     examples: [
       ['A service', '$0 describe service hello'],

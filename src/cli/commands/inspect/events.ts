@@ -8,7 +8,7 @@ import { KindCommand } from './kind-command.ts';
 export class EventsCommand extends KindCommand {
   static override paths = [['events']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Show events, newest last.',
     examples: [
       ['Watch for new events', '$0 events -w'],

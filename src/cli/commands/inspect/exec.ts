@@ -21,7 +21,7 @@ const passedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 export class ExecCommand extends ClientCommand {
   static override paths = [['exec']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Run a command in the directory and environment of a replica.',
     details: `Exits with the exit code of the command, or with ${exitNotRun} if it could not be run.`,
     examples: [

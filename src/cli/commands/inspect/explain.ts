@@ -21,7 +21,7 @@ interface Subject {
 export class ExplainCommand extends OrionCommand {
   static override paths = [['explain']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Describe a field: meaning, type and default.',
     details:
       'KIND is a kind of `orion get`, or `config` for orion.yaml. Fields of list items and map values follow the name of the list or map. `-o json` prints the JSON Schema. The command needs no peer.',

@@ -23,7 +23,7 @@ interface Forwarded {
 export class ForwardCommand extends ClientCommand {
   static override paths = [['forward']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Forward local ports to a replica.',
     details:
       'PORT is LOCAL:PORT, with a port of the service by name or number. A number alone is used for both; if the service has no such port, its first port is used. :PORT uses a free local port. Runs until interrupted. New connections reach the replica that runs at that time.',

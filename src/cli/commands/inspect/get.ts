@@ -3,17 +3,21 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
-import { type Kind, parseTarget } from '../../kinds.ts';
+import { kinds, type Kind, parseTarget } from '../../kinds.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
+
+const kindNames = kinds.map(({ plural, short }) =>
+  short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
+);
 
 export class GetCommand extends KindCommand {
   static override paths = [['get']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'List objects of a kind, or show one of them.',
     details:
-      'Kinds: services (svc), nodes (no), assignments (asg, replicas), settings (set, cfg), events (ev), routes (rt), jobs, runs, plugins, peers. With -w the command ' +
+      `Kinds: ${kindNames.join(', ')}. With -w the command ` +
       'also prints each change: a line of the table, or with -o json a line with `type` and `object`.',
     examples: [
       ['All services', '$0 get services'],

@@ -30,7 +30,7 @@ const keptMiB = limits.logPreviousBytesMax / (1024 * 1024);
 export class LogsCommand extends ClientCommand {
   static override paths = [['logs']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Print the output of a service, job or run: replica index, time, line.',
     details: `Lines of all replicas are sorted by time. \`--since\` and \`--until\` take how long ago (\`30s\`, \`10m\`, \`2h\`, \`7d\`) or a time (\`14:30\`, \`2026-01-31 14:30\`, \`2026-01-31T14:30:00Z\`).
 

@@ -9,7 +9,7 @@ import { placeText } from '../../output/dry-run.ts';
 export class PlanCommand extends OutputCommand {
   static override paths = [['plan']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Simulate the loss of a node, and change nothing.',
     details:
       'Lists where each replica of the node would be placed, and which replicas of lower priority would be evicted. Exits with status 1 if a replica would fit on no node.',

@@ -34,7 +34,7 @@ interface Ranking<T> {
 export class TopCommand extends OutputCommand {
   static override paths = [['top']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description:
       'Show CPU, memory, restarts and event-loop lag of replicas, or CPU, memory, disk and GPUs of nodes.',
     details:

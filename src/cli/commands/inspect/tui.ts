@@ -10,9 +10,10 @@ import { ClientCommand } from '../../orion-command.ts';
 export class TuiCommand extends ClientCommand {
   static override paths = [['tui']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Show and operate the cluster on one screen.',
-    details: 'Press `?` to see all keys. If the peer becomes unreachable, the screen switches to another one.',
+    details:
+      'Press `?` to see all keys. If the peer becomes unreachable, the screen switches to another one.',
     examples: [
       ['Open the current cluster', '$0 tui'],
       ['Open it without actions', '$0 tui --read-only'],

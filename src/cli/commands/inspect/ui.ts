@@ -10,7 +10,7 @@ import { ClientCommand } from '../../orion-command.ts';
 export class UiCommand extends ClientCommand {
   static override paths = [['ui']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Open the dashboard in a browser, logged in.',
     details:
       'Prints the link, and opens it with the program in BROWSER or the default browser. In a secure cluster, the link logs in once, with the role of your token.',

@@ -22,7 +22,7 @@ interface Waited {
 export class WaitCommand extends OutputCommand {
   static override paths = [['wait']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Wait until an object meets a condition, or is deleted.',
     details:
       'Exits with status 0 when the condition is met, and with 1 after --timeout, or if the object does not exist. A condition counts only if it describes the current spec.',

@@ -22,7 +22,7 @@ const eventsShown = 10;
 export class WhyCommand extends OutputCommand {
   static override paths = [['why']];
   static override usage = {
-    category: 'Looking',
+    category: 'Inspection',
     description: 'Explain the status of a service, replica or job, or how a URL is routed.',
     details:
       'Shows conditions, failures of replicas, the last events, and for each node which requirement of another replica it does not meet. For an assignment, it shows where the replica would be placed now. `-o wide` includes the requirements that are met.',

@@ -22,7 +22,10 @@ export class ApplyCommand extends FollowCommand {
       ['Apply a manifest', '$0 apply -f orion.yaml'],
       ['Apply all manifests in a directory, and one from standard input', '$0 apply -f services/ -f -'],
       ['Preview the changes and the placement of replicas', '$0 apply -f orion.yaml --dry-run'],
-      ['In a script: fail unless every rollout completes', '$0 apply -f orion.yaml --prune --wait --timeout 2m'],
+      [
+        'In a script: fail unless every rollout completes',
+        '$0 apply -f orion.yaml --prune --wait --timeout 2m',
+      ],
     ] as [string, string][],
   };
 

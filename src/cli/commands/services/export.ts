@@ -18,7 +18,7 @@ export class ExportCommand extends ClientCommand {
     category: 'Services',
     description: 'Print services and jobs as a manifest that can be applied again.',
     details:
-      'It has everything that was asked for, with the routes to the services, and without defaults. Files that the cluster keeps are named by their digest.',
+      'The manifest includes the routes to the services and omits default values. Files stored in the cluster are referenced by digest.',
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
       ['Several in one file', '$0 export web db job/backup > orion.yaml'],

@@ -27,7 +27,9 @@ export abstract class FollowCommand extends OutputCommand {
   wait = Option.Boolean('--wait', {
     description: 'Wait for the rollout to finish (default on a terminal; disable with --no-wait)',
   });
-  timeout = Option.String('--timeout', '5m', { description: 'How long to wait for the rollout: 30s, 5m, 1h' });
+  timeout = Option.String('--timeout', '5m', {
+    description: 'How long to wait for the rollout: 30s, 5m, 1h',
+  });
 
   /** Whether the rollout is to be followed: as was said, else where somebody watches. */
   protected get follows(): boolean {

@@ -60,7 +60,10 @@ export class RolloutResumeCommand extends RolloutActionCommand {
   static override usage = {
     category: 'Services',
     description: 'Continue a paused rollout.',
-    examples: [['Resume and follow the rollout', '$0 rollout resume hello && $0 rollout status hello']] as [string, string][],
+    examples: [['Resume and follow the rollout', '$0 rollout resume hello && $0 rollout status hello']] as [
+      string,
+      string,
+    ][],
   };
 
   protected override readonly action = 'resume';

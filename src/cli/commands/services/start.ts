@@ -44,8 +44,7 @@ export class StartCommand extends FollowCommand {
     description: 'Name of the service (default: from the file, directory or image)',
   });
   port = Option.String('--port', {
-    description:
-      'Port to publish on every node; add :PORT if the program listens on a fixed port',
+    description: 'Port to publish on every node; add :PORT if the program listens on a fixed port',
   });
   replicas = Option.String('--replicas', { description: 'Number of replicas (default: 1)' });
   env = Option.Array('-e,--env', { description: 'Variable, as KEY=value; may be repeated' });
