@@ -1,5 +1,5 @@
-// Prints where the replicas of a service can be reached, one line of JSON whenever that changes: for whoever routes
-// requests to them. Goes on while peers come and go.
+// Prints where the replicas of a service can be reached, one line of JSON whenever that changes: for a proxy that routes
+// requests to them. Keeps running when peers fail.
 //
 //   node examples/client/endpoints.mjs SERVICE [PEER_URL,…]
 
@@ -21,7 +21,7 @@ let last;
 
 for await (const update of orion.watch({ kinds: ['Node', 'Assignment'], signal: stop.signal })) {
   if (update.type === 'RESET') {
-    // What there is now. Everything known before is void.
+    // A full snapshot, which replaces all earlier state.
     nodes.clear();
     replicas.clear();
     for (const object of update.items) remember(object);

@@ -7,13 +7,13 @@ metadata:
 spec:
   services:
     - name: hello
-      # Every node gets the files of this folder. Change server.js, and apply this again: the change is deployed.
+      # Every node gets the files of this directory. To deploy a change to server.js, apply this file again.
       source: .
       runtime: node
       entry: server.js
       replicas: 2
       ports:
-        # Without a number the agent chooses one for each replica, and tells it in PORT.
+        # Without a number the agent chooses one for each replica, and passes it in PORT.
         - name: http
       env:
         GREETING: Hello

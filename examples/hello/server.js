@@ -1,4 +1,4 @@
-// A small web service without dependencies: it says which replica of what it is, and ends in order when asked to.
+// A small web service without dependencies: it responds with its service and replica, and shuts down gracefully.
 
 import { createServer } from 'node:http';
 
@@ -22,7 +22,7 @@ const server = createServer((request, response) => {
   response.end(`${JSON.stringify(answer)}\n`);
 });
 
-// Loopback only: whoever wants it elsewhere puts a proxy in front of it.
+// Loopback only: use a proxy to expose it.
 server.listen(Number(PORT), '127.0.0.1', () => console.log(`listening on http://127.0.0.1:${PORT}`));
 
 process.on('SIGTERM', () => {

@@ -1,4 +1,4 @@
-// Prints the free space of the given folders, or of /. An error ends it with exit code 1, and orion retries.
+// Prints the free space of the given directories, or of /. On an error it exits with status 1, and orion retries.
 
 import { statfsSync } from 'node:fs';
 

@@ -12,7 +12,7 @@ spec:
       entry: server.js
       replicas: 2
       ports:
-        # Port 3000 of every node leads to a replica that is ready.
+        # Port 3000 of every node forwards to a ready replica.
         - { name: http, publish: 3000 }
       health:
         ready: { http: / }
@@ -20,5 +20,5 @@ spec:
     - host: website.localhost
       service: website
       headers: { x-content-type-options: nosniff }
-      # Clients get this page while no replica answers.
+      # Clients get this page while no replica responds.
       errorPage: down.html

@@ -1,4 +1,4 @@
-// A website of one page, which says which replica has answered.
+// A website of one page, which shows the replica that served it.
 
 import { createServer } from 'node:http';
 

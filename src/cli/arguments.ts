@@ -16,7 +16,10 @@ export function parseUrls(text: string, what: string): string[] {
     .map((url) => url.trim().replace(/\/+$/, ''))
     .filter((url) => url !== '');
   if (urls.length > 0 && urls.every(isHttpUrl)) return urls;
-  throw new OrionError('USAGE', `${what} is a list of URLs as http://127.0.0.1:6060,..., not "${text}"`);
+  throw new OrionError(
+    'USAGE',
+    `${what} must be a list of URLs such as http://127.0.0.1:6060,..., not "${text}"`,
+  );
 }
 
 function isHttpUrl(text: string): boolean {

@@ -15,7 +15,10 @@ export async function confirm(
   consequence: string,
 ): Promise<void> {
   if (!isTerminal(stdin)) {
-    throw new OrionError('USAGE', `${consequence}: nobody is here to confirm it; give --yes if you mean it`);
+    throw new OrionError(
+      'USAGE',
+      `${consequence}: there is no terminal to confirm this; pass --yes to proceed`,
+    );
   }
   const terminal = createInterface({ input: stdin, output: stderr });
   try {

@@ -25,7 +25,7 @@ export async function run(args: readonly string[], context: Context): Promise<nu
     const text = await (await import('./help.ts')).renderGroupHelp(first);
     return second !== undefined && isHelp(second)
       ? print(context, text)
-      : refuse(context, `orion ${first} needs one word more\n\n${text}`);
+      : refuse(context, `orion ${first} needs a subcommand\n\n${text}`);
   }
   return refuse(context, unknownCommand(first, args[1], group));
 }
@@ -61,7 +61,7 @@ async function misplacedOption(
   const strange = strangeOption(words, cli.options());
   if (strange !== undefined) return `${strange}\n\n${cli.usageLine}`;
   const place = first.startsWith('-')
-    ? `the first word is a command, not "${first}".`
+    ? `the first argument must be a command, not "${first}".`
     : `"${second}" stands where orion ${first} needs a command.`;
   return `${place} Options follow the command: orion ${entry.path} ${words.join(' ')}`;
 }
@@ -69,7 +69,7 @@ async function misplacedOption(
 function unknownCommand(first: string, second: string | undefined, group: readonly CommandEntry[]): string {
   const typed = group.length === 0 || second === undefined ? first : `${first} ${second}`;
   if (first.startsWith('-')) {
-    return `the first word is a command, not "${first}"${didYouMean(first, ['--help', '--version']) || '.'}`;
+    return `the first argument must be a command, not "${first}"${didYouMean(first, ['--help', '--version']) || '.'}`;
   }
   const known = group.length === 0 ? commands : group;
   const words = known.filter((entry) => entry.isHidden !== true).map(({ path }) => path);

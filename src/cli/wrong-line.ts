@@ -65,7 +65,7 @@ function lackingValue(words: readonly string[], options: readonly CommandOption[
     const next = words[i + 1];
     return optionOf(word, options)?.takesValue === true && (next === undefined || isOption(next));
   });
-  return at < 0 ? undefined : `${words[at]} lacks its value`;
+  return at < 0 ? undefined : `${words[at]} needs a value`;
 }
 
 function missingOptions(words: readonly string[], options: readonly CommandOption[]): string | undefined {
@@ -83,7 +83,7 @@ function wrongCount(given: readonly string[], usage: string): string | undefined
   if (missing.length > 0) return `${missing.join(' and ')} ${missing.length === 1 ? 'is' : 'are'} missing`;
   const most = [...usage.matchAll(/<[^>]+>|\[[^\]]+\]/g)].length;
   if (usage.includes('...') || given.length <= most) return undefined;
-  return `"${given[most]}" is one word too many`;
+  return `"${given[most]}" is an unexpected argument`;
 }
 
 /** The words that are neither options nor their values. */

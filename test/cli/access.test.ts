@@ -79,5 +79,5 @@ test('`login` wants a token of orion', async () => {
   const env = { XDG_CONFIG_HOME: await tempDirectory() };
   const outcome = await orion(['login', 'pi-1:6060'], env, {}, { input: 'hunter2\n' });
   expect(outcome).toMatchObject({ exitCode: 2, stdout: '' });
-  expect(outcome.stderr).toContain('this is no token of orion');
+  expect(outcome.stderr).toContain('this is not an orion token');
 });

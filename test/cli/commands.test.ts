@@ -142,7 +142,8 @@ test('delete says of assignments and events that they go by themselves', async (
   for (const kind of ['asg', 'replica', 'replicas']) {
     const { stderr, exitCode } = await orion(['delete', kind, 'hello-0-5']);
     expect({ stderr, exitCode }).toEqual({
-      stderr: 'error: assignments come and go by themselves: orion restart SERVICE replaces them\n',
+      stderr:
+        'error: assignments are managed by the cluster and cannot be deleted: orion restart SERVICE replaces them\n',
       exitCode: 2,
     });
   }

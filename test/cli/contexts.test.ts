@@ -80,7 +80,7 @@ test('what cannot be done is told, and changes nothing', async () => {
   expect(await context('add', 'work', 'x')).toMatchObject({ exitCode: 2 });
   expect(await context('use', 'hoem')).toMatchObject({
     exitCode: 2,
-    stderr: 'error: "hoem" is no context; did you mean "home"?\n',
+    stderr: 'error: "hoem" is not a context; did you mean "home"?\n',
   });
   expect((await context('rm', 'office')).stderr).toContain('there are home');
   expect(await context('ls', '-o', 'xml')).toMatchObject({ exitCode: 2 });

@@ -63,8 +63,8 @@ test.each<[ErrorCode, number]>([
 
 test.each([
   [['rollout', 'undo', 'a', '--to-revision', '0'], '--to-revision is a whole number of 1 or more, not "0"'],
-  [['get', 'services', '--peers', 'http://u:p@pi:6060'], 'is a list of URLs as http://'],
-  [['get', 'services', '--peers', 'http://pi:6060?a=b'], 'is a list of URLs as http://'],
+  [['get', 'services', '--peers', 'http://u:p@pi:6060'], 'must be a list of URLs such as http://'],
+  [['get', 'services', '--peers', 'http://pi:6060?a=b'], 'must be a list of URLs such as http://'],
 ])('a wrong line (%j) exits with 2, and asks nobody', async (args, why) => {
   const outcome = await orion(args);
   expect([outcome.exitCode, outcome.stdout]).toEqual([2, '']);

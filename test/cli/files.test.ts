@@ -119,14 +119,16 @@ test('every key that the written manifest shows in a comment is a key that exist
   expect(uncommented).toContain('\n      path: /web');
   const readSource = () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 });
   expect(() => parseManifests(uncommented, 'yaml', { readSource })).not.toThrow();
-  expect(uncommented).toMatch(/\n {6}env:\n {8}LOG_LEVEL: info\n/);
+  expect(uncommented).toMatch(
+    /\n {6}env:\n {8}LOG_LEVEL: \$\{settings\.log-level\}\n {8}DATABASE: .*\$\{secrets\./,
+  );
 });
 
 test('init never overwrites a file', async () => {
   writeFileSync('orion.yaml', 'mine');
   const { exitCode, stderr } = await orion(['init']);
   expect(exitCode).toBe(5);
-  expect(stderr).toContain('orion.yaml is here already');
+  expect(stderr).toContain('orion.yaml already exists');
   expect([readFileSync('orion.yaml', 'utf8'), existsSync('server.mjs')]).toEqual(['mine', false]);
 });
 
@@ -434,9 +436,7 @@ test('apply in a script warns of what does not run, and ends with 0 all the same
   expect(stderr).toContain('service/hello: replica 2 failed on pi-1: CRASH_LOOP');
   expect(stderr).toContain('\n    no database\n');
   expect(stderr).toMatch(/^warning: service\/hello does not run as asked yet \(1 of 3\): replica 2 failed/m);
-  expect(stderr).toContain(
-    'orion rollout status hello; what it wrote: orion logs hello; why: orion why hello',
-  );
+  expect(stderr).toContain('orion rollout status hello; logs: orion logs hello; why: orion why hello');
   api.stop();
 });
 

@@ -56,7 +56,8 @@ test.each([
   async (args, consequence) => {
     const { stderr, exitCode, api } = await against({}, args);
     expect(exitCode).toBe(2);
-    expect(stderr).toContain(`${consequence}: nobody is here to confirm it; give --yes`);
+    expect(stderr).toContain(consequence);
+    expect(stderr).toContain('--yes');
     expect(api.asked).toEqual([]);
   },
 );

@@ -172,7 +172,7 @@ test('wait ends when an object is as it shall be, or is gone; late and absent ar
   const late = await shell.run('wait', 'service', 'web', '--for', 'status.ready=7', '--timeout', '100ms');
   expect([late.exitCode, late.stderr]).toEqual([
     1,
-    'error: service/web is not so after 100ms: status.ready=7\n',
+    'error: service/web did not meet the condition within 100ms: status.ready=7\n',
   ]);
   const gone = shell.run('wait', 'service', 'huge', '--for', 'delete');
   expect((await shell.run('delete', 'service', 'huge')).exitCode).toBe(0);

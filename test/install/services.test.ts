@@ -65,7 +65,7 @@ test('a machine that only runs services has no peer, and data cannot be in a hom
   expect([...unitsOf(daemonsOf({ ...box, role: 'agent' }, '/var/lib/orion'), program).keys()]).not.toContain(
     peerUnit,
   );
-  expect(() => assertUsable('/home/ann/orion')).toThrow(/outside of homes/);
+  expect(() => assertUsable('/home/ann/orion')).toThrow(/\/home\/ann\/orion.*--data-dir/);
 });
 
 /** The example of the first release, as an administrator might have changed it. */

@@ -49,7 +49,7 @@ export class ClusterAccess {
     const { context, devDirectory } = this.#found;
     if (!isOrionError(error, 'UNREACHABLE')) return undefined;
     if (messageOf(error).includes(unknownCa))
-      return 'The token is for another cluster, or `orion cert rotate --finish` has ended it: log in with a new one (orion login URL)';
+      return 'The token is for another cluster, or `orion cert rotate --finish` has revoked it: log in with a new one (orion login URL)';
     if (devDirectory !== undefined)
       return `This is the cluster of orion dev in ${devDirectory}: start it again, or name another one with --context`;
     if (context === undefined) return undefined;
@@ -68,7 +68,7 @@ export class ClusterAccess {
       writeContexts(this.#env, { ...contexts, peers: new Map([...contexts.peers, [context, told]]) });
       return undefined;
     } catch (error) {
-      return `the peers of context ${context} were not brought up to date: ${messageOf(error)}`;
+      return `the peers of context ${context} could not be updated: ${messageOf(error)}`;
     }
   }
 }

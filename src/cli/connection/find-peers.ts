@@ -70,5 +70,5 @@ function inContext(context: string, env: Wanted['env']): Omit<Found, 'credential
 export function absentContext(name: string, names: readonly string[]): OrionError {
   const meant = didYouMean(name, names);
   const all = names.length === 0 ? 'there are none' : `there are ${names.join(', ')}`;
-  return new OrionError('USAGE', `"${name}" is no context${meant === '' ? `: ${all}` : meant}`);
+  return new OrionError('USAGE', `"${name}" is not a context${meant === '' ? `: ${all}` : meant}`);
 }

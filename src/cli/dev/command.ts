@@ -181,7 +181,7 @@ export class DevCommand extends OrionCommand {
         count += 1;
         clearInterval(awake);
         if (count === 1) return resolve();
-        this.say('not waiting any longer; services may live on');
+        this.say('not waiting any longer; services may keep running');
         cluster.kill();
       };
       for (const signal of signals) process.on(signal, onSignal);

@@ -38,7 +38,7 @@ export async function openDevDirectory(path: string, peerCount: number | undefin
   if (running !== undefined && isAlive(running.dev)) {
     throw new OrionError(
       'CONFLICT',
-      `orion dev runs in ${path} already (pid ${running.dev.pid}): end it first, or give this one a folder with --dir`,
+      `orion dev runs in ${path} already (pid ${running.dev.pid}): stop it first, or choose another directory with --dir`,
     );
   }
   const configFile = join(directory, 'cluster.toml');
@@ -78,7 +78,7 @@ export function makeDirectory(path: string): void {
 }
 
 function unusable(path: string, cause: unknown): OrionError {
-  return new OrionError('USAGE', `${path} cannot be used: ${messageOf(cause)}; name another folder`, {
+  return new OrionError('USAGE', `${path} cannot be used: ${messageOf(cause)}; name another directory`, {
     cause,
   });
 }
@@ -87,7 +87,7 @@ async function assertFits(path: string, config: ClusterConfig, peerCount: number
   if (peerCount !== undefined && peerCount !== config.peers.length) {
     throw new OrionError(
       'CONFLICT',
-      `${path} holds a cluster of ${config.peers.length} peers: leave --peer-count out, or give --dir a new folder`,
+      `${path} holds a cluster of ${config.peers.length} peers: leave --peer-count out, or give --dir a new directory`,
     );
   }
   for (const peer of config.peers) {
@@ -95,7 +95,7 @@ async function assertFits(path: string, config: ClusterConfig, peerCount: number
       if (await isFree(Number(port))) continue;
       throw new OrionError(
         'CONFLICT',
-        `port ${port} of ${peer.id} in ${path} is in use: end what listens there (a peer started by hand?), or give --dir a new folder`,
+        `port ${port} of ${peer.id} in ${path} is in use: end what listens there (a peer started by hand?), or give --dir a new directory`,
       );
     }
   }

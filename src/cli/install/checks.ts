@@ -42,7 +42,7 @@ const services: Check<Examined> = ({ box, directory, system }) => {
     }
   });
   if (ended.length === 0) return good(`${box.name} in cluster ${box.cluster}: ${units.join(', ')}`);
-  const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it ended`;
+  const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it exited`;
   return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
 };
 
@@ -68,7 +68,7 @@ const clock: Check<Examined> = ({ neighbours }) => {
     .flatMap(({ url, aheadMs }) => (aheadMs === undefined ? [] : [{ url, offMs: Math.abs(aheadMs) }]))
     .toSorted((a, b) => b.offMs - a.offMs);
   const now = new Date().toISOString().slice(0, 16);
-  if (worst === undefined || worst.offMs <= clockMs) return good(`${now} UTC, as others have it`);
+  if (worst === undefined || worst.offMs <= clockMs) return good(`${now} UTC, no skew detected`);
   const found = `${now} UTC: ${Math.round(worst.offMs / 1_000)} s away from ${worst.url}`;
   return { state: 'warning', found, remedy: '`timedatectl set-ntp true`, here or there' };
 };
@@ -80,7 +80,7 @@ const disk: Check<Examined> = ({ directory }) => {
   const ms = syncedWriteMs(place);
   const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
   if (bavail * bsize < roomBytes)
-    return { state: 'warning', found, remedy: 'make room: a full disk stops writes' };
+    return { state: 'warning', found, remedy: 'free up space: a full disk stops writes' };
   if (ms < slowMs) return good(found);
   const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';
   return { state: ms < tooSlowMs ? 'warning' : 'wrong', found, remedy };
@@ -136,7 +136,7 @@ const certificates: Check<Examined> = ({ box, directory }) => {
   if (box === undefined) return good('none yet');
   const { certificates: [own = ''] = [] } = new CredentialFile(agentDirectory(directory)).current ?? {};
   const endMs = Date.parse(new X509Certificate(own).validTo);
-  const found = `that of this machine ends on ${new Date(endMs).toISOString().slice(0, 10)}`;
+  const found = `the certificate of this machine expires on ${new Date(endMs).toISOString().slice(0, 10)}`;
   if (endMs - Date.now() > 30 * dayMs) return good(found);
   const remedy = 'it is renewed as soon as the agent reaches a peer: see the other lines';
   return { state: 'warning', found, remedy };
@@ -147,7 +147,7 @@ const names: Check<Examined> = async ({ neighbours }) => {
     (host) => isIP(host) === 0,
   );
   for (const host of hosts) {
-    const remedy = `give ${host} its address in the network, in /etc/hosts or at the name server`;
+    const remedy = `give ${host} its address in the network, in /etc/hosts or in DNS`;
     try {
       const { address } = await lookup(host);
       if (isLoopback(address)) return { state: 'wrong', found: `${host} leads to ${address}`, remedy };

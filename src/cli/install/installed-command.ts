@@ -90,7 +90,7 @@ export abstract class InstalledCommand extends MachineCommand {
   protected async stay(): Promise<void> {
     if (this.#terminal === undefined) return;
     this.say(
-      'Ctrl-C stops the peer and the agent on this box; services continue. The same command starts them again.',
+      'Ctrl-C stops the peer and the agent on this machine; services continue. The same command starts them again.',
     );
     await this.#terminal.untilInterrupted();
   }

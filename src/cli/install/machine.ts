@@ -75,7 +75,7 @@ export function readMachine(directory: string): InstalledMachine | undefined {
   if (name !== undefined && peers.length > 0 && cluster !== undefined && role !== undefined) {
     return { role, name, cluster, peers };
   }
-  const message = `${file} was not written by \`orion cluster init\` or \`orion cluster join\`: this box was set up by hand`;
+  const message = `${file} was not written by \`orion cluster init\` or \`orion cluster join\`: this machine was set up by hand`;
   throw new OrionError('CONFIG_INVALID', message);
 }
 
@@ -97,7 +97,7 @@ export const isUnfinished = (directory: string): boolean => existsSync(beginning
 export function beginMachine(directory: string): void {
   for (const used of [peerDirectory(directory), agentDirectory(directory)]) {
     if (!existsSync(used) || readdirSync(used).length === 0) continue;
-    const message = `${used} has the data of a peer or agent already: give another folder with --data-dir, or empty this one`;
+    const message = `${used} has the data of a peer or agent already: choose another directory with --data-dir, or empty this one`;
     throw new OrionError('CONFLICT', message);
   }
   try {
@@ -106,7 +106,7 @@ export function beginMachine(directory: string): void {
     writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
     for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
   } catch (error) {
-    const message = `${directory} cannot be used: ${messageOf(error)}; name another folder with --data-dir`;
+    const message = `${directory} cannot be used: ${messageOf(error)}; name another directory with --data-dir`;
     throw new OrionError('USAGE', message, { cause: error });
   }
 }

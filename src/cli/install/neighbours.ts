@@ -53,7 +53,11 @@ async function ask(url: string, directory: string): Promise<Neighbour> {
     const { date } = await get(url, '/livez', directory);
     // The header has whole seconds, cut off.
     const aheadMs = Date.parse(date) + 500 - Date.now();
-    return { url, aheadMs: Number.isNaN(aheadMs) ? undefined : aheadMs, problem: 'it does not say the time' };
+    return {
+      url,
+      aheadMs: Number.isNaN(aheadMs) ? undefined : aheadMs,
+      problem: 'its response has no Date header',
+    };
   } catch (error) {
     return { url, aheadMs: undefined, problem: messageOf(error) };
   }

@@ -17,7 +17,7 @@ const raftOffset = 1_000;
 export function ownName(given: string | undefined, host: string = hostname()): string {
   if (given !== undefined) {
     if (namePattern.test(given)) return given;
-    throw new OrionError('USAGE', `"${given}" cannot be the name of a box: ${nameRule}`);
+    throw new OrionError('USAGE', `"${given}" cannot be the name of a machine: ${nameRule}`);
   }
   const [label = ''] = host.toLowerCase().split('.');
   const name = label
@@ -25,7 +25,7 @@ export function ownName(given: string | undefined, host: string = hostname()): s
     .slice(0, 63)
     .replaceAll(/^-|-$/g, '');
   if (namePattern.test(name) && name !== 'localhost') return name;
-  throw new OrionError('USAGE', `this machine is called "${host}": give the box a name with --id`);
+  throw new OrionError('USAGE', `this machine is called "${host}": choose a name with --id`);
 }
 
 /**
@@ -84,7 +84,7 @@ async function assertFree(address: Address): Promise<void> {
   });
   if (code === undefined) return;
   const { port } = address;
-  const taken = `port ${port} is taken: \`ss -ltnp "sport = :${port}"\` shows by which program. End it, or give orion another port with --address HOST:PORT`;
+  const taken = `port ${port} is taken: \`ss -ltnp "sport = :${port}"\` shows which program uses it. Stop it, or give orion another port with --address HOST:PORT`;
   const text = code === 'EADDRINUSE' ? taken : `cannot listen at ${formatAddress(address)}: ${code}`;
   throw new OrionError(code === 'EADDRINUSE' ? 'CONFLICT' : 'USAGE', text);
 }

@@ -85,7 +85,7 @@ export function directoryLeftBehind(system: System): string | undefined {
 /** Throws USAGE for a folder that services cannot use. */
 export function assertUsable(directory: string): void {
   if (/^[\w./@+-]+$/.test(directory) && !/^\/(home|root|tmp|run)\//.test(`${directory}/`)) return;
-  const message = `services cannot keep data in ${directory}: choose a folder outside of homes, without spaces, with --data-dir`;
+  const message = `services cannot keep data in ${directory}: choose a directory outside home directories, without spaces, with --data-dir`;
   throw new OrionError('USAGE', message);
 }
 

@@ -100,7 +100,7 @@ async function begin(site: Site): Promise<void> {
   if (Date.now() < Date.parse(earliest)) {
     const day = new Date().toISOString().slice(0, 10);
     const remedy = 'set it first, for example with `timedatectl set-ntp true`, and repeat the command';
-    throw new OrionError('CONFIG_INVALID', `the clock of this machine says ${day}: ${remedy}`);
+    throw new OrionError('CONFIG_INVALID', `the clock of this machine shows ${day}: ${remedy}`);
   }
   await removeUnfinished(site);
   beginMachine(site.directory);

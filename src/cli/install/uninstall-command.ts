@@ -53,7 +53,7 @@ export class UninstallCommand extends MachineCommand {
       throw new OrionError('USAGE', `no services of orion are installed here${remedy}`);
     }
     if (installed.length === 0 && box !== undefined && (await isPeerHere(box, directory))) {
-      throw new OrionError('CONFLICT', `${box.name} runs in a terminal: end it there with Ctrl-C first`);
+      throw new OrionError('CONFLICT', `${box.name} runs in a terminal: stop it there with Ctrl-C first`);
     }
     const consequence = `this stops the services on this machine, and removes ${found.join(', ')}`;
     if (!this.yes) await confirm(this.context, consequence);

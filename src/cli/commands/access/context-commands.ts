@@ -114,7 +114,7 @@ export class ContextAddCommand extends ContextChange {
 
   protected override changed(contexts: Contexts): Contexts {
     if (contexts.peers.has(this.name) && !this.mayReplace) {
-      const message = `context ${this.name} is there already: --replace replaces its peers`;
+      const message = `context ${this.name} already exists: --replace replaces its peers`;
       throw new OrionError('CONFLICT', message);
     }
     const peers = new Map([...contexts.peers, [this.name, parseUrls(this.peers, 'URL,URL')]]);

@@ -53,7 +53,7 @@ export class ClusterLockCommand extends ClientCommand {
       throw error;
     }
     this.print(
-      `Recovery key: ${recovery.text}\nWrite it down. It opens the keys in a backup, and nobody can show it again.\n\n`,
+      `Recovery key: ${recovery.text}\nWrite it down. It decrypts the keys in a backup, and cannot be shown again.\n\n`,
     );
     await this.#follow(client, 'peer');
     const { token } = await client.createToken({
@@ -95,7 +95,10 @@ export class ClusterLockCommand extends ClientCommand {
     }
     const { plain } = await client.security();
     if (plain.length > 0 && !this.isYes) {
-      await confirm(this.context, `these are cut off, and have to join again: ${namesOf(plain)}`);
+      await confirm(
+        this.context,
+        `these machines will be disconnected and must join again: ${namesOf(plain)}`,
+      );
     }
     await client.lock({ finish: true, force: plain.length > 0 });
     this.print('The cluster is locked: plain text is refused on every port.\n');

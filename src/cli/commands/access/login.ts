@@ -40,7 +40,7 @@ export class LoginCommand extends OrionCommand {
     const token = given.token ?? (await tokenFrom(this.context));
     const ca = given.ca ?? caIn(token);
     if (ca === undefined)
-      throw new OrionError('USAGE', 'this is no token of orion: `orion token create` prints one');
+      throw new OrionError('USAGE', 'this is not an orion token: `orion token create` prints one');
     const client = openClient(peers, { token, ca });
     const { name, role } = await client.whoami();
     const context = this.name ?? (await client.cluster()).name;

@@ -100,7 +100,7 @@ export class ClusterInviteCommand extends OutputCommand {
       table: ({ token }) => `${token}\n`,
       names: ({ token }) => [token],
     });
-    this.say(`On the other box: orion cluster join ${answer.token}`);
+    this.say(`On the other machine: orion cluster join ${answer.token}`);
   }
 }
 
@@ -115,10 +115,8 @@ function renderSecurity({ mode, authorities, machines, token }: SecurityResponse
   ];
   if (earlier.length > 0) {
     const late = machines.filter(({ renewed }) => !renewed).length;
-    lines.push(
-      `the cluster waits for ${late} of ${machines.length} machines before it forgets the earlier authority`,
-    );
+    lines.push(`the cluster waits for ${late} of ${machines.length} machines before it drops the earlier CA`);
   }
-  if (token !== undefined) lines.push(`access tokens from before have ended; yours is now ${token}`);
+  if (token !== undefined) lines.push(`earlier access tokens are revoked; yours is now ${token}`);
   return `${renderTable(machineColumns, machines, style)}\n${lines.join('\n')}\n`;
 }

@@ -25,7 +25,7 @@ export class BackupCommand extends ClientCommand {
 
   protected override async run(): Promise<void> {
     if (!this.force && (await exists(this.file))) {
-      throw new OrionError('USAGE', `${this.file} is there already: name another file, or give --force`);
+      throw new OrionError('USAGE', `${this.file} already exists: choose another file, or pass --force`);
     }
     const partial = `${this.file}.partial`;
     try {

@@ -44,13 +44,13 @@ export class ClusterRecoverCommand extends OrionCommand {
   #next({ found, begun }: Recovery): string {
     if (begun === undefined) {
       return [
-        'Nothing was changed. Look at the other boxes that are left: the one with the highest term of the last entry holds most, and of',
-        'those with the same term the one with the highest last entry. There, give --yes. What only lost disks held is lost.',
+        'Nothing was changed. Inspect the other remaining machines. Choose the one whose last entry has the highest term and, among',
+        'those, the highest index. Run the command there with --yes. Writes that only the lost disks held are lost.',
       ].join('\n');
     }
     const others = found.voters.filter((id) => id !== found.id);
     return [
-      `${found.id} is now the one voter of the cluster, in epoch ${begun.epoch}; versions go on behind ${begun.index}.`,
+      `${found.id} is now the one voter of the cluster, in epoch ${begun.epoch}; versions continue after ${begun.index}.`,
       `1. Start it: orion peer start --config ${this.config} --id ${this.id} --data-dir ${this.dataDir}`,
       ...others.map(
         (id, i) =>
@@ -60,7 +60,7 @@ export class ClusterRecoverCommand extends OrionCommand {
   }
 }
 
-const notTheirs = 'its state was found not to be the one that the others had: choose another one if you can';
+const notTheirs = 'its state diverged from that of the other peers: choose another one if you can';
 
 function describe(found: Survivor): string {
   return [

@@ -88,7 +88,7 @@ export class NodeDrainCommand extends NodeCommand {
     this.say(
       end === 'stopped'
         ? `detached; the drain goes on. Follow it: orion node drain ${this.name} --wait`
-        : `error: the drain of ${objectName('node', this.name)} was ended by somebody: it takes replicas again`,
+        : `error: the drain of ${objectName('node', this.name)} was cancelled: it takes replicas again`,
     );
   }
 

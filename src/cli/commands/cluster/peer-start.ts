@@ -12,7 +12,7 @@ import { stopRequested } from './stop-request.ts';
 
 const neverEnded =
   `this peer was told to stop, and has not within ${limits.stopMs} ms: its disk hangs, or is too slow. It kills itself; ` +
-  'nothing that was acknowledged is lost. Look after the disk before it is started again';
+  'nothing that was acknowledged is lost. Check the disk before you start it again';
 
 export class PeerStartCommand extends OrionCommand {
   static override paths = [['peer', 'start']];

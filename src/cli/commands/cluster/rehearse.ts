@@ -73,7 +73,7 @@ const requireResponse = (url: string): Promise<void> =>
   requestUrl(url).catch((error: unknown) => {
     throw new OrionError(
       'USAGE',
-      `--url ${url} fails before any fault (${messageOf(error)}): give an HTTP URL that answers`,
+      `--url ${url} fails before any fault (${messageOf(error)}): give an HTTP URL that responds`,
     );
   });
 

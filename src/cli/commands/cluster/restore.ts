@@ -41,7 +41,7 @@ export class RestoreCommand extends OrionCommand {
     const { header, clusterId, index, others } = restored;
     this.print(
       [
-        `${this.dataDir}: cluster ${clusterId}, from index ${header.index} of ${header.clusterId}; versions go on behind ${index}`,
+        `${this.dataDir}: cluster ${clusterId}, from index ${header.index} of ${header.clusterId}; versions continue after ${index}`,
         `1. Start it: orion peer start --config ${this.config} --id ${this.id} --data-dir ${this.dataDir}`,
         ...others.map(
           (id, i) =>

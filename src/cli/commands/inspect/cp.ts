@@ -71,7 +71,11 @@ export class CpCommand extends ClientCommand {
     }
     const isInto = answer === 'folder';
     if (source === undefined) {
-      if (!isInto) throw new OrionError('USAGE', `${path} is no folder there: a tar file is unpacked in one`);
+      if (!isInto)
+        throw new OrionError(
+          'USAGE',
+          `${path} is not a directory in the replica: a tar file needs a directory as its target`,
+        );
       return pipeline(this.context.stdin, tunnel.input);
     }
     if (!isInto && !source.isFolder && path.endsWith('/')) {
@@ -95,7 +99,7 @@ interface Source {
 async function sourceAt(path: string): Promise<Source> {
   const stats = await stat(path).catch(() => undefined);
   if (stats === undefined) throw new OrionError('USAGE', `${path} does not exist`);
-  if (basename(path) === '') throw new OrionError('USAGE', 'name a folder, not the whole disk');
+  if (basename(path) === '') throw new OrionError('USAGE', 'name a directory, not the whole disk');
   return { path, isFolder: stats.isDirectory() };
 }
 

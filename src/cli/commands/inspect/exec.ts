@@ -45,7 +45,7 @@ export class ExecCommand extends ClientCommand {
     const { service, replica } = parseReplica(this.replica);
     const isAtTerminal = isTerminal(stdin) && isTerminal(stdout);
     if (this.terminal && !isAtTerminal) {
-      this.say('warning: this is no terminal, so the command gets none');
+      this.say('warning: not running in a terminal, so the command gets none');
     }
     if (this.terminal && isAtTerminal) {
       const term = this.context.env['TERM'] ?? 'xterm';
@@ -61,7 +61,7 @@ export class ExecCommand extends ClientCommand {
       this.command.length === 1 &&
       shells.has(basename(program))
     ) {
-      this.say(`warning: ${program} gets no input, and ends at once: -it opens it in this terminal`);
+      this.say(`warning: ${program} gets no input, and exits at once: -it opens it in this terminal`);
     }
     this.exitCode = await this.#pipe(await this.client().exec(service, this.command, { replica }));
   }
@@ -88,7 +88,9 @@ export class ExecCommand extends ClientCommand {
     try {
       await written.catch((error: unknown) => {
         tunnel.close(); // Nobody reads what it writes, as in `orion exec … | head`.
-        throw new OrionError('INVALID', 'Nobody reads the output of the command any more.', { cause: error });
+        throw new OrionError('INVALID', 'The output of the command was closed by its reader.', {
+          cause: error,
+        });
       });
       return await tunnel.ended;
     } finally {

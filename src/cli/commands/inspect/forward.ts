@@ -82,7 +82,7 @@ export class ForwardCommand extends ClientCommand {
 function parsePort(text: string, { metadata, spec }: Service): Forwarded {
   const [, local, wanted] = /^(\d{0,5})(?::([^:]+))?$/.exec(text) ?? [];
   if (local === undefined || (local === '' && wanted === undefined) || Number(local) > 65_535) {
-    throw new OrionError('USAGE', `"${text}" is no port: write 8080:http, or 8080`);
+    throw new OrionError('USAGE', `"${text}" is not a valid port: write 8080:http, or 8080`);
   }
   const { ports } = spec;
   const number = Number(wanted ?? local);

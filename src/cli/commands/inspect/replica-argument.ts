@@ -14,7 +14,7 @@ export function parseReplica(text: string): ReplicaName {
   if (service === '') {
     throw new OrionError(
       'USAGE',
-      `"${text}" is no replica: write web for any of the service web, web/0 for one`,
+      `"${text}" is not a valid replica: write web for any replica of the service web, or web/0 for a specific one`,
     );
   }
   return { service, replica: index === undefined ? undefined : Number(index) };

@@ -28,7 +28,7 @@ export class TuiCommand extends ClientCommand {
   protected override async run(): Promise<void> {
     const { stdin, stdout, env, programs } = this.context;
     if (!(stdin instanceof ReadStream) || !(stdout instanceof WriteStream)) {
-      throw new OrionError('USAGE', 'The screen needs a terminal; a script asks with `orion get`.');
+      throw new OrionError('USAGE', 'The screen needs a terminal; in a script, use `orion get`.');
     }
     const { peers, context, credentials } = findPeers({ peers: this.peers, context: this.cluster, env });
     await programs.tui({

@@ -44,7 +44,8 @@ export class WaitCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     const { kind, name } = parseTarget(this.kind, this.name);
-    if (kind.name === 'Peer') throw new OrionError('USAGE', 'a peer is no object: see orion cluster status');
+    if (kind.name === 'Peer')
+      throw new OrionError('USAGE', 'cannot wait for a peer: see orion cluster status');
     if (name === undefined) throw new OrionError('USAGE', `name the ${kind.singular} to wait for`);
     const goal = parseGoal(this.goal);
     const late = new AbortController();
@@ -55,7 +56,7 @@ export class WaitCommand extends OutputCommand {
       if (late.signal.aborted) {
         this.exitCode = exitFailed;
         return this.say(
-          `error: ${objectName(kind.name, name)} is not so after ${this.timeout}: ${this.goal}`,
+          `error: ${objectName(kind.name, name)} did not meet the condition within ${this.timeout}: ${this.goal}`,
         );
       }
       const outcome = goal.kind === 'delete' ? 'deleted' : 'condition met';
@@ -107,4 +108,5 @@ function statesIn(update: WatchUpdate): readonly (OrionObject | undefined)[] {
   return update.changes.map(({ type, object }) => (type === 'DELETED' ? undefined : object));
 }
 
-const absent = (what: string): OrionError => new OrionError('NOT_FOUND', `${what}: it cannot become so.`);
+const absent = (what: string): OrionError =>
+  new OrionError('NOT_FOUND', `${what}: the condition cannot be met.`);

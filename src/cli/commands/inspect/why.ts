@@ -98,7 +98,10 @@ export class WhyCommand extends OutputCommand {
 /** Throws `USAGE`. */
 function urlOf(text: string): URL {
   if (URL.canParse(text)) return new URL(text);
-  throw new OrionError('USAGE', `"${text}" is no URL: write it as https://shop.example.org/cart`);
+  throw new OrionError(
+    'USAGE',
+    `"${text}" is not a valid URL: write one such as https://shop.example.org/cart`,
+  );
 }
 
 function renderWhyJob(
@@ -123,12 +126,12 @@ function nameIn(text: string): string {
   if (!text.includes('/')) return text;
   const { kind, name = '' } = parseTarget(text, undefined);
   if (kind.name === 'Service' || kind.name === 'Assignment') return name;
-  throw new OrionError('USAGE', `why is asked of services, assignments and jobs, not of a ${kind.singular}`);
+  throw new OrionError('USAGE', `orion why explains services, assignments and jobs, not a ${kind.singular}`);
 }
 
 function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
   const placing =
-    why.kind === 'Service' ? 'One more replica would find:' : 'Planned anew, this replica would find:';
+    why.kind === 'Service' ? 'One more replica would find:' : 'If scheduled again, this replica would find:';
   const sections = [
     `${headline(why)}\n${why.bindings.map((line) => `  ${printable(line)}\n`).join('')}`,
     why.conditions.length === 0

@@ -26,10 +26,13 @@ export class DeleteCommand extends OutputCommand {
       throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);
     if (kind.name === 'Assignment' || kind.name === 'Event') {
       const remedy = kind.name === 'Event' ? '' : ': orion restart SERVICE replaces them';
-      throw new OrionError('USAGE', `${kind.plural} come and go by themselves${remedy}`);
+      throw new OrionError(
+        'USAGE',
+        `${kind.plural} are managed by the cluster and cannot be deleted${remedy}`,
+      );
     }
     if (kind.name === 'Peer') {
-      throw new OrionError('USAGE', 'a peer is no object: orion cluster remove takes one out');
+      throw new OrionError('USAGE', 'a peer cannot be deleted: use orion cluster remove');
     }
     // A run goes with its job, or by `keep`: the API takes its deletion as a cancellation.
     await this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');

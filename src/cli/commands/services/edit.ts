@@ -130,7 +130,7 @@ async function applyOver(client: OrionClient, opened: Service, body: string): Pr
 const overtaken = (name: string, cause: unknown): OrionError =>
   new OrionError(
     'PRECONDITION_FAILED',
-    `service/${name} was changed by somebody else while you edited it: look at what it is now (orion edit service ${name}), and put yours in there`,
+    `service/${name} was changed by another client while you edited it: open the current version (orion edit service ${name}), and repeat your changes`,
     { cause },
   );
 

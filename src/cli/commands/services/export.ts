@@ -93,7 +93,7 @@ function remarksOf({ kind, metadata: { name }, spec }: Workload, index: number):
   const path = ['spec', collectionOf(kind), index];
   const remarks: Remark[] = [];
   if (kind === 'Service' && spec.stopped === true) {
-    remarks.push({ path, text: `It is stopped, which no manifest says: orion start ${name}` });
+    remarks.push({ path, text: `It is stopped, which a manifest cannot express: orion start ${name}` });
   }
   if (spec.source !== undefined) {
     const { git } = spec.source;

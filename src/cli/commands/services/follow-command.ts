@@ -86,7 +86,7 @@ export abstract class FollowCommand extends OutputCommand {
         this.say(`warning: ${objectName('service', name)} does not run as asked yet${how}\n${moreOf(name)}`);
       }
     } catch (error) {
-      this.say(`warning: nobody could say whether it runs: ${messageOf(error)}`);
+      this.say(`warning: could not check whether the services are running: ${messageOf(error)}`);
     }
   }
 
@@ -114,13 +114,13 @@ export abstract class FollowCommand extends OutputCommand {
 }
 
 const moreOf = (name: string): string =>
-  `  how far it is: orion rollout status ${name}; what it wrote: orion logs ${name}; why: orion why ${name}`;
+  `  progress: orion rollout status ${name}; logs: orion logs ${name}; why: orion why ${name}`;
 
 /** What people can do about services that failed; those of before go on running. */
 function remedies(failed: readonly (readonly [string, Rollout | undefined])[]): string {
   return failed
     .flatMap(([name, rollout]) => [
-      `  what it wrote: orion logs ${name}; why: orion why ${name}`,
+      `  logs: orion logs ${name}; why: orion why ${name}`,
       ...(rollout !== undefined && rollout.revision > 1 && rollout.reverted === undefined
         ? [`  back: orion rollout undo ${name}`]
         : []),

@@ -32,7 +32,7 @@ export class InitCommand extends OrionCommand {
 }
 
 const isHere = (file: string, cause?: unknown): OrionError =>
-  new OrionError('CONFLICT', `${file} is here already; move it away to have a new one`, { cause });
+  new OrionError('CONFLICT', `${file} already exists; move it away to create a new one`, { cause });
 
 function writeNew(file: string, text: string): void {
   try {

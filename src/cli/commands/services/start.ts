@@ -206,7 +206,7 @@ function publishedPort(text: string): PublishedPort {
   if (outer === undefined || !ports.every((one) => one >= 1 && one <= 65_535)) {
     throw new OrionError(
       'USAGE',
-      `--port "${text}" is no port: write 3000, or 8080:80 for a program that listens on port 80`,
+      `--port "${text}" is not a valid port: write 3000, or 8080:80 for a program that listens on port 80`,
     );
   }
   return { outer: Number(outer), inner: inner === undefined ? undefined : Number(inner) };
