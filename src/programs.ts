@@ -7,7 +7,7 @@ import { withWatchdog } from './platform/process/watchdog.ts';
 /** Runs the command line of this process, and ends the process. `mainFile`: the file that node runs as `orion`. */
 export async function main(mainFile: string): Promise<void> {
   process.stdout.on('error', endWithoutOutput);
-  process.stderr.on('error', () => undefined); // Talk that nobody reads any more holds up no work.
+  process.stderr.on('error', () => undefined); // A closed standard error must not stop the command.
 
   const exitCode = await run(process.argv.slice(2), {
     env: process.env,
@@ -30,11 +30,11 @@ export async function main(mainFile: string): Promise<void> {
     },
   });
 
-  // Whatever is still open (a connection kept alive, a channel to a parent) holds nobody back; output is written first.
+  // Flush the output, then exit without waiting for open handles such as kept-alive connections.
   process.stdout.write('', (error) => (error ? endWithoutOutput(error) : process.exit(exitCode)));
 }
 
-/** Whoever reads our output may go away (`orion logs hello | head`): no failure. A disk that is full is one. */
+/** A closed pipe (`orion logs hello | head`) is not a failure; a full disk is. */
 function endWithoutOutput(error: NodeJS.ErrnoException): never {
   if (error.code === 'EPIPE') process.exit(exitOk);
   process.stderr.write(`error: standard output cannot be written: ${error.message}\n`);

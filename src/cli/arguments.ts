@@ -1,4 +1,4 @@
-// Arguments that need more than being a string. Each parser throws `USAGE`, saying what would be right.
+// Parsers for command-line arguments. Each throws `USAGE` with the expected format.
 
 import { OrionError } from '../lib/errors.ts';
 

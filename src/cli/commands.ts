@@ -1,5 +1,5 @@
-// Which commands there are: one table for running them, for help, for what was meant, and for the shell's completion.
-// Each is loaded when it is needed: `orion get` loads no other.
+// The table of commands, used for dispatch, help, suggestions and shell completion. Commands load lazily, so
+// `orion get` loads no other.
 
 import type { CommandClass } from 'clipanion';
 import type { Context } from './context.ts';
@@ -32,7 +32,7 @@ export interface CommandEntry {
   readonly load: () => Promise<CommandClass<Context>>;
   /** Of its positional arguments, in order; the last one stands for all that follow, if the command takes more. */
   readonly words?: readonly Word[];
-  /** For machines: no help speaks of it. */
+  /** Internal: not listed in help. */
   readonly isHidden?: true;
 }
 

@@ -1,6 +1,6 @@
-// `orion __complete -- WORD…`: what can stand where the last of the words is being typed. For the shells' scripts.
+// `orion __complete -- WORD…`: prints completions for the last word. Called by the shell scripts.
 //
-// P1. It always ends soon, and never fails: where nobody answers there are no names, and the user types on.
+// P1. It always returns quickly and never fails: if no peer responds, it offers no names.
 
 import { Option } from 'clipanion';
 import { collectionOf } from '../model/kinds.ts';
@@ -21,9 +21,9 @@ interface Candidate {
   readonly description?: string;
 }
 
-/** Nobody waits longer for a name, in milliseconds. */
+/** Timeout for fetching names. */
 const patienceMs = 700;
-/** Names that are offered; nobody reads more. */
+/** The most names to offer. */
 const namesMax = 500;
 
 const files: readonly Candidate[] = [{ value: ':files' }];
@@ -137,7 +137,7 @@ export class CompleteCommand extends OrionCommand {
   }
 }
 
-/** What a line says so far, behind the command. */
+/** The arguments typed so far, after the command. */
 interface Line {
   readonly positionals: readonly string[];
   /** The option whose value comes next. */

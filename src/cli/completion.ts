@@ -1,4 +1,4 @@
-// `orion completion bash|zsh|fish`: the scripts by which shells ask `orion __complete` what can stand here.
+// `orion completion bash|zsh|fish`: prints the shell scripts that call `orion __complete`.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../lib/errors.ts';

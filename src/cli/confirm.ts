@@ -1,4 +1,4 @@
-// Asks before something that changes how much the cluster can lose.
+// Asks for confirmation before a risky change.
 
 import { createInterface } from 'node:readline/promises';
 import { OrionError } from '../lib/errors.ts';
@@ -6,10 +6,7 @@ import { escaped } from '../views/text.ts';
 import type { Context } from './context.ts';
 import { isTerminal } from './is-terminal.ts';
 
-/**
- * Resolves when somebody at the terminal says so. Throws `USAGE` otherwise, with nothing done: a script has to say that it
- * means it.
- */
+/** Resolves if the user confirms at the terminal. Throws `USAGE` otherwise; scripts must pass `--yes`. */
 export async function confirm(
   { stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>,
   consequence: string,

@@ -16,9 +16,9 @@ interface PeerOptions {
   /** URLs of a running cluster's peers that this one joins; empty for a founder. */
   readonly join: readonly string[];
   readonly log: Log;
-  /** Aborts when the process is told to end: a start that waits for room on its disk ends then. */
+  /** Aborts when the process is asked to stop, which cancels a start that waits for disk space. */
   readonly signal: AbortSignal;
-  /** The peer cannot go on and has stopped: the process is to end. */
+  /** The peer has stopped after a fatal error; the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -70,9 +70,9 @@ export interface Programs {
   startAgent(
     options: AgentOptions,
   ): Promise<{ stop(): Promise<void>; stopAll(): Promise<void>; shutDown(): Promise<void> }>;
-  /** Ends the agent of a directory, and answers with its pid; undefined if there is none. */
+  /** Stops the agent of a directory and returns its pid; undefined if there is none. */
   stopAgent(directory: string, options: { readonly services: boolean }): Promise<number | undefined>;
-  /** The screen; resolves when somebody leaves it. */
+  /** Runs the terminal UI until the user quits. */
   tui(options: TuiOptions): Promise<void>;
 }
 

@@ -10,9 +10,9 @@ export const exitInterrupted = 130;
 
 const exitCodes: Readonly<Record<ErrorCode, number>> = {
   USAGE: exitUsage,
-  // Nobody answered.
+  // No peer responded.
   UNREACHABLE: 3,
-  // Somebody answered that the cluster cannot do it now.
+  // A peer responded, but the cluster is unavailable.
   NO_LEADER: 4,
   NO_QUORUM: 4,
   // The cluster's state forbids it (409, 412).
@@ -32,7 +32,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   UNAUTHENTICATED: 6,
   FORBIDDEN: 6,
   LOCKED: 6,
-  // The disk of this peer failed or is full: whoever restarts it automatically should look after the disk first.
+  // The disk of this peer failed or is full: a supervisor should not restart it before the disk is checked.
   DISK_FAILED: 7,
   DISK_FULL: 7,
   // Everything else failed, whatever the reason.

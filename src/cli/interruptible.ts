@@ -1,4 +1,4 @@
-// Ctrl-C while a command follows the cluster: it ends the command in order, and not what the cluster does.
+// Handles Ctrl-C while a command follows the cluster: the command stops cleanly, and the operation continues.
 
 /** Runs `act` with a controller that Ctrl-C aborts for the reason `interrupted`. A second Ctrl-C ends the process. */
 export async function interruptible<T>(act: (stop: AbortController) => Promise<T>): Promise<T> {

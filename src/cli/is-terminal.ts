@@ -1,4 +1,4 @@
-// Streams that a person reads or types at, rather than a program.
+// Distinguishes terminals from files and pipes.
 
 /** Whether a person is at the other end of `stream`, and not a file or a pipe. */
 export function isTerminal(stream: object): boolean {

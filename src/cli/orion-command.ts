@@ -1,5 +1,5 @@
-// What every command shares: failures become a message on standard error and an exit code, never a stack trace on
-// standard output; and what every command that talks to a cluster shares: which one, and in which form it answers.
+// Base classes of commands. A failure becomes a message on standard error and an exit code, never a stack
+// trace. Commands that talk to a cluster share the options for the cluster and the output format.
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
@@ -49,7 +49,7 @@ export abstract class OrionCommand extends Command<Context> {
   /** What remains to be done once `run` has resolved. */
   protected finish(): void {}
 
-  /** One line of talk, for people: standard error. */
+  /** Writes one line for the user to standard error. */
   protected say(text: string): void {
     this.context.stderr.write(`${escapedAroundPaint(text)}\n`);
   }

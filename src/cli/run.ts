@@ -1,5 +1,5 @@
-// The command line: finds the command that a line means, loads it, and runs it; and what becomes of a line that means none.
-// Nothing else is loaded before the command is known: `orion --version` costs little more than a bare node.
+// Finds, loads and runs the command for a command line, or reports an unknown one. Nothing else is loaded
+// before the command is known, so `orion --version` costs little more than starting Node.
 
 import { messageOf } from '../lib/errors.ts';
 import { version } from '../model/version.ts';

@@ -1,5 +1,4 @@
-// What is wrong with a line that names a command but does not fit it, in words for people: the parser of command lines knows
-// that nothing fits, and says so in words of its own.
+// Explains why a command line is invalid. The parser itself only reports that nothing matched.
 
 import { didYouMean } from '../views/nearest.ts';
 import type { CommandOption, OrionCli } from './orion-cli.ts';

@@ -1,7 +1,7 @@
-// The cluster that a command speaks to, and what is learned of it on the way.
+// A command's connection to a cluster.
 //
-// A1. A context's list of peers is brought up to date by whoever uses it: what the cluster says its peers are, and the
-//     one that answered. That a file cannot be written fails no command.
+// A1. Each command updates its context with the peers that the cluster reports and the peer that responded. A
+//     failure to write the file does not fail the command.
 
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
@@ -56,7 +56,7 @@ export class ClusterAccess {
     return `If all peers have new addresses, name one of them: orion context add ${context} http://ADDRESS:6060 --replace`;
   }
 
-  /** After the command: A1. Answers what went wrong, in a sentence. */
+  /** Runs after the command (A1). Returns a warning if the update failed. */
   refresh(): string | undefined {
     const { context } = this.#found;
     const told = this.client.clusterPeers;

@@ -1,7 +1,7 @@
-// Where the user's contexts lie, and how they are read and written.
+// Locates, reads and writes the user's contexts.
 //
-// C1. The file is its owner's alone (mode 0600), and is written beside and renamed: nobody sees half of it. Where it is a link, as in
-//     a repository of dotfiles, the file behind it is replaced.
+// C1. The file has mode 0600 and is replaced atomically. If it is a symbolic link, as in a dotfiles
+//     repository, its target is replaced.
 
 import { readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';

@@ -1,7 +1,8 @@
-// The user's credentials for locked clusters: a token, and the authority whose peers are believed. By context, in a file of their own, which
-// only its owner reads: config.toml may be shown to others, and stand in a repository of dotfiles.
+// The user's token and trusted CA for each context. They are in a separate private file, because config.toml
+// may be shared or kept in a dotfiles repository.
 //
-// ORION_TOKEN and ORION_CA take precedence, for scripts. A token names the authority of its cluster, so that it is enough alone.
+// ORION_TOKEN and ORION_CA take precedence, for scripts. A token names its cluster's CA, so it is sufficient
+// alone.
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

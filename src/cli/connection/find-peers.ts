@@ -1,8 +1,8 @@
-// Which cluster a command speaks to: the one that was named, else the `orion dev` of this folder, else the current
-// context, else a peer on this machine.
+// Selects the cluster for a command: the one named explicitly, else the `orion dev` of this directory, else
+// the current context, else a local peer.
 //
-// Why the folder before the context: whoever tries something out in a folder with a cluster of its own must not change
-// the one at home by it.
+// The directory comes before the context so that experiments with a dev cluster cannot change the user's real
+// one.
 
 import { OrionError } from '../../lib/errors.ts';
 import { didYouMean } from '../../views/nearest.ts';

@@ -1,4 +1,4 @@
-// From now on the commands of this user use a cluster, by its name and with a token.
+// Stores a context with its credentials, and makes it the current one.
 
 import { type Environment, readContexts, writeContexts } from './context-file.ts';
 import { keepCredentials, type UserCredentials } from './credentials.ts';

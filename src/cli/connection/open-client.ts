@@ -1,4 +1,4 @@
-// The client of a cluster: each one that the command line and its terminal screen use is made here.
+// Creates every client that the CLI and the terminal UI use.
 
 import type { ConnectionOptions } from '../../client/connection.ts';
 import { OrionClient } from '../../client/index.ts';

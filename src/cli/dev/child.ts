@@ -1,7 +1,7 @@
-// One process of an `orion dev`: a peer or an agent, with its log file and the channel over which it is asked to stop.
+// A peer or agent process of `orion dev`, with its log file and IPC channel.
 //
-// H1. It stands in a process group of its own: the terminal's Ctrl-C reaches `dev` alone, which ends the rest in order.
-// H2. It ends by itself when `dev` is gone (its channel closes): nobody is left behind but services.
+// H1. It has its own process group, so Ctrl-C reaches only `dev`, which stops the children in order.
+// H2. It exits when `dev` dies and the channel closes; only services remain.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';

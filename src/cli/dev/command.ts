@@ -1,4 +1,4 @@
-// `orion dev`: a whole cluster on this machine, real processes and all, to be tried out and broken.
+// `orion dev`: runs a whole cluster of real processes on this machine, for experiments.
 
 import { Option } from 'clipanion';
 import { once } from 'node:events';

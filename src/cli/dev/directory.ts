@@ -1,4 +1,4 @@
-// The folder of an `orion dev`: made once, found again by every later start with its ports and its data.
+// The directory of an `orion dev`. Later starts reuse its ports and data.
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// Whether a process that was written down is still the same one: pids are used again.
+// Identifies a process by pid and start time, because pids are reused.
 
 import { readFileSync } from 'node:fs';
 

@@ -1,9 +1,9 @@
-// `orion dev --watch`: applies again what somebody edits.
+// `orion dev --watch`: applies the manifest again when files change.
 //
-// W1. It looks at the files now and then, instead of having the system watch them: no folder is too large for that, and files that come
-//     over a network or from another system are seen, too. The more there is to look at, the longer it pauses.
-// W2. It waits until nothing has changed for a moment, so that a program that writes many files is not applied in the middle.
-// W3. A failure is told, and ends nothing: the next change may mend it.
+// W1. It polls instead of using file notifications, which works for directories of any size and on network
+//     file systems. The interval grows with the time that a scan takes.
+// W2. It waits until the files stop changing, so that a half-written set is not applied.
+// W3. A failure is reported and watching continues, because the next change may fix it.
 
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// What `orion dev` prints once everything runs: what runs where, what to look at, and what to break.
+// The summary that `orion dev` prints once it is ready: processes, replicas and commands to try.
 
 import type { OrionClient } from '../../client/index.ts';
 import type { Assignment } from '../../model/objects.ts';

@@ -16,10 +16,10 @@ import { ownPlace } from './own-name.ts';
 import { directoryOfServices } from './services.ts';
 import { daemonsOf, startedUnits } from './units.ts';
 
-/** A write to a log takes as long as its disk takes to be sure of it, in milliseconds. */
+/** Thresholds for the latency of a synced write. */
 const slowMs = 20;
 const tooSlowMs = 200;
-/** Agents and peers measure time by themselves, but people compare logs, and tokens end at a time. In milliseconds. */
+/** Peers and agents tolerate clock skew, but it affects token expiry and the comparison of logs. */
 const clockMs = 5_000;
 const roomBytes = 1024 ** 3;
 const dayMs = 86_400_000;

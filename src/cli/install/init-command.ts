@@ -1,4 +1,4 @@
-// `orion cluster init`: a new cluster that begins with this box.
+// `orion cluster init`: creates a cluster with this machine as its first member.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';

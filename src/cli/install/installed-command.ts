@@ -1,4 +1,5 @@
-// What `orion cluster init` and `orion cluster join` share: the folder of the box, its runner, and access for the caller.
+// Base class of `orion cluster init` and `orion cluster join`: the data directory, the runner, and access for
+// the caller.
 
 import { Option } from 'clipanion';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';

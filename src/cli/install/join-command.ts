@@ -1,4 +1,4 @@
-// `orion cluster join`: this machine becomes a box of a cluster that runs.
+// `orion cluster join`: adds this machine to a running cluster.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';

@@ -1,4 +1,5 @@
-// What commands about this machine share: where its box is, and how they become root.
+// Base class of commands that manage this machine: finds its data directory, and reruns the command with
+// sudo.
 
 import { Option } from 'clipanion';
 import { homedir } from 'node:os';

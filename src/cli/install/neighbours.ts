@@ -1,4 +1,4 @@
-// What the peers of a cluster answer to this box, with the credentials of its agent.
+// Probes the peers of the cluster with the credentials of this machine's agent.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The name and the addresses of a new box: those given, or those of the machine.
+// The name and addresses of a new machine, from options or detected.
 
 import { lookup } from 'node:dns/promises';
 import { createServer, isIP, isIPv4 } from 'node:net';

@@ -1,4 +1,5 @@
-// A runner starts and ends the peer and the agent of a box: as services of systemd (services.ts), or in this terminal (terminal.ts).
+// A runner starts and stops the peer and the agent: as systemd services (services.ts), or in this terminal
+// (terminal.ts).
 
 import type { InstalledMachine } from './machine.ts';
 

@@ -1,7 +1,8 @@
-// Makes a box of this machine: the first one of a new cluster, or a further one of a cluster that runs.
+// Sets up this machine as the first member of a new cluster, or as a member of a running one.
 //
-// S1. What fails before the cluster knows the box leaves nothing behind. Afterwards the box stays as it is, and the same command goes on.
-// S2. The box of a new cluster counts only once its recovery key is told (`finishMachine`).
+// S1. A failure before the cluster knows the machine leaves nothing behind. After that, the files stay, and
+//     repeating the command resumes.
+// S2. The first machine is complete only once its recovery key has been printed (`finishMachine`).
 
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

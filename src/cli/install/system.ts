@@ -1,4 +1,4 @@
-// What setting up a box asks of the system beyond files of its own. Tests take its place, and see what would be done.
+// The system operations that the installer needs. Tests replace them to record what would be done.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

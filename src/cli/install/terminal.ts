@@ -1,7 +1,8 @@
-// The peer and the agent of a box in one terminal, for machines without systemd, and for containers.
+// Runs the peer and the agent in one terminal, for containers and machines without systemd.
 //
-// T1. Ctrl-C stops both; services continue, and the next start finds them again. So it is if this process is killed.
-// T2. Until the box is made, the end of either is a failure. Later it is started again, unless somebody has stopped it.
+// T1. Ctrl-C, or killing this process, stops both. Services keep running, and the next start adopts them.
+// T2. During setup, the exit of either is a failure. Later it is restarted, unless it was stopped
+//     deliberately.
 
 import { join } from 'node:path';
 import { limits } from '../../lib/limits.ts';

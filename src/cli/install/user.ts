@@ -1,4 +1,4 @@
-// The person who typed the command, also behind `sudo`: the cluster gets a name in their contexts, with an access token.
+// The user who ran the command, also through `sudo`, and who gets a context with an access token.
 
 import { userInfo } from 'node:os';
 import { type Environment, readContexts } from '../connection/context-file.ts';

@@ -1,4 +1,4 @@
-// `orion context ls|use|add|rm`: clusters by name, so that nobody types addresses.
+// `orion context ls|use|add|rm`: manages named clusters.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// `orion cluster lock`: an open cluster gets certificates and tokens while it works on, and later ends plain text.
+// `orion cluster lock`: converts an insecure cluster to a secure one without downtime.
 
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';

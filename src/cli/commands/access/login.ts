@@ -1,4 +1,4 @@
-// `orion login URL`: keeps a token for a locked cluster, under a context.
+// `orion login URL`: stores a token for a secure cluster in a context.
 
 import { Option } from 'clipanion';
 import { createInterface } from 'node:readline/promises';
@@ -50,7 +50,7 @@ export class LoginCommand extends OrionCommand {
   }
 }
 
-/** What somebody types is not shown. */
+/** Typed input is not echoed. */
 async function tokenFrom({ stdin, stderr }: Pick<Context, 'stdin' | 'stderr'>): Promise<string> {
   const token = isTerminal(stdin) ? await askedFor(stdin, stderr) : (await textOfInput(stdin)).text;
   if (token.trim() !== '') return token.trim();

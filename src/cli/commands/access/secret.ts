@@ -1,4 +1,4 @@
-// `orion secret set|ls|rm`: texts that services get, and that nobody can read again.
+// `orion secret set|ls|rm`: values that services receive and that cannot be read back.
 
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';

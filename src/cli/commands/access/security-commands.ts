@@ -1,4 +1,4 @@
-// `orion cert status|rotate` and `orion cluster invite`: certificates of a protected cluster, and tokens for further boxes.
+// `orion cert status|rotate` and `orion cluster invite`: certificates of a secure cluster, and join tokens.
 
 import { Option } from 'clipanion';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';

@@ -70,7 +70,7 @@ function withinLimit(data: string): string {
   );
 }
 
-/** What is one line stands without its end: programs that print a password add one. */
+/** Removes the line break from single-line input, because most programs print one. */
 function oneLine(input: string): string {
   return /^[^\n]*\n$/.test(input) ? input.replace(/\r?\n$/, '') : input;
 }

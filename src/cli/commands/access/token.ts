@@ -1,4 +1,4 @@
-// `orion token create|ls|revoke`, `orion whoami`: access to a locked cluster.
+// `orion token create|ls|revoke`, `orion whoami`: access to a secure cluster.
 
 import { Option } from 'clipanion';
 import { randomBytes } from 'node:crypto';

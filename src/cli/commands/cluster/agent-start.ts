@@ -1,4 +1,4 @@
-// `orion agent start`: the daemon of one node, in the foreground, until it is told to stop.
+// `orion agent start`: runs the agent of one node in the foreground.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// `orion agent stop`: ends the agent of a directory on this machine, with its services if the machine shuts down.
+// `orion agent stop`: stops the agent of a data directory, and optionally its services.
 
 import { Option } from 'clipanion';
 import { resolve } from 'node:path';

@@ -1,7 +1,7 @@
-// `orion backup FILE`: everything that the cluster holds, at one index, in one file.
+// `orion backup FILE`: writes the cluster's state at one index to a file.
 //
-// B1. The file appears only once it is whole and on disk: a download that breaks off leaves none, and an older backup of
-//     that name as it was.
+// B1. The file appears only once it is complete and durable. A failed download leaves no file and keeps an
+//     older backup of that name.
 
 import { Option } from 'clipanion';
 import { open, rename, rm, stat } from 'node:fs/promises';

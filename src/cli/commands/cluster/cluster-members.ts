@@ -1,4 +1,4 @@
-// `orion cluster add|remove|promote`: who belongs to the cluster. Each says first how much may be lost afterwards.
+// `orion cluster add|remove|promote`: membership changes. Each first shows its effect on fault tolerance.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

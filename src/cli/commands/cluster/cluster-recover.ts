@@ -1,4 +1,4 @@
-// `orion cluster recover`: quorum is lost for good, and what one peer still has is to become the cluster.
+// `orion cluster recover`: rebuilds the cluster from one peer after a permanent loss of quorum.
 
 import { Option } from 'clipanion';
 import type { Recovery, Survivor } from '../../../protocol/recovery.ts';

@@ -1,4 +1,4 @@
-// `orion cluster status`: who is a peer, who leads, and how many more may be lost.
+// `orion cluster status`: shows the peers, the leader and the remaining fault tolerance.
 
 import type { OrionClient } from '../../../client/index.ts';
 import { unreachable } from '../../../lib/assert.ts';

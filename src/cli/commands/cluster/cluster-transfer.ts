@@ -1,4 +1,4 @@
-// `orion cluster transfer [ID]`: another peer shall lead, before work on the one that does.
+// `orion cluster transfer [ID]`: moves leadership, such as before maintenance on the leader.
 
 import { Option } from 'clipanion';
 import { confirm } from '../../confirm.ts';

@@ -1,4 +1,4 @@
-// `orion debug log`: what is in a peer's log, and whether it is sound.
+// `orion debug log`: prints and verifies the log of a stopped peer.
 
 import { Option } from 'clipanion';
 import { OrionCommand } from '../../orion-command.ts';

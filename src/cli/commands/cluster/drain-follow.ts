@@ -1,4 +1,4 @@
-// The drain of a node, followed to its end: what is left, and what blocks it.
+// Follows the drain of a node, and reports what remains and what blocks it.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { drainedType, partsOfDrain } from '../../../model/scheduling/node.ts';

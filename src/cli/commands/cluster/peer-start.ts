@@ -1,4 +1,4 @@
-// `orion peer start`: one peer of the control plane, in the foreground, until it is told to stop.
+// `orion peer start`: runs one peer of the control plane in the foreground.
 
 import { Option } from 'clipanion';
 import { once } from 'node:events';

@@ -1,9 +1,9 @@
-// How a long-running process is told to end: by a signal, or by the `orion dev` that started it, over its channel.
-// Workloads outlive agents; only `dev` asks an agent to take its services along.
+// Stop requests for long-running processes: a signal, or an IPC message from the parent `orion dev`.
+// Workloads outlive agents; only `dev` asks an agent to stop its services too.
 //
-// T1. A signal, and the death of the parent, mean "stop, and leave the services running".
-// T2. A second signal finds the default action again: the process ends at once.
-// T3. An agent also hears that its machine shuts down, by a signal of its own.
+// T1. A signal or the death of the parent means "stop, and leave the services running".
+// T2. A second signal has its default action: the process exits at once.
+// T3. A separate signal notifies an agent of a machine shutdown.
 
 /** What a parent sends over the channel of `child_process.spawn`. */
 export interface StopMessage {

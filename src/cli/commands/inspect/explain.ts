@@ -1,4 +1,4 @@
-// `orion explain KIND[.FIELD…]`: what a field means, from the schemas by which peers judge it.
+// `orion explain KIND[.FIELD…]`: describes a field, using the schemas with which peers validate it.
 
 import { Option } from 'clipanion';
 import { jsonSchemas, type SchemaName } from '../../../protocol/api/json-schemas.ts';

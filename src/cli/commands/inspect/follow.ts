@@ -1,6 +1,6 @@
-// `-w`: what there is of a kind, and then what becomes of it, until somebody interrupts.
+// `-w`: lists the objects of a kind, then prints their changes until interrupted.
 //
-// F1. What is printed adds up: whatever was missed while nobody answered is told as changes once somebody does.
+// F1. The output stays consistent: changes missed while no peer responded are printed after reconnecting.
 
 import type { OrionClient } from '../../../client/index.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';

@@ -1,7 +1,7 @@
-// `orion forward SERVICE[/INDEX] LOCAL:PORT…`: ports of this machine that lead to a replica, wherever it runs.
+// `orion forward SERVICE[/INDEX] LOCAL:PORT…`: forwards local ports to a replica on any node.
 //
-// F1. Only this machine can connect: the ports are those of its loopback addresses.
-// F2. Each connection is made anew, so that the next one reaches the replica that runs by then.
+// F1. The ports listen on loopback only.
+// F2. Each connection opens a new tunnel, so it reaches the replica that is running at that time.
 
 import { Option } from 'clipanion';
 import { once } from 'node:events';

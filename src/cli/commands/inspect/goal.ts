@@ -1,4 +1,4 @@
-// What `orion wait --for` waits for, and whether an object is there yet.
+// Parses and evaluates the condition of `orion wait --for`.
 
 import { OrionError } from '../../../lib/errors.ts';
 import type { Condition, OrionObject } from '../../../model/objects.ts';

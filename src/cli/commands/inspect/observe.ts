@@ -1,7 +1,7 @@
-// Objects as they change: read once, then watched from there, so that nothing in between is missed.
+// Lists objects, then watches from that version, so that no change is missed.
 //
-// O1. The first look is linearizable: what the caller has just written is in it.
-// O2. Nothing goes back: a change that is older than what is known of its object is passed over.
+// O1. The first list is linearizable: it includes the caller's own writes.
+// O2. A change older than the known version of its object is ignored.
 
 import type { OrionClient } from '../../../client/index.ts';
 import { isOrionError } from '../../../lib/errors.ts';

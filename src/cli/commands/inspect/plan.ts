@@ -1,4 +1,4 @@
-// `orion plan --lose NODE`: where the replicas of a node would go, and which would find no room.
+// `orion plan --lose NODE`: shows where the replicas of a node would go, and which would not fit.
 
 import { Option } from 'clipanion';
 import { exitFailed } from '../../exit.ts';

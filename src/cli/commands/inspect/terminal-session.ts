@@ -1,6 +1,6 @@
-// A terminal of a node in this one: keys go there as they are typed, Ctrl-C among them, and what it draws comes here.
+// Connects the local terminal to a remote one. Keys, including Ctrl-C, are forwarded as typed.
 //
-// S1. This terminal is as before afterwards, however it ends: also after a program that broke off with the screen as it had it.
+// S1. The local terminal is always restored, even if the remote program aborts.
 
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { Tunnel } from '../../../client/index.ts';

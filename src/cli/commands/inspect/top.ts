@@ -1,4 +1,4 @@
-// `orion top`: what replicas or nodes use, the hungriest first. On a terminal it goes on until Ctrl-C.
+// `orion top`: resource usage of replicas or nodes, highest first. On a terminal it refreshes until Ctrl-C.
 
 import { Option } from 'clipanion';
 import { setTimeout as sleep } from 'node:timers/promises';

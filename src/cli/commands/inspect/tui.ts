@@ -1,4 +1,4 @@
-// `orion tui`: the screen on which the cluster is seen as it is, and handled.
+// `orion tui`: starts the terminal UI.
 
 import { Option } from 'clipanion';
 import { ReadStream, WriteStream } from 'node:tty';

@@ -1,4 +1,4 @@
-// `orion wait KIND NAME --for GOAL`: until an object is as it shall be, or is gone.
+// `orion wait KIND NAME --for GOAL`: waits until an object meets a condition or is deleted.
 
 import { Option } from 'clipanion';
 import type { WatchUpdate } from '../../../client/watch.ts';

@@ -1,4 +1,5 @@
-// `orion why SERVICE|ASSIGNMENT|JOB|URL`: what does not hold, what failed, what happened, and which node refuses it for what.
+// `orion why SERVICE|ASSIGNMENT|JOB|URL`: shows conditions, failures, events, and why each node rejects a
+// replica.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

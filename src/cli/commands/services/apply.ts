@@ -1,4 +1,4 @@
-// `orion apply -f FILE|DIR|-`: makes the cluster want what files say, and follows it there.
+// `orion apply -f FILE|DIR|-`: applies manifests and follows the rollouts.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';

@@ -1,9 +1,9 @@
-// `orion edit service NAME`: a service as a manifest, in an editor, and back.
+// `orion edit service NAME`: opens a service's manifest in an editor and applies the result.
 //
-// E1. Nothing typed is lost: what is refused comes back with its errors as comments, and whoever gives up, or finds that the
-//     service has changed meanwhile, is told which file holds the text.
-// E2. Nothing of others is overwritten: what is applied must meet the spec as it was when it was opened (If-Match). What
-//     only its replicas have changed meanwhile, as those of one that crashes do all the time, is in nobody's way.
+// E1. No input is lost: a rejected manifest reopens with its errors as comments. If the user gives up or the
+//     service has changed, the command prints the file that holds the text.
+// E2. No concurrent change is overwritten: the spec must be as it was when it was opened (If-Match). Changes
+//     of status alone, as in a crash loop, do not conflict.
 
 import { Option } from 'clipanion';
 import { spawn } from 'node:child_process';
@@ -23,7 +23,7 @@ import { Draft } from '../../project/draft.ts';
 import { applyViews } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 
-/** Where nobody has chosen one. */
+/** Used if neither VISUAL nor EDITOR is set. */
 const defaultEditor = 'vi';
 /** Of one text, while the status of its service keeps changing. */
 const triesMax = 10;
@@ -81,7 +81,7 @@ export class EditCommand extends FollowCommand {
       await this.#openEditor(draft.file);
       const text = await draft.text();
       if (draft.isUntouched(text)) return undefined;
-      if (text === refused?.text) throw refused.error; // Saved again as it was: whoever edits has given up.
+      if (text === refused?.text) throw refused.error; // Saved unchanged: the user has given up.
       try {
         return await applyOver(client, service, renderManifests([draft.parse(text)]));
       } catch (error) {
@@ -142,7 +142,7 @@ const askedOf = ({ metadata, spec }: Service): unknown => [
   spec,
 ];
 
-/** Ctrl-C reaches everybody at the terminal: while an editor runs, it is the editor's alone. */
+/** Ctrl-C reaches the whole process group; while the editor runs, only the editor handles it. */
 function leaveToEditor(): void {
   // Nothing is to be done here.
 }

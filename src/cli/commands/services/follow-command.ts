@@ -1,8 +1,7 @@
-// What the commands share that begin a rollout and can follow it: `apply`, `edit`, `scale`, `restart`, `rollout
-// undo|status`.
+// Base class of the commands that start a rollout and can follow it.
 //
-// W1. What is said on the way is talk, and goes to standard error: standard output holds what the command answered.
-// W2. Ctrl-C ends the watching, never the rollout, and says how to go on watching. A second one ends the process.
+// W1. Progress goes to standard error; standard output holds only the command's result.
+// W2. Ctrl-C stops following, never the rollout, and prints how to resume. A second Ctrl-C exits.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
@@ -31,7 +30,7 @@ export abstract class FollowCommand extends OutputCommand {
     description: 'How long to wait for the rollout: 30s, 5m, 1h',
   });
 
-  /** Whether the rollout is to be followed: as was said, else where somebody watches. */
+  /** Whether to follow the rollout: as requested, and by default on a terminal. */
   protected get follows(): boolean {
     const { stdout, stderr } = this.context;
     return this.wait ?? (isTerminal(stdout) && isTerminal(stderr));
@@ -71,8 +70,8 @@ export abstract class FollowCommand extends OutputCommand {
   }
 
   /**
-   * Where nobody follows the rollouts of the services `names`, as in a script: looks for `lookMs` whether they run, and says what
-   * does not. The exit code stays as it is.
+   * For scripts that do not follow rollouts: waits briefly for the services to run, and warns about those
+   * that do not. Does not change the exit code.
    */
   protected async warnUnlessRunning(client: OrionClient, names: readonly string[]): Promise<void> {
     try {

@@ -1,4 +1,5 @@
-// `orion init`: a first orion.yaml, every key explained where it stands, that runs what the folder has, or a small server.
+// `orion init`: writes a commented orion.yaml for the project in this directory, or for a small sample
+// server.
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { OrionError } from '../../../lib/errors.ts';

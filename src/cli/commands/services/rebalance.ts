@@ -1,7 +1,8 @@
 // `orion rebalance`: moves one replica at a time until nodes are even.
 //
-// R1. Each move is planned anew on what there is then, so that other changes meanwhile do no harm.
-// R2. A move is over when the replaced replica is gone. If its replacement fails or goes, nothing more moves.
+// R1. Each move is planned on the current state, so concurrent changes are safe.
+// R2. A move is complete when the old replica is gone. If its replacement fails or disappears, the command
+//     stops.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';

@@ -1,4 +1,4 @@
-// `orion restart NAME`: every replica of a service anew, one after the other.
+// `orion restart NAME`: replaces the replicas of a service one at a time.
 
 import { Option } from 'clipanion';
 import { objectName } from '../../kinds.ts';

@@ -1,4 +1,4 @@
-// `orion rollout promote|pause|resume|abort NAME`: what a user wants of the rollout under way.
+// `orion rollout promote|pause|resume|abort NAME`: controls the current rollout.
 
 import { Option } from 'clipanion';
 import type { RolloutAction } from '../../../model/command.ts';

@@ -1,11 +1,12 @@
-// Rollouts, followed to their end: what is said on the way, and how it ends.
-// Owns: one look after the other at services and their assignments. Does not own: what a rollout is (src/model/services/rollout.ts).
+// Follows rollouts and reports their progress and outcome. src/model/services/rollout.ts defines their
+// states.
 //
-// F1. It ends when every rollout has ended: complete, or failed, or its service gone. One that failed is told at once, with
-//     the last lines that the replica wrote, while the others are followed on.
-// F2. Whoever stops watching stops nothing: a rollout goes on without us.
-// F3. The first service with ports makes the agents start their proxies, which may take longer than its replicas. Its rollout ends when
-//     they listen, so that the next line of a script reaches it.
+// F1. Following ends when every rollout is complete or failed, or its service is deleted. A failure is
+//     reported at once with the replica's last output, while the other rollouts are still followed.
+// F2. A rollout continues when following stops.
+// F3. The first service with ports makes the agents start their proxies, which may take longer than its
+//     replicas. Its rollout counts as complete once they listen, so that the next line of a script can reach
+//     it.
 
 import type { Assignment, Node } from '../../../model/objects.ts';
 import { type FailedReplica, type Rollout, rolloutOf } from '../../../model/services/rollout.ts';

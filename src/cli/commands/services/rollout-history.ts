@@ -1,4 +1,4 @@
-// `orion rollout history NAME`: which revisions of a service are kept, who made them, and what became of them.
+// `orion rollout history NAME`: lists the kept revisions of a service with their authors and results.
 
 import { Option } from 'clipanion';
 import { isDeepStrictEqual } from 'node:util';

@@ -1,4 +1,4 @@
-// `orion rollout status NAME…`: how far rollouts are, followed to their end.
+// `orion rollout status NAME…`: shows or follows the progress of rollouts.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// `orion rollout undo NAME [--to-revision N]`: what a service was before, as a new revision.
+// `orion rollout undo NAME [--to-revision N]`: restores an earlier spec as a new revision.
 
 import { Option } from 'clipanion';
 import { parseCount } from '../../arguments.ts';

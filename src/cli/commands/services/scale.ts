@@ -1,4 +1,4 @@
-// `orion scale NAME N`: how many replicas of a service shall run.
+// `orion scale NAME N`: sets the number of replicas.
 
 import { Option } from 'clipanion';
 import { parseCount } from '../../arguments.ts';

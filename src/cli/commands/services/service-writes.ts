@@ -1,4 +1,4 @@
-// Services that a command names: found, and changed one after the other.
+// Resolves the services named on a command line, and updates them in order.
 
 import type { OrionClient } from '../../../client/index.ts';
 import { namePattern } from '../../../model/names.ts';
