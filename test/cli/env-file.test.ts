@@ -46,7 +46,7 @@ test.each([
   [['A: secret'], '.env:1: write it as NAME=value'],
   [['A-B=1'], '.env:1: the name of a variable has letters, digits and _ alone'],
   [['', 'A="x', 'y'], '.env:2: the quote " of A is never closed'],
-  [["A='x'y"], ".env:1: A goes on behind its closing ': put all of its value in quotes"],
+  [["A='x'y"], ".env:1: A continues after its closing ': put all of its value in quotes"],
   [
     ['COLOUR=#fff'],
     ".env:1: programs read the # in COLOUR differently: put its value in quotes, as in COLOUR='…'",

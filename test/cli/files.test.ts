@@ -370,8 +370,8 @@ test('files of other programs are passed over, with a word where somebody may mi
     [
       'note: api.yaml.txt is passed over: rename it to end in .yaml, .yml or .json if it is to be applied',
       'note: compose.yaml is passed over: it is a Compose file',
-      'note: nearly.json is passed over: it is no manifest without an apiVersion',
-      'note: pnpm-lock.yaml is passed over: it is no manifest without an apiVersion\n',
+      'note: nearly.json is passed over: it is not a manifest, as it has no apiVersion',
+      'note: pnpm-lock.yaml is passed over: it is not a manifest, as it has no apiVersion\n',
     ].join('\n'),
   );
   rmSync('orion.yaml');

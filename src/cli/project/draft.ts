@@ -1,5 +1,5 @@
-// One service as text that somebody edits: written out as a manifest, taken back, and returned with what is wrong in it.
-// Owns: the file's form. Lines that begin with `#:` are ours: they are put in, and taken out again, here alone.
+// The file that `orion edit` opens: writes a service as a manifest, reads it back, and annotates it with
+// errors. Only this module adds and removes the lines that begin with `#:`.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
@@ -36,8 +36,8 @@ export class Draft {
       { lineWidth: 0 },
     );
     this.#head = [
-      `${mark} ${objectName('service', name)} as of version ${resourceVersion}. Save it and leave the editor to apply it;`,
-      `${mark} leave it as it is, or empty, to change nothing. Lines that begin with ${mark} are taken out.`,
+      `${mark} ${objectName('service', name)} as of version ${resourceVersion}. Save it and close the editor to apply it;`,
+      `${mark} leave it as it is, or empty, to change nothing. Lines that begin with ${mark} are ignored.`,
     ];
   }
 

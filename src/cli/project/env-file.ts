@@ -1,7 +1,8 @@
-// Variables in a .env file, as dotenv, Compose and shells write them.
+// Parses .env files as dotenv, Compose and shells write them.
 //
-// V1. A line means what all of these programs take it for. Where they differ, the error gives the form that all of them read alike.
-// V2. Errors never hold a value: it may be a password, and the output of the command a public log.
+// V1. A line is accepted only if all of these programs read it the same way. Otherwise the error shows a
+//     portable form.
+// V2. Errors never contain a value: it may be a password, and the output may go to a public log.
 
 import { OrionError } from '../../lib/errors.ts';
 
@@ -44,7 +45,7 @@ export function parseEnvFile(text: string, file: string): Readonly<Record<string
       end = endOf(quoted, quote);
     }
     if (!/^\s*(?:#.*)?$/s.test(quoted.slice(end + 1))) {
-      throw refuse(`${name} goes on behind its closing ${quote}: put all of its value in quotes`);
+      throw refuse(`${name} continues after its closing ${quote}: put all of its value in quotes`);
     }
     const value = quoted.slice(0, end);
     variables.set(name, quote === '"' ? doubleQuoted(value, variables) : value);

@@ -1,4 +1,4 @@
-// Text that a command is handed, from a file or standard input (lib/text-encoding.ts says in which encodings).
+// Reads text from a file or standard input, in the encodings of lib/text-encoding.ts.
 
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';

@@ -1,7 +1,7 @@
-// Which files of a folder are manifests. Beside them stand files of other programs and what editors leave behind.
+// Selects the manifests in a directory, ignoring files of other tools and editor backups.
 //
-// F1. A file that is meant for orion is read, or somebody hears why not: with --prune, a manifest that is passed over in silence would
-//     cost the services that it lists.
+// F1. A file that is meant for orion is either read or reported: with --prune, silently skipping a manifest
+//     would delete its services.
 
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -57,7 +57,7 @@ function otherKind(file: string): string | undefined {
     const keys = documents.flatMap(({ value }) => (isMap(value) ? Object.keys(value) : ['apiVersion']));
     const isNearly = keys.some((key) => ['kind', 'metadata', 'spec', 'services'].includes(key));
     if (keys.includes('apiVersion') || (isNearly && !isJson)) return undefined;
-    return isJson && !isNearly ? '' : 'no manifest without an apiVersion';
+    return isJson && !isNearly ? '' : 'not a manifest, as it has no apiVersion';
   } catch (error) {
     if (isOrionError(error)) return undefined;
     throw error;

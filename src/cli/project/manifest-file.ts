@@ -1,5 +1,5 @@
-// Manifests on disk: read, checked here for the sake of file and line, and made to mean the same on every node.
-// Owns: where in the files something stands that is wrong, or a likely mistake.
+// Reads manifest files and resolves their paths so that they mean the same on every node. They are validated
+// locally so that errors and warnings can name file and line.
 
 import { statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -27,7 +27,7 @@ const standardInput = '-';
 
 /** What `-f` takes, for the help of commands. */
 export const manifestOption =
-  'A manifest (YAML or JSON, one or several documents), a folder of them, or - for standard input; may be repeated';
+  'A manifest (YAML or JSON, one or several documents), a directory of them, or - for standard input; may be repeated';
 
 interface FileManifest extends SourceManifest {
   /** As the user named it. */
@@ -52,9 +52,10 @@ export class ManifestFiles {
   }
 
   /**
-   * Reads and checks `paths`: files, folders (manifest-folder.ts says which of their files) and `-`. A service's `path` is resolved
-   * against its file's folder, which is also its default. What is passed over in a folder is told on standard error. Throws `USAGE`
-   * for what cannot be read, and `INVALID` or `MALFORMED` with every problem of every file as `FILE:LINE: PATH: MESSAGE`.
+   * Reads and validates `paths`: files, directories (see manifest-directory.ts) and `-`. A service's `path`
+   * is resolved against its file's directory, which is also its default. Skipped files are reported on
+   * standard error. Throws `USAGE` for unreadable input, and `INVALID` or `MALFORMED` with every problem of
+   * every file as `FILE:LINE: PATH: MESSAGE`.
    */
   static async read(
     paths: readonly string[],

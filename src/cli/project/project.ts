@@ -1,4 +1,4 @@
-// What a project folder has to run, as far as it is obvious: for `orion init`, which writes a manifest that runs as it is.
+// Detects what a project directory runs, so that `orion init` can write a working manifest.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

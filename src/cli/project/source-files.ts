@@ -1,8 +1,8 @@
-// The `source` of services in manifests that a command was given: packed here, uploaded if the cluster lacks it.
+// Packs the `source` of services, and uploads the archives that the cluster lacks.
 //
-// P1. A source is packed once all manifests are valid, and once for all services that name it. Until then, a digest that no archive has
-//     stands for it.
-// P2. A checkout of git stays in a temporary folder until it is uploaded.
+// P1. A source is packed only after all manifests are valid, and once for all services that name it. Until
+//     then it has a placeholder digest.
+// P2. A git checkout stays in a temporary directory until it is uploaded.
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -1,4 +1,4 @@
-// What people can do about a folder or file that `orion start` cannot run by itself.
+// Hints for a directory or file that `orion start` cannot run by itself.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -63,7 +63,7 @@ const kinds: readonly Kind[] = [
   },
   {
     files: ['Dockerfile', 'Containerfile'],
-    what: 'the recipe of an image',
+    what: 'a Dockerfile',
     remedy: 'docker build -t REGISTRY/NAME PATH && docker push REGISTRY/NAME && orion start REGISTRY/NAME',
   },
 ];
@@ -76,5 +76,5 @@ export function hintFor(directory: string, path: string): string {
     const typed = remedy.replace('FILE', join(path, file)).replaceAll('PATH', path);
     return `it has ${file}, ${what}. Type:\n  ${typed}`;
   }
-  return `it has neither a package.json, a program such as server.js, nor an index.html. Say what to run:\n  orion start ${path} --command './server --some-option'`;
+  return `it has neither a package.json, a program such as server.js, nor an index.html. Specify the command:\n  orion start ${path} --command './server --some-option'`;
 }

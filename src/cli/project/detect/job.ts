@@ -1,5 +1,5 @@
-// The manifest that `orion start --every` applies: one job, which is its own owner.
-// A job that is started again keeps all that the user does not say anew, as a service does.
+// The manifest that `orion start --every` applies: one job, which is its own owner. As with a service,
+// starting it again keeps every value that the user does not override.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { scheduleProblem, timeZoneProblem } from '../../../model/jobs/schedule.ts';

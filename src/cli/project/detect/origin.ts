@@ -1,4 +1,5 @@
-// Whether a service was started from the same folder or image as a program. Equal names do not show that: many folders are called `app`.
+// Checks whether a service was started from the same directory or image as a program. Equal names are not
+// enough: many directories are called `app`.
 
 import { realpathSync } from 'node:fs';
 import { hash128 } from '../../../lib/hash.ts';

@@ -1,4 +1,4 @@
-// A project with a package.json, or a lone program for Node: what starts it, and what installs its packages.
+// Detects the start and install commands of a Node project or a single Node program.
 
 import { existsSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
@@ -50,7 +50,7 @@ const siteDirectories: Readonly<Record<string, string>> = {
   gatsby: 'public',
 };
 
-/** Packages of which a program listens that uses them. */
+/** Packages whose use suggests that a program listens on a port. */
 const serverPackages = [
   'express',
   'fastify',

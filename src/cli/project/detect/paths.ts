@@ -1,4 +1,4 @@
-// Files and folders that `orion start` runs: what they hold, and which folder is sent to the nodes.
+// Detects what a file or directory contains for `orion start`, and which directory to upload.
 
 import { existsSync, type Stats, statSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -32,7 +32,7 @@ export function programAt(path: string, wanted: Wanted, workingDirectory: string
   if (stats === undefined) return undefined;
   const directory = stats.isDirectory() ? place : directoryFor(place, workingDirectory);
   if (directory === homedir() || dirname(directory) === directory) {
-    const message = `${path} lies in ${directory}, and all of that folder would be sent to the nodes: move it to a folder of its own`;
+    const message = `${path} lies in ${directory}, and that whole directory would be uploaded to the nodes: move it to a separate directory`;
     throw new OrionError('USAGE', message);
   }
   if (wanted.command !== undefined) return commandProgram(wanted.command, directory, wanted);
@@ -121,6 +121,6 @@ function ofFile(file: string, directory: string, path: string): Program {
   if (extension === '.html') return site(directory);
   const remedy = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
     ? `a manifest is applied (orion apply -f ${path}), and a file of Compose or PM2 imported (orion import ${path})`
-    : `say what runs it: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;
-  throw new OrionError('USAGE', `${path} is no program that orion knows: ${remedy}`);
+    : `specify the command: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;
+  throw new OrionError('USAGE', `${path} is not a program that orion recognises: ${remedy}`);
 }

@@ -1,4 +1,4 @@
-// What `orion start` found out about a program: the fields of its service, and how that is told.
+// The result of detection for `orion start`: the fields of the service, and a description for the user.
 
 export interface Program {
   /** For the service, unless the user names it. */

@@ -1,6 +1,7 @@
 // The manifest that `orion start` applies: one service, which is its own owner.
 //
-// A1. A service that is started again keeps all that the user does not say anew: replicas, variables, ports and later edits.
+// A1. Starting a service again keeps every value that the user does not override: replicas, variables, ports
+//     and later edits.
 
 import { askedIn } from '../../../model/manifest/manifest.ts';
 import type { Service } from '../../../model/objects.ts';
@@ -75,6 +76,6 @@ function portsOf(
   if (isContainer) return { ports: [{ name, target: inner, ...outer }], notes: [] };
   if (publish?.outer !== inner) return { ports: [{ name, port: inner, ...outer }], notes: [] };
   // Both would listen there.
-  const note = `the program always listens on port ${inner}, so only nodes that run it answer there, each with one replica: let it listen on process.env.PORT, and every node answers`;
+  const note = `the program always listens on port ${inner}, so only nodes that run it serve that port, each with one replica: let it listen on process.env.PORT, and every node will serve it`;
   return { ports: [{ name, port: inner }], notes: [note] };
 }

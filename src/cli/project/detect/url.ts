@@ -1,4 +1,4 @@
-// Where a started service answers.
+// The URL of a started service.
 
 import { networkInterfaces } from 'node:os';
 import { servicePorts } from '../../../model/network/published-ports.ts';

@@ -1,4 +1,4 @@
-// A Compose file as one set of services: its parts of other files taken in, variables filled in, profiles chosen.
+// Loads a Compose file: resolves includes and `extends`, interpolates variables, and selects profiles.
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -118,7 +118,7 @@ class Reader {
     if (base === undefined) return own;
     const { file: other, service } = isRaw(base) ? base : { file: undefined, service: base };
     const from = typeof other === 'string' ? resolve(dirname(file), other) : file;
-    if (depth > depthMax) throw new OrionError('USAGE', `${file}: services extend each other without end`);
+    if (depth > depthMax) throw new OrionError('USAGE', `${file}: services extend each other in a cycle`);
     const source = from === file ? services : mapOf(this.#valueIn(from, dirname(from))['services']);
     if (!isRaw(source[String(service)])) {
       throw new OrionError(
@@ -150,7 +150,7 @@ class Reader {
       if (isSet) return value;
       if (String(how).endsWith('-')) return alternative();
       const why = String(other) === '' ? '' : ` (${String(other)})`;
-      this.#note(`The variable ${name} is not set${why}: ${whole} became an empty text.`);
+      this.#note(`The variable ${name} is not set${why}: ${whole} became an empty string.`);
       return '';
     });
   }

@@ -46,6 +46,6 @@ function methodOf(test: unknown, { ports, isContainer, draft }: Checking): objec
     const at = ports.findIndex(({ inner }) => inner === Number(port ?? 80));
     if (at <= 0 && ports.length > 0) return { http: path };
   }
-  if (!isContainer) draft.say('It runs on the node: its programs must be there.', 'health');
+  if (!isContainer) draft.say('It runs on the node: its programs must be installed there.', 'health');
   return { command: kind === 'CMD' ? command : ['sh', '-c', line] };
 }

@@ -1,4 +1,4 @@
-// Volumes, secrets and configs of a Compose service. They become folders and files of the nodes.
+// Converts the volumes, secrets and configs of a Compose service to directories and files on the nodes.
 
 import { resolve } from 'node:path';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
@@ -29,7 +29,7 @@ export function setMounts({ draft, service, directory }: Mounting, project: Comp
     for (const { source, target } of volumes) {
       if (source === undefined || !isNamed(source)) continue;
       draft.say(
-        `It kept files in ${target} (volume ${source}): let it write to a folder of the node, such as ${placeOf(project, source)}.`,
+        `It kept files in ${target} (volume ${source}): let it write to a directory on the node, such as ${placeOf(project, source)}.`,
       );
     }
     return;
@@ -37,7 +37,7 @@ export function setMounts({ draft, service, directory }: Mounting, project: Comp
   const mounts = volumes.flatMap(({ source, target, readOnly }) => {
     if (source === undefined) {
       draft.say(
-        `Its files in ${target} go with the container, unless the image has a VOLUME there: add a mount to keep them.`,
+        `Its files in ${target} are lost with the container, unless the image has a VOLUME there: add a mount to keep them.`,
       );
       return [];
     }
@@ -58,7 +58,7 @@ export function setMounts({ draft, service, directory }: Mounting, project: Comp
     );
   }
   if (mounts.length > places.length) {
-    draft.say('Each node that may run it needs these files and folders.', 'mounts');
+    draft.say('Each node that may run it needs these files and directories.', 'mounts');
   }
 }
 
@@ -99,10 +99,10 @@ function given(
     const at = place.startsWith('/') ? place : `${to}${place}`;
     const remedy = `orion secret set ${nameFrom(name)} -f FILE, and files: [{ secret: ${nameFrom(name)}, path: ${at} }]`;
     if (typeof file !== 'string') {
-      draft.say(`Left out: ${shown(one)}, which is in no file. In a locked cluster: ${remedy}`);
+      draft.say(`Left out: ${shown(one)}, which is not a file. In a secure cluster: ${remedy}`);
       return [];
     }
-    draft.say(`In a locked cluster, keep ${name} as a secret: ${remedy}`, 'mounts');
+    draft.say(`In a secure cluster, keep ${name} as a secret: ${remedy}`, 'mounts');
     return [{ source: pathFrom(home, file), target: at, readOnly: true as const }];
   });
 }

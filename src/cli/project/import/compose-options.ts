@@ -1,4 +1,4 @@
-// The remaining keys of a Compose service: those that orion has under another name, and those that it has not.
+// Converts the remaining keys of a Compose service, and reports those that have no equivalent.
 
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { mapOf } from './compose-file.ts';
@@ -22,8 +22,8 @@ const remedies: Readonly<Record<string, string>> = {
   cap_add: 'a program that needs more rights runs as a process: source and command in place of image',
   devices: 'a program that needs devices runs as a process: source and command in place of image',
   extra_hosts: 'write the addresses into env',
-  dns: 'the name servers of the node apply',
-  tmpfs: 'mount a folder of the node in /dev/shm',
+  dns: 'the DNS servers of the node apply',
+  tmpfs: 'mount a directory of the node in /dev/shm',
   sysctls: 'set them on the nodes',
   ulimits: 'the limits of the agent apply',
 };

@@ -1,8 +1,9 @@
-// Compose files as manifests. An image stays a container; a service that Compose would build from a folder runs from that folder,
-// without an image.
+// Converts Compose files to manifests. An image stays a container; a service that Compose would build runs
+// from its directory, without an image.
 //
-// C1. A container with a network of its own finds no other service on loopback. So one that leads to others uses the network of its node.
-// C2. Options without a counterpart are left out, and a comment tells a remedy.
+// C1. A container with its own network cannot reach other services on loopback, so one that refers to other
+//     services uses its node's network.
+// C2. Unsupported options are omitted, with a comment that suggests an alternative.
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -65,7 +66,7 @@ export function importCompose(file: string, options: ImportOptions): ManifestDra
 
 const whyNot = (service: ComposeService | undefined): string => {
   const { build, image } = service?.value ?? {};
-  if (build === undefined && image === undefined) return 'it has neither an image nor a folder to build';
+  if (build === undefined && image === undefined) return 'it has neither an image nor a directory to build';
   return `orion could not tell what runs in ${shown(isRaw(build) ? build['context'] : build)}: add a service with source and command`;
 };
 
@@ -112,7 +113,7 @@ function entryOf(
   const program = setDirectoryProgram(draft, directory, asked ?? recipe?.command);
   if (program === undefined) return undefined;
   draft.say(
-    `It runs from this folder, without an image. To run an image: push it, and write image in place of source${draft.get('build') === undefined ? '' : ' and build'}.`,
+    `It runs from this directory, without an image. To run an image: push it, and write image in place of source${draft.get('build') === undefined ? '' : ' and build'}.`,
     'source',
   );
   const listening = typeof program.port === 'number' ? program.port : undefined;

@@ -1,4 +1,5 @@
-// A command of another file that runs in a folder: the folder is sent to the nodes, and the command runs there.
+// Converts an imported command that runs in a directory. The directory is uploaded, and the command runs
+// there.
 
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';

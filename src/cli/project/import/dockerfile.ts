@@ -1,4 +1,5 @@
-// What the recipe of an image tells of the program in a folder: orion runs the folder itself.
+// Reads from a Dockerfile how to run the program in a directory; orion runs the directory without building an
+// image.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// A manifest that an import puts together: services with remarks where the other file says something that orion has not.
+// A manifest under construction by an import, with comments on unsupported options.
 
 import { stringify } from 'yaml';
 import { limits } from '../../../lib/limits.ts';
@@ -66,7 +66,7 @@ export function textOfDraft({ name, services, notes }: ManifestDraft, from: stri
     spec: { services: services.map(({ fields }) => fields) },
   };
   const head = [
-    `Made from ${from} by orion import. Look at the comments, then: orion apply -f FILE`,
+    `Made from ${from} by orion import. Review the comments, then run: orion apply -f FILE`,
     ...notes.flatMap((note) => note.split('\n')),
   ];
   return manifestText(manifest, { head, remarks: services.flatMap((one, index) => one.remarksAt(index)) });

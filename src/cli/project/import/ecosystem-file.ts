@@ -1,5 +1,6 @@
-// Ecosystem files of PM2 as values. One that is a program runs in a process of its own: without the environment of this one, without the
-// right to write files or to start programs, as the user nobody where root imports it, and for a few seconds only.
+// Loads PM2 ecosystem files. A JavaScript file is evaluated in a separate process: without this process's
+// environment, without permission to write files or start programs, as the user nobody if root imports it,
+// and with a timeout.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -75,7 +76,7 @@ async function evaluated(file: string, content: string): Promise<string> {
       once(child, 'exit'),
     ]);
     if (code === 0 && output !== '') return output;
-    const why = signal === null ? reasonIn(said) : `it did not end within ${evaluationMs / 1_000} s`;
+    const why = signal === null ? reasonIn(said) : `it did not finish within ${evaluationMs / 1_000} s`;
     throw new OrionError('USAGE', `${file} could not be evaluated: ${why}. ${remedy(file)}`);
   } catch (error) {
     if (error instanceof OrionError) throw error;
@@ -86,7 +87,7 @@ async function evaluated(file: string, content: string): Promise<string> {
 }
 
 const remedy = (file: string): string =>
-  `Where you trust it, write it as JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
+  `If you trust it, convert it to JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
 
 /** All of `stream`; `stop` is called when that is too much. */
 async function bounded(stream: unknown, stop: () => void): Promise<string> {

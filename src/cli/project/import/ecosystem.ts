@@ -111,14 +111,14 @@ function setPort(draft: ServiceDraft, given: unknown, listens: 'PORT' | number |
       draft.set(
         'ports',
         [{ name: 'http', port }],
-        `It always listens on port ${port}: only nodes that run it answer there.`,
+        `It always listens on port ${port}: only nodes that run it serve that port.`,
       );
       return;
     }
     draft.set(
       'ports',
       [{ name: 'http', publish: port }],
-      `Every node answers on port ${port}. Each replica gets a port of its own in PORT.`,
+      `Every node serves it on port ${port}. Each replica gets its own port in PORT.`,
     );
   } else if (listens !== undefined) draft.set('ports', [{ name: 'http' }]);
 }

@@ -1,4 +1,4 @@
-// The ports on which programs of well-known images listen, since the image itself is not at hand.
+// Ports of well-known images, because an import cannot inspect the image.
 
 const ports: Readonly<Record<string, number>> = {
   nginx: 80,

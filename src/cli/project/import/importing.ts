@@ -1,4 +1,4 @@
-// Files of other programs as manifests: which program it is of follows from the name of the file, else from what it holds.
+// Converts a file of another tool to a manifest. The format is detected by file name, else by content.
 
 import { basename } from 'node:path';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// Manifests that commands write for people: YAML with a comment where something needs a thought.
+// Renders manifests as YAML with comments for the user.
 
 import { Document, isMap, isScalar, isSeq } from 'yaml';
 

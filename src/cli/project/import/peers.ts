@@ -1,5 +1,6 @@
-// Other services in the variables and commands of an imported one. In Compose `db:5432` leads to the service db; with orion it has an
-// address of its own on every node, and a port there (src/model/network/service-address.ts).
+// Rewrites references to other services in imported variables and commands. In Compose, `db:5432` reaches the
+// service db; in orion, each service has its own address and port on every node
+// (src/model/network/service-address.ts).
 
 import { addressOfService, portOnAddress } from '../../../model/network/service-address.ts';
 

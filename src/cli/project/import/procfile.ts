@@ -22,7 +22,7 @@ export function importProcfile(file: string): ManifestDraft {
     if (line === '' || line.startsWith('#')) continue;
     const [, name, command] = processLine.exec(line) ?? [];
     if (name === undefined || command === undefined) {
-      throw new OrionError('USAGE', `${file}:${at + 1}: "${line}" is no process: write NAME: COMMAND`);
+      throw new OrionError('USAGE', `${file}:${at + 1}: "${line}" is not a process definition: write NAME: COMMAND`);
     }
     processes.set(name, command);
   }
@@ -41,7 +41,7 @@ export function importProcfile(file: string): ManifestDraft {
       draft.set(
         'ports',
         [{ name: 'http', publish: 5000 }],
-        'Every node answers on port 5000. Each replica gets a port of its own in PORT.',
+        'Every node serves it on port 5000. Each replica gets its own port in PORT.',
       );
     if (isNamed) draft.set('envFile', pathFor(dotEnv));
     else if (Object.keys(env).length > 0) draft.set('env', env, 'from .env');

@@ -1,4 +1,5 @@
-// Files with variables that another program reads: named in the manifest, so that secrets stay where they are.
+// Environment files of imported services. The manifest refers to them by name, so that their secrets are not
+// copied.
 
 import { parseEnvFile } from '../env-file.ts';
 import { textOfFile } from '../input-text.ts';
