@@ -74,7 +74,7 @@ function unknownCommand(first: string, second: string | undefined, group: readon
   const known = group.length === 0 ? commands : group;
   const words = known.filter((entry) => entry.isHidden !== true).map(({ path }) => path);
   const starts = words.map((path) => path.split(' ')[0] ?? path);
-  return `"orion ${typed}" is no command${didYouMean(typed, [...words, ...starts]) || '.'}`;
+  return `"orion ${typed}" is not a command${didYouMean(typed, [...words, ...starts]) || '.'}`;
 }
 
 function print(context: Context, text: string): number {

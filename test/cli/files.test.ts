@@ -120,7 +120,7 @@ test('every key that the written manifest shows in a comment is a key that exist
   const readSource = () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 });
   expect(() => parseManifests(uncommented, 'yaml', { readSource })).not.toThrow();
   expect(uncommented).toMatch(
-    /\n {6}env:\n {8}LOG_LEVEL: \$\{settings\.log-level\}\n {8}DATABASE: .*\$\{secrets\./,
+    /\n {6}env:\n {8}LOG_LEVEL: \$\{settings\.log-level\}\n[ #]+DATABASE: .*\$\{secrets\./,
   );
 });
 
@@ -368,17 +368,17 @@ test('files of other programs are passed over, with a word where somebody may mi
   expect(manifests.map(({ owner }) => owner)).toEqual(['a']);
   expect(stderr).toBe(
     [
-      'note: api.yaml.txt is passed over: rename it to end in .yaml, .yml or .json if it is to be applied',
-      'note: compose.yaml is passed over: it is a Compose file',
-      'note: nearly.json is passed over: it is not a manifest, as it has no apiVersion',
-      'note: pnpm-lock.yaml is passed over: it is not a manifest, as it has no apiVersion\n',
+      'note: api.yaml.txt is skipped: rename it to end in .yaml, .yml or .json if it is to be applied',
+      'note: compose.yaml is skipped: it is a Compose file',
+      'note: nearly.json is skipped: it is not a manifest, as it has no apiVersion',
+      'note: pnpm-lock.yaml is skipped: it is not a manifest, as it has no apiVersion\n',
     ].join('\n'),
   );
   rmSync('orion.yaml');
   const { exitCode, stderr: none } = await orion(['apply', '--prune', '-f', '.']);
   expect([exitCode, none]).toEqual([
     2,
-    expect.stringContaining('compose.yaml is passed over: it is a Compose file'),
+    expect.stringContaining('compose.yaml is skipped: it is a Compose file'),
   ]);
 });
 

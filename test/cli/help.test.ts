@@ -41,9 +41,9 @@ test.each(commands.filter(({ isHidden }) => isHidden !== true).map(({ path }) =>
 );
 
 test.each([
-  [['gte', 'services'], '"orion gte" is no command; did you mean "get"?'],
-  [['cluster', 'statsu'], '"orion cluster statsu" is no command; did you mean "cluster status"?'],
-  [['clustr', 'status'], '"orion clustr" is no command; did you mean "cluster"?'],
+  [['gte', 'services'], '"orion gte" is not a command; did you mean "get"?'],
+  [['cluster', 'statsu'], '"orion cluster statsu" is not a command; did you mean "cluster status"?'],
+  [['clustr', 'status'], '"orion clustr" is not a command; did you mean "cluster"?'],
   [['scale', 'hello'], 'error: N is missing\n'],
   [['scale', '--timeout', '5s'], 'error: NAME and N are missing\n'],
   [['scale', 'hello', '1', '2'], 'error: "2" is an unexpected argument\n'],
@@ -55,7 +55,7 @@ test.each([
   [['wait', 'svc', 'a', '--for'], 'error: --for needs a value\n'],
   [['get', 'svc', '--watch=yes'], 'error: --watch takes no value\n'],
   [['rollout', 'status'], 'error: NAME is missing\n'],
-  [['frobnicate'], '"orion frobnicate" is no command.'],
+  [['frobnicate'], '"orion frobnicate" is not a command.'],
   [['cluster'], 'orion cluster needs a subcommand'],
   [['get', 'servces'], '"servces" is no kind; did you mean "services"?'],
   [['get', 'svc', '-o', 'jsn'], 'not "jsn"; did you mean "json"?'],

@@ -113,7 +113,7 @@ services:
     volumes: [/var/lib/mysql]
 `);
   expect(text).toMatch(/# Left out: cap_add .*; a program that needs more rights/);
-  expect(text).toContain('# Its files in /var/lib/mysql go with the container');
+  expect(text).toContain('# Its files in /var/lib/mysql are lost with the container');
   expect(servicesIn(text)['db']?.restart).toBe('always');
 });
 

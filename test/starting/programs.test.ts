@@ -70,7 +70,7 @@ test.each([
   [{ 'go.mod': '' }, "--build 'go build -o server .' --command './server'"],
   [{ 'compose.yaml': '' }, '/compose.yaml > orion.yaml'],
   [{ 'orion.yaml': '' }, 'orion apply -f '],
-  [{ 'notes.txt': '' }, 'Say what to run'],
+  [{ 'notes.txt': '' }, '--command'],
 ])('a folder with %j is refused with what to type', (files, remedy) => {
   const directory = folderWith(files);
   expect(() => programAt(directory, {}, '/')).toThrow(remedy);
@@ -81,7 +81,7 @@ test.each([
 });
 
 test('a folder that holds everything else, too, is not sent', () => {
-  expect(() => programAt('/', { command: 'ls' }, '/')).toThrow('move it to a folder of its own');
+  expect(() => programAt('/', { command: 'ls' }, '/')).toThrow('move it to a separate directory');
 });
 
 test.each([

@@ -33,13 +33,13 @@ export function manifestsIn(directory: string): DirectoryFiles {
     if (leftover.test(name) || !isFile(file)) continue;
     if (!manifestFile.test(name)) {
       if (beginsAsManifest(file)) {
-        notes.push(`${file} is passed over: rename it to end in .yaml, .yml or .json if it is to be applied`);
+        notes.push(`${file} is skipped: rename it to end in .yaml, .yml or .json if it is to be applied`);
       }
       continue;
     }
     const other = otherKind(file);
     if (other === undefined) manifests.push(file);
-    else if (other !== '') notes.push(`${file} is passed over: it is ${other}`);
+    else if (other !== '') notes.push(`${file} is skipped: it is ${other}`);
   }
   if (manifests.length > 0) return { manifests, notes };
   const message = `${directory} holds no *.yaml or *.yml, and no *.json with an apiVersion`;

@@ -25,7 +25,7 @@ export class ClusterTransferCommand extends OutputCommand {
     if (!this.yes) {
       const view = await this.client().cluster();
       if (this.id !== undefined) memberOf(view, this.id);
-      const heir = this.id ?? 'the voter that holds most';
+      const heir = this.id ?? 'the most up-to-date voter';
       await confirm(this.context, `${view.leader ?? 'the leader'} hands leadership to ${heir}`);
     }
     const answer = await this.client().transferLeadership(this.id);

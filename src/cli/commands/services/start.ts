@@ -69,7 +69,7 @@ export class StartCommand extends FollowCommand {
     const service = await findObject(client, 'services', serviceNameIn(first) ?? '');
     if (service === undefined && this.names.length === 1) return this.#startNew(client, first);
     if (wishes.length > 0) {
-      const message = `${objectName('service', first)} is there already, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
+      const message = `${objectName('service', first)} already exists, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
       throw new OrionError('USAGE', message);
     }
     const services = await writeServices(client, this.names, async (name) => client.start(name));

@@ -22,7 +22,10 @@ export function importProcfile(file: string): ManifestDraft {
     if (line === '' || line.startsWith('#')) continue;
     const [, name, command] = processLine.exec(line) ?? [];
     if (name === undefined || command === undefined) {
-      throw new OrionError('USAGE', `${file}:${at + 1}: "${line}" is not a process definition: write NAME: COMMAND`);
+      throw new OrionError(
+        'USAGE',
+        `${file}:${at + 1}: "${line}" is not a process definition: write NAME: COMMAND`,
+      );
     }
     processes.set(name, command);
   }
