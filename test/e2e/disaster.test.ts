@@ -78,7 +78,7 @@ test('a backup taken under load from a follower makes a new cluster with the sam
   const told = await orion('backup', file, '--peers', follower!.api);
   await load.stop();
   expect(told).toContain('cluster e2e at index');
-  await expect(orion('backup', file, '--peers', follower!.api)).rejects.toThrow(/there already/);
+  await expect(orion('backup', file, '--peers', follower!.api)).rejects.toThrow(/--force/);
 
   const before = (await settingsOf(one)).filter(({ metadata }) => metadata.name.startsWith('kept-'));
   const oldId = (await cluster.clusterView(one)).clusterId;
