@@ -1,6 +1,6 @@
-// Flipped bits, at the desk and in CI:
+// Flips one bit in every region of every file, once per round.
 //   npm run test:bitflip -- [--rounds N] [--seed SEED]
-// Each round flips one bit in every region of every file. Ends with a line "N passed, N failed"; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { flipBits } from './bitflip.ts';
@@ -30,7 +30,7 @@ for (let seed = first; seed < first + rounds; seed += 1) {
 const chunks = flipChunks();
 flips += chunks.flips;
 failed += chunks.accepted;
-write(`chunk on its way: ${chunks.flips - chunks.accepted} refused; ${chunks.accepted} accepted`);
+write(`chunk in transit: ${chunks.flips - chunks.accepted} refused; ${chunks.accepted} accepted`);
 for (const [kind, outcomes] of totals) {
   const told = [...outcomes].map(([name, count]) => `${count} ${name}`);
   write(`${kind}: ${told.join('; ')}`);

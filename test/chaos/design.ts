@@ -23,7 +23,11 @@ export interface Design extends Omit<Scenario, 'setups'>, Omit<Choices, 'scenari
   readonly setup: Setup;
   /** Faults that are left out, each with its reason. */
   readonly omitted: readonly string[];
+  /** The part of `omitted` that is due to this machine, not to the scenario. */
+  readonly skipped: readonly string[];
 }
+
+const machineNeeds: ReadonlySet<Need> = new Set(['namespaces', 'delay', 'strace', 'tmpfs']);
 
 export function designOf({ scenario, seed, network, step }: Choices): Design {
   const hasNamespaces = network === 'namespaces';
@@ -31,7 +35,8 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
   const setup = drawn === 'named' && !hasNamespaces ? 'open' : drawn;
   const base = { ...scenario, seed, network, step, setup };
   if (setup === 'released' && !isInHistory(releasedCommit)) {
-    return { ...base, faults: [], omitted: ['upgrade (needs the git history of the last release)'] };
+    const omitted = ['upgrade (needs the git history of the last release)'];
+    return { ...base, faults: [], omitted, skipped: omitted };
   }
   const needs: Record<Need, readonly [isMet: boolean, text: string]> = {
     namespaces: [hasNamespaces, 'namespaces'],
@@ -48,13 +53,18 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
   const lacks = (name: FaultName): string[] =>
     (faults[name].needs ?? []).flatMap((need) => (needs[need][0] ? [] : [needs[need][1]]));
   const isPossible = (name: FaultName): boolean => lacks(name).length === 0;
-  const omitted = (step ?? scenario.faults)
-    .filter((name) => !isPossible(name))
-    .map((name) => `${name} (needs ${lacks(name).join(', ')})`);
-  if (step !== undefined) return { ...base, omitted, faults: omitted.length === 0 ? step : [], partners: [] };
+  const explain = (name: FaultName): string => `${name} (needs ${lacks(name).join(', ')})`;
+  const impossible = (step ?? scenario.faults).filter((name) => !isPossible(name));
+  const omitted = impossible.map(explain);
+  const skipped = impossible
+    .filter((name) => faults[name].needs?.some((need) => machineNeeds.has(need) && !needs[need][0]))
+    .map(explain);
+  if (step !== undefined)
+    return { ...base, omitted, skipped, faults: omitted.length === 0 ? step : [], partners: [] };
   return {
     ...base,
     omitted,
+    skipped,
     faults: scenario.faults.filter(isPossible),
     partners: scenario.partners.filter(isPossible),
   };

@@ -43,11 +43,12 @@ const steps: StepFigures[] = [];
 async function perform(trial: Trial): Promise<void> {
   const { signal } = interruption;
   if (signal.aborted) return;
-  const { name, seed, setup, peers, agents, command, omitted } = trial;
+  const { name, seed, setup, peers, agents, command, omitted, skipped } = trial;
   const title = `${name}, seed ${seed}: ${setup} cluster, ${peers} peers, ${agents} agents`;
   print(`${title}\n${command}`);
   if (omitted.length > 0) print(`left out: ${omitted.join(', ')}`);
-  if (trial.faults.length === 0) return print('skipped\n');
+  for (const fault of skipped) print(`skipped: ${fault}`);
+  if (trial.faults.length === 0) return print(`skipped: ${name}: none of its faults can run\n`);
   if (trial.length.kills !== undefined && !trial.faults.some(isKill))
     throw new Error(`--kills is never reached, because ${name} kills nothing: use --scenario kill`);
   const directory = makeDirectory(`${name}-${seed}`);
@@ -107,7 +108,8 @@ async function runBroken(name: CheckName, options: Options): Promise<void> {
 
 async function main(options: Options): Promise<void> {
   if (options.help) return print(usage);
-  if (namespaceObstacle !== undefined) print(`using the loopback proxy: ${namespaceObstacle}`);
+  if (namespaceObstacle !== undefined)
+    print(`skipped: network namespaces, using the loopback proxy: ${namespaceObstacle}`);
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort());
   process.stdout.on('error', () => interruption.abort());
   for (const name of options.broken) await runBroken(name, options);

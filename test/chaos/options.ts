@@ -13,15 +13,15 @@ export const usage = `npm run chaos -- [options]        (docs/internals/chaos.md
 
   --scenario NAME   ${Object.keys(scenarios).join(', ')}, or all (default: mix)
   --seconds N       how long each scenario injects faults (default: one round of its faults)
-  --kills N         goes on until N steps have killed a process
-  --writes N        goes on until N writes under idempotency keys are acknowledged
-  --seed S          repeats the faults of an earlier run
+  --kills N         continue until N steps have killed a process
+  --writes N        continue until N writes with idempotency keys are acknowledged
+  --seed S          repeat the faults of an earlier run
   --fault A[+B]     only this fault, or these together
   --network KIND    namespaces (default with root) or loopback
-  --rate N          multiplies the pace of the traffic
+  --rate N          multiply the request rate by N
   --watchers N      number of watchers
-  --keep            keeps the folder of a run that passes
-  --broken CHECK    runs a build with a bug that this check must find, or all of them`;
+  --keep            keep the directory of a successful run
+  --broken CHECK    run a build with a bug that CHECK must find; all runs every such build`;
 
 export interface Options extends Omit<Choices, 'scenario'> {
   readonly scenarios: readonly ScenarioName[];

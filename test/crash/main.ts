@@ -1,7 +1,6 @@
-// Power cuts everywhere, at the desk and in CI:
+// Simulates a power cut at every disk operation of random scripts and of repairs, then cuts the power of a loop-mounted ext4 image.
 //   npm run test:crash -- [--scripts N] [--steps N] [--cuts N] [--seed SEED]
-// Scripts on a simulated disk, the power gone at each of their operations, and at each of what a start does to a damaged one; then cuts of a real disk, where loop mounts work.
-// Ends with "N passed, N failed" and, as its last line, the number of crash points; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -46,13 +45,13 @@ for (let seed = first; seed < first + scripts / 3; seed += 1) {
   await attempt(() => crashInRepair({ seed, steps }), `--seed ${seed} --scripts 1 --steps ${steps} --cuts 0`);
 }
 const seconds = (performance.now() - startedMs) / 1_000;
-write(`${points} with those of damaged ones, in ${seconds.toFixed(1)} s`);
+write(`${points} including power cuts during repairs, in ${seconds.toFixed(1)} s`);
 if (canMountImages) {
   const cut = async (): Promise<number> => cutPower({ cuts, seed: first }).then(() => cuts);
   await attempt(cut, `--seed ${first} --scripts 0 --cuts ${cuts}`);
   write(`${cuts} power cuts of a real disk`);
 } else {
-  write(`no ext4 image can be mounted here: ${cuts} power cuts of a real disk skipped`);
+  write(`skipped: ${cuts} power cuts of a real disk: cannot mount an ext4 image`);
 }
 write(`${points} passed, ${failed} failed`);
 write(`${points} crash points`);

@@ -1,9 +1,10 @@
-// Events over services of all runtimes:
+// Applies random events, such as crashes and deployments, to services of all runtimes.
 //   npm run test:events -- [--events N] [--seed SEED]
-// Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { noContainers, TestEngine } from '../agent/containers/engine.ts';
+import { canMountTmpfs } from '../e2e/mounts.ts';
 import { freshSeed } from '../seed.ts';
 import { runEvents } from './run.ts';
 
@@ -20,7 +21,8 @@ const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 write(`seed ${seed}`);
 const startedMs = performance.now();
 const noEngine = noContainers();
-if (noEngine !== undefined) write(`without containers: ${noEngine}`);
+if (noEngine !== undefined) write(`skipped: containers: ${noEngine}`);
+if (!canMountTmpfs) write('skipped: full disks: cannot mount a tmpfs');
 const engine = noEngine === undefined ? await TestEngine.start() : undefined;
 const report = await runEvents({
   events,
@@ -49,7 +51,7 @@ for (const failure of failures) write(`failed: ${failure}`);
 write(JSON.stringify(report.events));
 const seconds = Math.round((performance.now() - startedMs) / 1_000);
 write(
-  `${events} events in ${seconds} s over ${report.runtimes.join(', ')}; ${report.looks} looks for replicas that run twice`,
+  `${events} events in ${seconds} s over ${report.runtimes.join(', ')}; ${report.looks} checks for duplicate replicas`,
 );
 write(failures.length === 0 ? `${events} passed, 0 failed` : `0 passed, ${failures.length} failed`);
 process.exit(failures.length === 0 ? 0 : 1);

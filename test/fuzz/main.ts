@@ -1,6 +1,6 @@
-// Fuzzing the API of a real cluster, its ports when it is locked, and the parsers of its security, at the desk and in CI:
+// Fuzzes the API of a real cluster, the ports of a secure cluster, and the parsers of credentials.
 //   npm run test:fuzz -- [--runs N] [--seed SEED]
-// Ends with the figures and a line "N passed, N failed"; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../seed.ts';

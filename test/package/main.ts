@@ -1,6 +1,6 @@
 // Installs orion as users do, from a package and from git, on each supported line of Node, and runs a cluster with it:
 //   npm run test:package
-// Ends with a line "N passed, N failed, N skipped"; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -18,16 +18,16 @@ const directory = mkdtempSync(join(tmpdir(), 'orion-package-'));
 const hereFolder = dirname(process.execPath);
 const compiler = join(root, 'node_modules/typescript/bin/tsc');
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
-const figures = { passed: 0, failed: 0, skipped: 0 };
+const counts = { passed: 0, failed: 0 };
 
 async function check(name: string, body: () => Promise<void>): Promise<void> {
   const startedMs = performance.now();
   let how = 'passed';
   try {
     await body();
-    figures.passed += 1;
+    counts.passed += 1;
   } catch (error) {
-    figures.failed += 1;
+    counts.failed += 1;
     how = `failed: ${messageOf(error)}`;
   }
   write(`${name} (${Math.round((performance.now() - startedMs) / 1_000)} s): ${how}`);
@@ -64,7 +64,7 @@ async function installNode(version: string): Promise<string | undefined> {
     write(`Node ${(await project.run(join(nodeFolder, 'node'), '--version')).trim()}`);
     return nodeFolder;
   } catch (error) {
-    write(`Node ${version} cannot be installed here: ${messageOf(error)}`);
+    write(`skipped: Node ${version}: cannot install it: ${messageOf(error)}`);
     return undefined;
   }
 }
@@ -95,8 +95,8 @@ try {
     const [files, expected] = [filesOf(cloned), filesOf(packed)];
     const odd = [...files, ...expected].filter((file) => !files.includes(file) || !expected.includes(file));
     if (odd.length > 0) {
-      const remedy = 'If they are left from an older build, delete dist/ and run this again';
-      throw new Error(`git and the package differ in these files: ${odd.join(' ')}. ${remedy}`);
+      const hint = 'If they are left from an older build, delete dist/ and run this again';
+      throw new Error(`git and the package differ in these files: ${odd.join(' ')}. ${hint}`);
     }
     await cloned.run('npx', 'orion', '--help');
   });
@@ -105,7 +105,7 @@ try {
   let lastCluster: Promise<unknown> = Promise.resolve();
   const tryOn = async (version: string): Promise<void> => {
     const [nodeFolder] = await Promise.all([installNode(version), packing]);
-    if (nodeFolder === undefined) return void (figures.skipped += 1);
+    if (nodeFolder === undefined) return;
     await check(`install and run a cluster on Node ${version}`, async () => {
       const project = new Project(join(directory, `on-${version}`), nodeFolder);
       // Without install scripts: nothing may have to be downloaded or compiled. The first check has just asked the registry.
@@ -121,5 +121,5 @@ try {
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }
-write(`${figures.passed} passed, ${figures.failed} failed, ${figures.skipped} skipped`);
-process.exit(figures.failed === 0 ? 0 : 1);
+write(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed === 0 ? 0 : 1);

@@ -1,13 +1,14 @@
-// The mutation gate at the desk and in CI:
-//   npm run sim:mutants [-- --only TEXT]              every known bug (whose name holds TEXT); exit code 1 when one is missed
-//   npm run sim:mutants -- --without TEXT             but those whose name holds TEXT ("whole:" leaves those of cores)
-//   npm run sim:mutants -- --record                   the same, and updates their rows in findings.tsv
+// The mutation gate: puts each known bug back, and exits with status 1 if the simulators miss one.
+//   npm run sim:mutants -- --only TEXT       only bugs whose name contains TEXT
+//   npm run sim:mutants -- --without TEXT    all other bugs ("whole:" leaves those of the Raft core)
+//   npm run sim:mutants -- --shard 1/2       every second bug, starting with the first
+//   npm run sim:mutants -- --record          also updates their rows in findings.tsv
 //
-// Two known bugs are not hunted, since no course of events shows them; unit tests hold both:
-//   - A leader accepts a write that was forwarded for another term. Its answer is right all the same: the term only saves the
-//     forwarder from waiting for an answer that comes late.
-//   - Apply accepts the command of a controller of an earlier term. It never gets one: the core handles what a leader proposed before
-//     whatever ends its term, and a peer leads again only after a vote that is durable.
+// Two known bugs are left out, because no sequence of events exposes them. Unit tests cover both:
+//   - A leader accepts a write that was forwarded for another term. Its response is still correct: the term only saves the
+//     forwarder from waiting for a late response.
+//   - Apply accepts a command from a controller of an earlier term. It never receives one: the core handles a leader's proposals
+//     before the input that ends its term, and a peer leads again only after a durable vote.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,13 +32,15 @@ async function find({ name, hunt }: Suspect, counts: boolean): Promise<Finding> 
 interface Choice {
   readonly only?: string | undefined;
   readonly without?: string | undefined;
+  readonly shard?: string | undefined;
   readonly record?: boolean | undefined;
 }
 
-async function main({ only = '', without, record: records = false }: Choice): Promise<void> {
-  const chosen = suspects.filter(
-    ({ name }) => name.includes(only) && (without === undefined || !name.includes(without)),
-  );
+async function main({ only = '', without, shard = '1/1', record: records = false }: Choice): Promise<void> {
+  const [part = 0, parts = 0] = shard.split('/').map(Number);
+  const chosen = suspects
+    .filter(({ name }) => name.includes(only) && (without === undefined || !name.includes(without)))
+    .filter((_, index) => index % parts === part - 1);
   const findings: Finding[] = [];
   for (const suspect of chosen) {
     const finding = await find(suspect, records);
@@ -51,11 +54,16 @@ async function main({ only = '', without, record: records = false }: Choice): Pr
     writeFileSync(record, recordOf(before, [finding], names));
   }
   const found = findings.filter(({ seed }) => seed !== undefined).length;
-  write(`${found} of ${chosen.length} found`);
-  process.exitCode = found === chosen.length ? 0 : 1;
+  write(`${found} passed, ${chosen.length - found} failed`);
+  process.exitCode = found > 0 && found === chosen.length ? 0 : 1;
 }
 
 const { values } = parseArgs({
-  options: { only: { type: 'string' }, without: { type: 'string' }, record: { type: 'boolean' } },
+  options: {
+    only: { type: 'string' },
+    without: { type: 'string' },
+    shard: { type: 'string' },
+    record: { type: 'boolean' },
+  },
 });
 await main(values);

@@ -1,10 +1,7 @@
-// The simulator at the desk and in CI:
-//   npm run sim -- --seeds N [--from SEED]      runs N seeds, prints failures and counters; exit code 1 on a failure
-//                                               (without --from the seeds that failed once go first)
-//   npm run sim -- --fresh [--seeds N] [--seconds S]
-//                                               seeds that nobody has run before, from test/seed.ts and printed, after
-//                                               those that failed once; goes on until S seconds are over
-//   npm run sim -- --seed N --verbose           repeats one seed, line by line
+// Runs the simulation of Raft cores, and exits with status 1 after a failure.
+//   npm run sim -- --seeds N [--from SEED]              N seeds; without --from, the regression seeds run first
+//   npm run sim -- --fresh [--seeds N] [--seconds S]    the regression seeds, then new ones (test/seed.ts) for at least S seconds
+//   npm run sim -- --seed N --verbose                   repeats one seed and prints every step
 
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../seed.ts';
@@ -93,7 +90,7 @@ function runOrder(order: Order): number {
   write(counters.toString());
   const { user, system } = process.cpuUsage(before);
   const busySeconds = (user + system) / 1_000_000;
-  const perSecond = `${Math.round(steps / busySeconds)} per second of processor time`;
+  const perSecond = `${Math.round(steps / busySeconds)} per second of CPU time`;
   write(
     `${steps} core steps in ${seconds.toFixed(1)} s: ${perSecond}, ${Math.round(steps / seconds)} per second`,
   );

@@ -23,7 +23,7 @@ const isolated = (...command: readonly string[]): readonly string[] => [
 export async function runInstalledUpgrade(): Promise<Pick<UpgradeReport, 'passed' | 'failures' | 'skipped'>> {
   const skip = (why: string) => ({ passed: 0, failures: [], skipped: [`the upgrade from 0.2.0: ${why}`] });
   if (!isInHistory(releasedCommits['0.2.0']))
-    return skip('the history here does not have it (git fetch --unshallow)');
+    return skip('the git history does not contain it (git fetch --unshallow)');
   if (spawnSync('unshare', isolated('true')).status !== 0) return skip('it needs root, unshare and ip');
   const program = fileURLToPath(new URL('installed-main.js', import.meta.url));
   const child = spawn('unshare', isolated(process.execPath, program), {

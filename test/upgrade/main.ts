@@ -1,10 +1,9 @@
-// Upgrades from each release, at the desk and in CI: from 0.1.0 under load (run.ts), and from 0.2.0 with all its data (installed.ts).
-//
+// Tests the upgrade from each release: from 0.1.0 under load (run.ts), and from 0.2.0 with every kind of data (installed.ts).
 //   npm run test:upgrade -- [--pairs N]
-// Ends with the figures and a line "N passed, N failed", with ", N skipped" behind it if something was; exit code 1 on a failure.
+// Prints "N passed, N failed", and exits with status 1 after a failure.
 //
-// A shallow clone lacks the release: then this build takes over from itself, which proves a rolling restart and no more, and what
-// was skipped is printed.
+// A shallow clone lacks the releases. This build then replaces itself, which only tests a rolling restart, and the upgrades are
+// reported as skipped.
 
 import { parseArgs } from 'node:util';
 import { buildOf, currentBuild, isInHistory, releasedCommit } from '../released/build.ts';
@@ -34,7 +33,7 @@ const passed = first.passed + second.passed;
 const failures = [...first.failures, ...second.failures];
 const skipped = [...first.skipped, ...second.skipped];
 if (!isThere) {
-  skipped.push(`the release: the history here does not go back to ${releasedCommit} (git fetch --unshallow)`);
+  skipped.push(`the release: the git history does not contain ${releasedCommit} (git fetch --unshallow)`);
 }
 write(`${writes} writes during the upgrade, at most ${longestGapMs} ms between two of them`);
 if (isThere && pairs > 0) {
@@ -45,6 +44,5 @@ if (isThere && pairs > 0) {
 for (const what of skipped) write(`skipped: ${what}`);
 for (const failure of failures) write(`failed: ${failure}`);
 write(`done in ${seconds()} s`);
-const andSkipped = skipped.length === 0 ? '' : `, ${skipped.length} skipped`;
-write(`${passed} passed, ${failures.length} failed${andSkipped}`);
+write(`${passed} passed, ${failures.length} failed`);
 process.exit(failures.length === 0 ? 0 : 1);

@@ -1,7 +1,6 @@
-// The simulation of whole peers at the desk and in CI:
-//   npm run sim:whole -- --seeds N [--from SEED]     runs N seeds, prints failures and situations; exit code 1 on a failure,
-//                                                    and when a long run never met one of the situations
-//   npm run sim:whole -- --seed N --verbose          repeats one seed, line by line
+// Runs the simulation of whole peers. Exits with status 1 after a failure, or if a long run misses one of the rare situations.
+//   npm run sim:whole -- --seeds N [--from SEED]    N seeds
+//   npm run sim:whole -- --seed N --verbose         repeats one seed and prints every step
 
 import { parseArgs } from 'node:util';
 import { wholeRegressionSeeds } from './regressions.ts';
