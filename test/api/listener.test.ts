@@ -71,11 +71,11 @@ test.skipIf(!hasIpv6).each([
   expect(await statusAt(one.other, port)).toBe('ECONNREFUSED');
 });
 
-test('an API at one address listens there alone', async () => {
+test.skipIf(!hasIpv6)('an API at one address listens there alone', async () => {
   const port = await freePort();
   await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
   expect(await statusAt('127.0.0.1', port)).toBe(200);
-  if (hasIpv6) expect(await statusAt('::1', port)).toBe('ECONNREFUSED');
+  expect(await statusAt('::1', port)).toBe('ECONNREFUSED');
 });
 
 /** Connections to that port of 127.0.0.1 whose opening the system has not answered. */

@@ -34,6 +34,8 @@ const landingSeed = 2_830_216_581;
 const backgroundSuitesMax = 2;
 const excerptLinesMax = 30;
 
+const interruption = new AbortController();
+
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function duration(seconds: number): string {
@@ -124,8 +126,6 @@ async function main(): Promise<number> {
   const logDirectory = join(projectRoot, '.orion/checks');
   mkdirSync(logDirectory, { recursive: true });
   print(`ORION_TEST_SEED=${seed}, logs in ${logDirectory}`);
-  const interruption = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
   // Agents under test must not find the containers of this machine.
   const env = { ...process.env, ORION_TEST_SEED: seed, CONTAINER_HOST: 'unix:///nonexistent/engine.sock' };
   const commit = cleanCommit(projectRoot);
@@ -151,6 +151,8 @@ async function main(): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
+process.stdout.on('error', () => interruption.abort());
 try {
   process.exitCode = await main();
 } catch (error) {

@@ -24,8 +24,8 @@ const calmMsMax = 300_000;
 interface Idle {
   /** Bytes that each member wrote. */
   readonly written: readonly number[];
-  /** Syncs of each member; undefined without strace. */
-  readonly syncs: readonly number[] | undefined;
+  /** Syncs of each member. */
+  readonly syncs: readonly number[];
   /** Entries that were committed. */
   readonly appended: number;
 }
@@ -55,53 +55,56 @@ async function measureIdle(): Promise<Idle> {
   });
   const leader = await cluster.leader();
   const { commitIndex } = await cluster.clusterView(leader);
-  const counter = canTrace ? await countSyncs() : undefined;
+  const counter = await countSyncs();
   const before = written();
   await sleep(idleMs);
   const bytes = written().map((after, i) => after - (before[i] ?? 0));
-  const syncs = await counter?.stop();
+  const syncs = await counter.stop();
   const appended = (await cluster.clusterView(leader)).commitIndex - commitIndex;
   const termsAfter = await terms();
   if (termsAfter !== termsBefore) throw new Error(`an election: terms ${termsBefore}, then ${termsAfter}`);
   return { written: bytes, syncs, appended };
 }
 
-test('an idle cluster with 100 schedules and without an election appends nothing, writes nothing and syncs nothing', async () => {
-  cluster = await Cluster.start({ peers: 3, agents: 2 });
-  const body = cluster.manifest('web', [
-    { name: 'echo', script: echoScript(), replicas: 2, ports: ['http'] },
-  ]);
-  const { api } = await cluster.leader();
-  expect((await request(`${api}/api/apply`, { method: 'POST', body })).status).toBe(202);
-  await cluster.untilRuns('echo', 2);
-  await cluster.atHighestLevel();
-  const hour = (new Date().getUTCHours() + 12) % 24;
-  const jobs = Array.from(
-    { length: 100 },
-    (_, at) => [`job-${at}`, { schedule: `${at % 60} ${hour} * * *` }] as const,
-  );
-  const schedules: unknown = JSON.parse(jobsText(Object.fromEntries(jobs)));
-  expect((await request(`${api}/api/apply`, { method: 'POST', body: schedules })).status).toBe(202);
-  await cluster.until('the proxy listens wherever it can', async () => {
-    const { body: nodes } = await request<{ items: readonly Node[] }>(`${api}/api/nodes`);
-    return nodes.items.every(({ status }) => status.proxy?.dns !== undefined);
-  });
+test.skipIf(!canTrace)(
+  'an idle cluster with 100 schedules and without an election appends nothing, writes nothing and syncs nothing',
+  async () => {
+    cluster = await Cluster.start({ peers: 3, agents: 2 });
+    const body = cluster.manifest('web', [
+      { name: 'echo', script: echoScript(), replicas: 2, ports: ['http'] },
+    ]);
+    const { api } = await cluster.leader();
+    expect((await request(`${api}/api/apply`, { method: 'POST', body })).status).toBe(202);
+    await cluster.untilRuns('echo', 2);
+    await cluster.atHighestLevel();
+    const hour = (new Date().getUTCHours() + 12) % 24;
+    const jobs = Array.from(
+      { length: 100 },
+      (_, at) => [`job-${at}`, { schedule: `${at % 60} ${hour} * * *` }] as const,
+    );
+    const schedules: unknown = JSON.parse(jobsText(Object.fromEntries(jobs)));
+    expect((await request(`${api}/api/apply`, { method: 'POST', body: schedules })).status).toBe(202);
+    await cluster.until('the proxy listens wherever it can', async () => {
+      const { body: nodes } = await request<{ items: readonly Node[] }>(`${api}/api/nodes`);
+      return nodes.items.every(({ status }) => status.proxy?.dns !== undefined);
+    });
 
-  const idle = await cluster.until('no election disturbs a measurement', measureIdle, calmMsMax);
-  const nothing = members().map(() => 0);
-  expect(idle).toEqual({ written: nothing, syncs: canTrace ? nothing : undefined, appended: 0 });
+    const idle = await cluster.until('no election disturbs a measurement', measureIdle, calmMsMax);
+    const nothing = members().map(() => 0);
+    expect(idle).toEqual({ written: nothing, syncs: nothing, appended: 0 });
 
-  // The instruments see a write where there is one.
-  const leader = await cluster.leader();
-  const leaderAt = members().indexOf(leader);
-  const control = canTrace ? await countSyncs() : undefined;
-  const before = written();
-  const put = await request(`${leader.api}/api/settings/x`, { method: 'PUT', body: { data: 'x' } });
-  expect(put.status).toBe(201);
-  await cluster.until('its bytes are seen', () => written()[leaderAt] !== before[leaderAt]);
-  // The log is written through; what a trace sees as a sync is that of the state.
-  await cluster.until('the state is flushed', async () =>
-    (await (await fetch(`${leader.api}/metrics`)).text()).includes('\norion_state_unflushed_rows 0\n'),
-  );
-  if (control !== undefined) expect((await control.stop())[leaderAt]).toBeGreaterThan(0);
-});
+    // The instruments see a write where there is one.
+    const leader = await cluster.leader();
+    const leaderAt = members().indexOf(leader);
+    const control = await countSyncs();
+    const before = written();
+    const put = await request(`${leader.api}/api/settings/x`, { method: 'PUT', body: { data: 'x' } });
+    expect(put.status).toBe(201);
+    await cluster.until('its bytes are seen', () => written()[leaderAt] !== before[leaderAt]);
+    // The log is written through; what a trace sees as a sync is that of the state.
+    await cluster.until('the state is flushed', async () =>
+      (await (await fetch(`${leader.api}/metrics`)).text()).includes('\norion_state_unflushed_rows 0\n'),
+    );
+    expect((await control.stop())[leaderAt]).toBeGreaterThan(0);
+  },
+);

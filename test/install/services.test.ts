@@ -31,9 +31,9 @@ function upgrade(system: System): void {
   for (const [name, text] of unitsOf(installedDaemons(system), program)) writeUnit(name, text, system);
 }
 
-test.each(['/var/lib/orion', '/mnt/ssd/orion'])(
+test.for(['/var/lib/orion', '/mnt/ssd/orion'])(
   'units start what a terminal would, with data in %s',
-  async (directory) => {
+  async (directory, { skip }) => {
     const system = await fakeSystem();
     const units = unitsOf(daemonsOf(box, directory), program);
     for (const [name, text] of units) writeUnit(name, text, system);
@@ -50,7 +50,7 @@ test.each(['/var/lib/orion', '/mnt/ssd/orion'])(
     expect(all).not.toMatch(/insecure|\/etc\/orion|\/opt\/orion/);
     expect(all.includes('StateDirectory=orion/peer')).toBe(directory === '/var/lib/orion');
     expect(all.includes('ReadWritePaths=/mnt/ssd/orion/peer')).toBe(directory !== '/var/lib/orion');
-    if (!canVerify) return;
+    skip(!canVerify, 'systemd-analyze is not installed');
     const paths = [...units.keys()]
       .filter((name) => name.endsWith('.service'))
       .map((name) => unitPath(name, system));

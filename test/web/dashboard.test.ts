@@ -8,7 +8,6 @@ import { orion } from '../cli/terminal.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { until } from '../e2e/until.ts';
 import { button, hasChromium, launchBrowser, see, setHidden, violations, visit } from './browser.ts';
-import { takeScreenshots } from './screenshots.ts';
 import { deploy, logIn, type Shop, startShop } from './shop.ts';
 
 /** Each URL with a text that it shows once its data has arrived. */
@@ -230,13 +229,6 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     const { changes } = await shop.client.apply(text, { format: 'yaml', dryRun: true });
     expect(changes).toMatchObject([{ name: 'api', action: 'unchanged' }]);
   });
-
-  // Not a skipped test: CI counts those.
-  for (const directory of process.env.UPDATE_SCREENSHOTS === undefined ? [] : ['docs/images']) {
-    test('the screenshots are written', async () => {
-      expect(await takeScreenshots(shop, browser, directory)).toEqual([]);
-    });
-  }
 
   test('a form does not overwrite the change of another user, and keeps the input', async () => {
     await visit(page, '/settings/motd');

@@ -1,9 +1,10 @@
-// The pictures of docs/guides/dashboard.md.
+// `npm run screenshots`: writes the pictures of docs/guides/dashboard.md from a real cluster.
 
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { visit } from './browser.ts';
-import { deploy, logIn, type Shop } from './shop.ts';
+import { projectRoot } from '../e2e/program.ts';
+import { launchBrowser, visit } from './browser.ts';
+import { deploy, logIn, type Shop, startShop } from './shop.ts';
 
 const pictures = [
   { name: 'overview', path: '/', colorScheme: 'light', width: 1280 },
@@ -13,11 +14,7 @@ const pictures = [
 ] as const;
 
 /** Takes three minutes, in which the graphs fill. Resolves with the errors of the page. */
-export async function takeScreenshots(
-  shop: Shop,
-  browser: Browser,
-  directory: string,
-): Promise<readonly string[]> {
+async function takeScreenshots(shop: Shop, browser: Browser, directory: string): Promise<readonly string[]> {
   const { cluster, client, token } = shop;
   const untilMeasured = (values: number): Promise<boolean> =>
     cluster.until(`web has ${values} values`, async () =>
@@ -40,4 +37,17 @@ export async function takeScreenshots(
   }
   await page.close();
   return errors;
+}
+
+const shop = await startShop();
+try {
+  await deploy(shop, '2.4.0');
+  await deploy(shop, '2.4.1');
+  const browser = await launchBrowser();
+  const errors = await takeScreenshots(shop, browser, join(projectRoot, 'docs/images')).finally(() =>
+    browser.close(),
+  );
+  if (errors.length > 0) throw new Error(`the dashboard reported errors:\n${errors.join('\n')}`);
+} finally {
+  await shop.cluster.stop();
 }
