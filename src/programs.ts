@@ -1,4 +1,5 @@
-// The command line with the programs it can run. Those come by dynamic import, so that `orion get` starts without loading a server.
+// Connects the command line to the programs that it can run. They are imported lazily, so that `orion get`
+// starts without loading a server.
 
 import { exitFailed, exitOk } from './cli/exit.ts';
 import { run } from './cli/run.ts';

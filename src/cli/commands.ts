@@ -4,7 +4,7 @@
 import type { CommandClass } from 'clipanion';
 import type { Context } from './context.ts';
 
-/** What a positional argument names: what a shell can offer there. `name`: an object of the kind before it. */
+/** The type of a positional argument, for shell completion. `name`: an object of the preceding kind. */
 export type Word =
   | 'kind'
   | 'name'
@@ -30,7 +30,7 @@ export interface CommandEntry {
   /** As it is typed: one word or two. */
   readonly path: string;
   readonly load: () => Promise<CommandClass<Context>>;
-  /** Of its positional arguments, in order; the last one stands for all that follow, if the command takes more. */
+  /** Types of the positional arguments, in order. The last one applies to any further arguments. */
   readonly words?: readonly Word[];
   /** Internal: not listed in help. */
   readonly isHidden?: true;
@@ -476,8 +476,8 @@ export function findCommand(args: readonly string[]): CommandEntry | undefined {
 }
 
 /**
- * The command that `args` name although options stand before or within its path, as in `--yes cluster remove pi-3`, and the words
- * that then follow the path; undefined when there is none.
+ * Finds the command even if options precede or interrupt its path, as in `--yes cluster remove pi-3`. Also
+ * returns the remaining words.
  */
 export function findMisplaced(
   args: readonly string[],

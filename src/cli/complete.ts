@@ -81,7 +81,7 @@ export class CompleteCommand extends OrionCommand {
       case 'run':
         return asCandidates(await this.#names('Run', line));
       case 'workload': {
-        // Peers of the first release know no jobs.
+        // Peers of the first release do not support jobs.
         const [services, jobs] = await Promise.all([
           this.#names('Service', line),
           this.#names('Job', line).catch(() => []),
@@ -115,7 +115,7 @@ export class CompleteCommand extends OrionCommand {
     }
   }
 
-  /** What can follow an option. */
+  /** Completions for the value of an option. */
   async #valuesOf({ names }: CommandOption, line: Line): Promise<readonly Candidate[]> {
     if (names.includes('--output')) return asCandidates(outputFormats);
     if (names.includes('--context')) return this.#named('context', line);
@@ -174,7 +174,7 @@ function commandWords(before: readonly string[]): readonly Candidate[] {
   return asCandidates([...new Set(words)]);
 }
 
-/** Those that were not given yet. */
+/** The options that have not been used yet. */
 function optionCandidates(
   options: readonly CommandOption[],
   before: readonly string[],

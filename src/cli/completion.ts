@@ -23,7 +23,7 @@ export class CompletionCommand extends OrionCommand {
 
   shell = Option.String({ name: 'SHELL' });
 
-  // oxlint-disable-next-line typescript/require-await -- every command answers with a promise
+  // oxlint-disable-next-line typescript/require-await -- the base class requires a promise
   protected override async run(): Promise<void> {
     const shell = shells.find((one) => one === this.shell);
     if (shell === undefined) {

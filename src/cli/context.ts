@@ -1,5 +1,5 @@
-// What commands get from outside: the standard streams, and the programs that only some commands need.
-// The programs come by dynamic import in src/programs.ts, so that `orion get` loads neither server nor agent.
+// The dependencies of commands: the standard streams, and the programs that only some commands need.
+// src/programs.ts imports those lazily, so that `orion get` loads neither server nor agent.
 
 import type { BaseContext } from 'clipanion';
 import type { ReadStream, WriteStream } from 'node:tty';
@@ -13,7 +13,7 @@ interface PeerOptions {
   /** Which of its `[[peer]]` this process is. */
   readonly id: string;
   readonly dataDir: string;
-  /** URLs of a running cluster's peers that this one joins; empty for a founder. */
+  /** URLs of peers of the running cluster to join; empty for an initial member. */
   readonly join: readonly string[];
   readonly log: Log;
   /** Aborts when the process is asked to stop, which cancels a start that waits for disk space. */
@@ -40,7 +40,7 @@ interface AgentOptions {
 interface TuiOptions {
   /** URLs of peers' APIs. */
   readonly peers: readonly string[];
-  /** The client that asks these peers of the cluster. */
+  /** Creates a client for these peers. */
   readonly openClient: (peers: readonly string[]) => OrionClient;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
@@ -64,9 +64,12 @@ export interface Programs {
   }): Promise<void>;
   /** Makes the data directory of a new cluster's first peer. */
   restore(options: RestoreOptions): Promise<Restored>;
-  /** Looks at the directory of a stopped peer, and with `apply` makes it the whole cluster. */
+  /** Inspects the directory of a stopped peer; with `apply`, makes the peer the only voter. */
   recover(options: RecoverOptions): Promise<Recovery>;
-  /** `stop` leaves the services running, `stopAll` takes them along, and `shutDown` has them replaced. */
+  /**
+   * `stop` leaves the services running, `stopAll` stops them too, and `shutDown` has other nodes replace
+   * them.
+   */
   startAgent(
     options: AgentOptions,
   ): Promise<{ stop(): Promise<void>; stopAll(): Promise<void>; shutDown(): Promise<void> }>;

@@ -5,7 +5,7 @@ import { OrionError, type ErrorCode } from '../lib/errors.ts';
 export const exitOk = 0;
 export const exitFailed = 1;
 export const exitUsage = 2;
-/** Ctrl-C while something is followed: as a shell has it, 128 and the number of the signal. */
+/** Ctrl-C while following an operation: 128 plus the signal number, as in a shell. */
 export const exitInterrupted = 130;
 
 const exitCodes: Readonly<Record<ErrorCode, number>> = {
@@ -28,7 +28,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   LAGGING: 5,
   LAST_VOTER: 5,
   QUORUM_AT_RISK: 5,
-  // The caller may not (401, 403).
+  // The caller is not authorised (401, 403).
   UNAUTHENTICATED: 6,
   FORBIDDEN: 6,
   LOCKED: 6,

@@ -1,4 +1,4 @@
-// What `orion --help` and `orion cluster --help` print: every command with one line, in groups.
+// Renders `orion --help` and `orion cluster --help`: one line per command, in groups.
 
 import type { Definition } from 'clipanion';
 import { commandsOf, commands, type CommandEntry } from './commands.ts';
@@ -68,7 +68,7 @@ async function definitionsOf(entries: readonly CommandEntry[]): Promise<readonly
 const widthOf = (definitions: readonly Definition[]): number =>
   Math.min(usageWidthMax, Math.max(...definitions.map((one) => usageOf(one).length)));
 
-/** `orion get KIND [NAME]`, and the options that it does not do without. */
+/** `orion get KIND [NAME]`, with its required options. */
 function usageOf({ usage, options }: Definition): string {
   const required = options.filter((option) => option.required).map(({ definition }) => readable(definition));
   return [usage.replaceAll(/[<>]/g, ''), ...required].join(' ');

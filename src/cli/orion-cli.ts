@@ -1,4 +1,4 @@
-// Clipanion's command line for one command, or for the help of many, with its texts made readable.
+// Wraps Clipanion's parser, and makes its usage texts readable.
 
 import { Cli } from 'clipanion';
 import { version } from '../model/version.ts';
@@ -21,15 +21,15 @@ export class OrionCli extends Cli<Context> {
     return aligned(readable(super.usage(...args)));
   }
 
-  /** How the command is used that was registered first, with its options: `$ orion get [-w,--watch] <KIND> [NAME]`. */
+  /** The usage line of the first registered command: `$ orion get [-w,--watch] <KIND> [NAME]`. */
   get usageLine(): string {
     const [command] = this.registrations.keys();
     return command === undefined ? '' : this.usage(command).trim();
   }
 
   /**
-   * `args` with letters behind one dash as words of their own, as getopt has them: `-wojson` becomes `-w -o json`. The parser takes a
-   * letter in a group for a switch even where it needs a value.
+   * Splits grouped short options as getopt does: `-wojson` becomes `-w -o json`. Clipanion treats every
+   * letter in a group as a switch, even one that needs a value.
    */
   separated(args: readonly string[]): string[] {
     const end = args.indexOf('--');
@@ -52,7 +52,7 @@ export class OrionCli extends Cli<Context> {
   }
 }
 
-/** A word with a letter that is no option stays as it is, to be refused as it was typed. */
+/** A word with an unknown letter is left intact, so that the error quotes it as typed. */
 function separatedWord(word: string, takesValue: ReadonlyMap<string, boolean>): readonly string[] {
   if (!/^-[a-zA-Z][^=]/.test(word)) return [word];
   const words: string[] = [];
@@ -68,7 +68,7 @@ function separatedWord(word: string, takesValue: ReadonlyMap<string, boolean>): 
   return words;
 }
 
-/** The descriptions of options one below the other: their names have become longer. */
+/** Realigns the descriptions of options after `readable` has lengthened their names. */
 function aligned(text: string): string {
   const option = /^( {2}-\S*(?: \S+)?) {2,}(\S.*)$/;
   const lines = text.split('\n');

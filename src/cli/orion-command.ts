@@ -41,12 +41,12 @@ export abstract class OrionCommand extends Command<Context> {
     return exitCodeOf(error);
   }
 
-  /** One more line below the message of a failure. */
+  /** A hint to print below the error message. */
   protected advise(_error: unknown): string | undefined {
     return undefined;
   }
 
-  /** What remains to be done once `run` has resolved. */
+  /** Runs after `run` has resolved. */
   protected finish(): void {}
 
   /** Writes one line for the user to standard error. */
@@ -104,7 +104,7 @@ export abstract class ClientCommand extends OrionCommand {
 export abstract class OutputCommand extends ClientCommand {
   output = outputOption();
 
-  /** The form asked for. Throws `USAGE`; to be called before anything is done. */
+  /** The requested format. Throws `USAGE`, so call it before making changes. */
   protected outputFormat(): OutputFormat {
     return parseOutputFormat(this.output);
   }
@@ -114,7 +114,7 @@ export abstract class OutputCommand extends ClientCommand {
     this.print(await rendered(format, value, views, this.tableStyle(format)));
   }
 
-  /** Deletes an object and prints this. `action`: the word for it. */
+  /** Deletes an object and reports it with the verb `action`. */
   protected async deleteObject(kind: ObjectKind, name: string, action = 'deleted'): Promise<void> {
     const format = this.outputFormat();
     await this.client().delete(collectionOf(kind), name);
@@ -124,7 +124,7 @@ export abstract class OutputCommand extends ClientCommand {
   }
 }
 
-/** Of a command that lists objects, and can go on with what changes. */
+/** Base class of the commands that list objects and can watch them. */
 export abstract class ListCommand extends OutputCommand {
   selector = Option.String('-l,--selector', {
     description: 'Select by labels: a=b,c!=d,e in (x,y),!f',
@@ -139,7 +139,7 @@ export abstract class ListCommand extends OutputCommand {
     return { ...super.tableStyle(format), hasTitles: !this.noHeaders };
   }
 
-  /** What `-l` and `--field-selector` say, for the client. */
+  /** The values of `-l` and `--field-selector`, as client options. */
   protected selectors(): { readonly labelSelector?: string; readonly fieldSelector?: string } {
     return {
       ...(this.selector === undefined ? {} : { labelSelector: this.selector }),

@@ -49,7 +49,9 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
   return cli.run(parsed, context);
 }
 
-/** Of a line whose command stands behind an option: one that the command does not know, or else where it belongs. */
+/**
+ * The error for a line whose command follows an option: names an unknown option, or shows the correct order.
+ */
 async function misplacedOption(
   [first = '', second = '']: readonly string[],
   { entry, words }: { readonly entry: CommandEntry; readonly words: readonly string[] },

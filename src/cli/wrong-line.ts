@@ -4,8 +4,8 @@ import { didYouMean } from '../views/nearest.ts';
 import type { CommandOption, OrionCli } from './orion-cli.ts';
 
 /**
- * What to say of `words`, which follow the one command of `cli` and which the parser refused with `message`: what is missing or too
- * much, and on a line of its own what the command takes.
+ * Describes what is missing or surplus in `words`, which the parser refused with `message`, and appends the
+ * command's usage.
  */
 export function wrongLine(
   cli: OrionCli,
@@ -23,8 +23,8 @@ export function wrongLine(
 }
 
 /**
- * The first option of `words` that the command does not have, or that is not written as it takes its value. The parser finds it only
- * where nothing else can be wrong, so the words are looked through here.
+ * The first option in `words` that is unknown or has an unexpected value. The parser reports it only if
+ * nothing else is wrong, so this scans the words itself.
  */
 export function strangeOption(
   words: readonly string[],
@@ -47,7 +47,7 @@ function strangeness(word: string, options: readonly CommandOption[]): string | 
   return `unknown option ${name}${didYouMean(name, names)}`;
 }
 
-/** Letters behind one dash are an option each. Of one letter anything may have been meant. */
+/** Each letter after a single dash is an option. One letter is too little for a suggestion. */
 function strangeLetter(word: string, options: readonly CommandOption[]): string | undefined {
   const letters = word.slice(1).split('');
   const at = letters.findIndex((letter) => optionOf(`-${letter}`, options) === undefined);

@@ -28,7 +28,7 @@ export class ClusterAccess {
     return this.#found.context;
   }
 
-  /** The user can go on once the cluster is locked. */
+  /** Whether the user keeps access once the cluster requires tokens. */
   get hasToken(): boolean {
     return this.#found.credentials.token !== undefined;
   }
@@ -44,7 +44,7 @@ export class ClusterAccess {
     return before === undefined ? [] : replaceToken({ before, after }, this.#env);
   }
 
-  /** What to do if no peer of a context, or of an `orion dev`, answers. */
+  /** A hint for when no peer of a context or an `orion dev` responds. */
   advise(error: unknown): string | undefined {
     const { context, devDirectory } = this.#found;
     if (!isOrionError(error, 'UNREACHABLE')) return undefined;

@@ -13,7 +13,7 @@ import { contextFileOf, type Environment } from './context-file.ts';
 
 export interface UserCredentials {
   readonly token?: string;
-  /** The certificate of the cluster's authority as PEM, or its SHA-256 in hex. */
+  /** The cluster's CA certificate as PEM, or its SHA-256 in hex. */
   readonly ca?: string;
 }
 
@@ -22,12 +22,12 @@ type ByContext = Readonly<Record<string, UserCredentials>>;
 /** Throws CONFIG_INVALID or USAGE. */
 export function credentialsFor(context: string | undefined, env: Environment): UserCredentials {
   const kept = context === undefined ? undefined : readAll(env)[context];
-  const token = env['ORION_TOKEN'] || kept?.token; // set to nothing is not set
+  const token = env['ORION_TOKEN'] || kept?.token; // empty counts as unset
   const ca = caOf(env['ORION_CA'] ?? '') ?? kept?.ca ?? caIn(token);
   return { ...(token !== undefined && { token }), ...(ca !== undefined && { ca }) };
 }
 
-/** Undefined: forgets them. Throws CONFIG_INVALID. */
+/** Undefined removes them. Throws CONFIG_INVALID. */
 export function keepCredentials(
   context: string,
   credentials: UserCredentials | undefined,
@@ -59,7 +59,7 @@ export function replaceToken(
   return contexts;
 }
 
-/** SHA-256 of the authority that `token` names. */
+/** SHA-256 of the CA that `token` names. */
 export const caIn = (token: string | undefined): string | undefined => claimIn(token, 'ca');
 
 /** Reads a claim without verifying the token. */

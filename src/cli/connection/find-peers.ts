@@ -31,12 +31,12 @@ export interface Found {
   readonly peers: readonly string[];
   /** The context that names them. */
   readonly context?: string;
-  /** The folder of the `orion dev` that they belong to. */
+  /** The directory of the `orion dev` that they belong to. */
   readonly devDirectory?: string;
   readonly credentials: UserCredentials;
 }
 
-/** Throws `USAGE`, or CONFIG_INVALID for a file that cannot be read as what it is. */
+/** Throws `USAGE`, or CONFIG_INVALID for an unreadable or invalid file. */
 export function findPeers(wanted: Wanted): Found {
   const found = placesOf(wanted);
   return { ...found, credentials: credentialsFor(found.context, wanted.env) };
@@ -52,7 +52,7 @@ function placesOf({
     throw new OrionError('USAGE', 'give --peers or --context, not both');
   }
   if (context !== undefined) return inContext(context, env);
-  const given = peers ?? (env['ORION_PEERS'] || undefined); // set to nothing is not set
+  const given = peers ?? (env['ORION_PEERS'] || undefined); // empty counts as unset
   if (given !== undefined) return { peers: parseUrls(given, '--peers (or ORION_PEERS)') };
   const dev = readDevState(devDirectory);
   if (dev !== undefined) return { peers: dev.peers.map((peer) => peer.api), devDirectory };

@@ -68,10 +68,10 @@ export class Child {
     });
   }
 
-  /** Asks it to stop, and resolves when it is gone. `services`: an agent takes its services along. */
+  /** Requests a stop and resolves on exit. `services`: an agent also stops its services. */
   async stop(services: boolean): Promise<void> {
     const message: StopMessage = { kind: 'stop', services };
-    this.#process?.kill('SIGCONT'); // it may have been paused, and would never hear
+    this.#process?.kill('SIGCONT'); // a paused process would never get the message
     if (this.#process?.connected === true) this.#process.send(message, () => {});
     await this.#exited;
   }
@@ -80,7 +80,7 @@ export class Child {
     this.#process?.kill('SIGKILL');
   }
 
-  /** The command that starts it again by hand, for a shell in this folder. */
+  /** The command that restarts it from a shell in the current directory. */
   command(): string {
     const { mainFile, args } = this.#options;
     const isInstalled = /(^|\/)orion$/.test(process.argv[1] ?? '');

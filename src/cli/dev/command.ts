@@ -17,7 +17,7 @@ import { openDevDirectory } from './directory.ts';
 import { redeploy, type Versions } from './redeploying.ts';
 import { renderSummary } from './summary.ts';
 
-/** How long the replicas of `--apply` may take before they are shown as they are, in milliseconds. */
+/** How long to wait for the replicas of `--apply` before printing the summary. */
 const replicasMs = 30_000;
 /** What `--watch` applies without `--apply`. */
 const defaultManifest = 'orion.yaml';
@@ -25,7 +25,7 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 interface Watched {
   readonly files: ManifestFiles;
-  /** Of all that was read for them. */
+  /** Versions of all files that were read. */
   readonly applied: Versions;
 }
 
@@ -65,7 +65,7 @@ export class DevCommand extends OrionCommand {
       throw new OrionError('USAGE', `there is no ${path} here: orion init writes one, --apply names another`);
     }
     const files = path === undefined ? undefined : await ManifestFiles.read([path], this.context);
-    files?.release(); // It is read again once the cluster runs; errors come before.
+    files?.release(); // This read only reports errors early; the files are read again later.
     const cluster = new DevCluster({
       directory: await openDevDirectory(this.directory, peerCount),
       agentCount,
@@ -118,7 +118,7 @@ export class DevCommand extends OrionCommand {
     const stop = new AbortController();
     void interrupted.then(() => stop.abort());
     let current = files;
-    /** Ends the look at what was applied before. */
+    /** Cancels the check of the previous apply. */
     let look = new AbortController();
     const apply = async (changed: string): Promise<void> => {
       look.abort();
@@ -145,7 +145,7 @@ export class DevCommand extends OrionCommand {
     }
   }
 
-  /** Says at once what fails, and in the end what does not run. True: everything does. */
+  /** Reports failures at once, and finally the services that are not running. Returns true if all are. */
   async #untilServicesRun(
     cluster: DevCluster,
     names: readonly string[],
@@ -171,7 +171,7 @@ export class DevCommand extends OrionCommand {
     return open.length === 0;
   }
 
-  /** Resolves with the first signal; the second one ends the children without waiting. */
+  /** Resolves on the first signal; the second kills the children without waiting. */
   #interrupted(cluster: DevCluster): Promise<void> {
     return new Promise((resolve) => {
       let count = 0;

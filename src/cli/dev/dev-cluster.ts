@@ -1,8 +1,8 @@
-// The processes of one `orion dev`: three peers, an agent or more, each a child of its own.
-// Owns: the children, and dev.json, which follows them. Does not own: what is printed, or when to stop.
+// The child processes of one `orion dev`: its peers and agents. Keeps dev.json up to date; the command
+// decides what to print and when to stop.
 //
-// D1. Nothing that was killed is started again, but for an agent whose services have to be stopped at the end.
-// D2. Services are stopped before the peers: an agent stops its own, and needs nobody for that.
+// D1. A killed process is not restarted, except an agent that must stop its services at the end.
+// D2. Services stop before the peers. An agent can stop its services without a peer.
 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,7 +24,7 @@ export interface DevClusterOptions {
   readonly directory: DevDirectory;
   readonly agentCount: number;
   readonly mainFile: string;
-  /** A child ended before it was asked to. */
+  /** A child exited unexpectedly. */
   readonly onLost: (child: Child, how: string) => void;
 }
 
@@ -72,7 +72,7 @@ export class DevCluster {
     this.#writeState();
   }
 
-  /** Resolves once every peer serves and every agent's node is ready. Throws when a child ends, or after a minute. */
+  /** Resolves once every peer and node is ready. Throws if a child exits, or after a minute. */
   async untilReady(): Promise<void> {
     for (const { api, id } of this.#options.directory.config.peers) {
       await this.#until(`${id} is ready`, () => isReady(api));
@@ -121,7 +121,7 @@ export class DevCluster {
     );
   }
 
-  /** Ends all children at once; services may live on. */
+  /** Kills all children at once; services may keep running. */
   kill(): void {
     for (const child of [...this.agents, ...this.peers]) child.kill();
   }

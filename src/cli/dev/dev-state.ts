@@ -1,8 +1,8 @@
-// dev.json: what an `orion dev` runs, for programs that look for it (docs/reference/cli.md, "Files of orion dev").
-// Owns: the file's form. Rewritten whole, by rename, whenever a pid changes.
+// dev.json lists the processes of an `orion dev` for other programs (docs/reference/cli.md, "Files of orion
+// dev"). It is replaced atomically whenever a pid changes.
 //
-// A process that ended keeps its last pid, with `running: false`. One that somebody started again by hand is not
-// `dev`'s own: it does not appear here, and does not end with it.
+// An exited process keeps its last pid, with `running: false`. A process restarted by hand does not belong to
+// `dev`: it is not listed, and does not stop with it.
 
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ export interface DevState {
 
 const fileOf = (directory: string): string => join(directory, 'dev.json');
 
-/** What stands in `folder`, undefined when nothing does. Throws `CONFIG_INVALID` for a file that dev did not write. */
+/** Undefined if there is no dev.json. Throws `CONFIG_INVALID` for a file that dev did not write. */
 export function readDevState(directory: string): DevState | undefined {
   let text: string;
   try {

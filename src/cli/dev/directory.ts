@@ -15,7 +15,7 @@ const firstRaftPort = 7_060;
 /** How far from the first port to look for a free one. */
 const portsToTry = 500;
 const defaultPeerCount = 3;
-/** As cluster.toml has it. */
+/** The sizes that cluster.toml allows. */
 const peerCounts: readonly number[] = [1, 3, 5];
 
 export interface DevDirectory {
@@ -59,16 +59,16 @@ export async function openDevDirectory(path: string, peerCount: number | undefin
   return { path: directory, configFile, config: loadCluster(configFile) };
 }
 
-/** What the folder of a dev holds. */
+/** The entries that `orion dev` creates in its directory. */
 const ownNames = /^(?:cluster\.toml|dev\.json|logs|(?:peer|node)-\d+)$/;
 
-/** The data of a cluster is no part of the program beside it: neither for git, nor for a service with `source: .`. */
+/** Excludes the cluster's data from git, and from services with `source: .`. */
 function keepFromGit(directory: string): void {
   if (readdirSync(directory).every((name) => ownNames.test(name)))
     writeFileSync(join(directory, '.gitignore'), '*\n');
 }
 
-/** With its missing parents; one that exists is fine. Throws `USAGE`. */
+/** Like `mkdir -p`. Throws `USAGE`. */
 export function makeDirectory(path: string): void {
   try {
     makeDirectories(path);
@@ -115,7 +115,7 @@ async function newConfig(peerCount: number): Promise<string> {
   return tables.join('\n');
 }
 
-/** The first port from `from` that nobody on loopback listens on. */
+/** The first free loopback port at or above `from`. */
 async function freePort(from: number): Promise<number> {
   for (let port = from; port < from + portsToTry; port += 1) if (await isFree(port)) return port;
   throw new OrionError('CONFLICT', `no free port from ${from} to ${from + portsToTry - 1}`);

@@ -13,10 +13,7 @@ export const ownIdentity = (): ProcessIdentity => ({
   started: readStat(process.pid)?.started ?? '',
 });
 
-/**
- * True while the process lives; one that ended and whose parent has not noticed yet does not. Where there is no /proc,
- * another process under the same pid passes for it.
- */
+/** True while the process runs; false for a zombie. Without /proc, a reused pid cannot be detected. */
 export function isAlive({ pid, started }: ProcessIdentity): boolean {
   try {
     process.kill(pid, 0);

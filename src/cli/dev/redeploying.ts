@@ -8,21 +8,20 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Between two looks, in milliseconds. */
 const lookMs = 250;
-/** A pause lasts this many times as long as the look before it, if that is longer. */
+/** The pause is at least this many times the duration of the previous scan. */
 const restFactor = 20;
-/** That one line names. */
+/** The most files that one message names. */
 const namesMax = 3;
 
-/** Files on the disk, each with a text that is another one after each change. */
+/** Maps each file to a string that changes whenever the file does. */
 export type Versions = ReadonlyMap<string, string>;
 
 export interface Redeploying {
   readonly versions: () => Promise<Versions>;
-  /** As they were when they were applied last. */
+  /** The versions at the last apply. */
   readonly applied: Versions;
-  /** Applies them, and tells what comes of it; `changed` names the files. Never rejects. */
+  /** Applies the manifest and reports the result; `changed` names the files. Never rejects. */
   readonly apply: (changed: string) => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -52,7 +51,7 @@ export async function redeploy({ versions, applied, apply, signal }: Redeploying
 const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => undefined);
 
-/** New ones, changed ones, and such that are gone. */
+/** Added, modified and deleted files. */
 function changedFiles(before: Versions, now: Versions): readonly string[] {
   const changed = [...now].filter(([file, version]) => before.get(file) !== version).map(([file]) => file);
   return [...changed, ...[...before.keys()].filter((file) => !now.has(file))];

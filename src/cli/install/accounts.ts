@@ -55,7 +55,7 @@ export function canAccess(user: string, check: '-r' | '-w' | '-x', path: string,
   return system.run('setpriv', ...as, 'sh', '-c', '! test "$0" "$1" || echo yes', check, path) !== '';
 }
 
-/** Gives the service user a home in `folder`, which only root can write. Keeps a writable home that an administrator chose. */
+/** Gives the service user a home in `directory`, which only root can write. Keeps a writable home that an administrator chose. */
 export function ensureHome(directory: string, account: Account, system: System): void {
   const home = homeDirectory(directory);
   const isOurs = [directory, home, agentDirectory(directory), peerDirectory(directory)].includes(
@@ -69,7 +69,7 @@ export function ensureHome(directory: string, account: Account, system: System):
   if (account.home !== home) system.run('usermod', '--prefix', '/.', '--home', home, serviceUser);
 }
 
-/** `folder` was the home before. What the user kept there, such as a rootless engine's storage, stays at its path and is linked. */
+/** `directory` was the home before. What the user kept there, such as a rootless engine's storage, stays at its path and is linked. */
 function createHome(directory: string, { uid }: Account): void {
   const staged = `${homeDirectory(directory)}.new`;
   rmSync(staged, { recursive: true, force: true });
@@ -82,7 +82,7 @@ function createHome(directory: string, { uid }: Account): void {
   renameSync(staged, homeDirectory(directory));
 }
 
-/** Removes the users that orion created for `folder`. Throws INTERNAL while one of them has processes. */
+/** Removes the users that orion created for `directory`. Throws INTERNAL while one of them has processes. */
 export function removeAccounts(directory: string, system: System): void {
   const homes = {
     [peerUser]: [noHome],

@@ -46,7 +46,7 @@ const services: Check<Examined> = ({ box, directory, system }) => {
   return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
 };
 
-/** Before the box is set up, its ports must be free; later its peer answers there. */
+/** Before setup, the ports must be free; afterwards, the peers must respond. */
 const ports: Check<Examined> = async ({ box, neighbours }) => {
   if (box === undefined) {
     try {

@@ -1,4 +1,4 @@
-// What `orion doctor` asks the cluster, with the credentials of this machine's peer.
+// Cluster state for `orion doctor`, fetched with the credentials of this machine's peer.
 
 import { OrionClient } from '../../client/client.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';

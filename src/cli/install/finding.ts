@@ -1,4 +1,4 @@
-// What a check of `orion doctor` gets, and what it reports.
+// The input and result types of the checks of `orion doctor`.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { InstalledMachine } from './machine.ts';

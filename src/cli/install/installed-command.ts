@@ -43,13 +43,13 @@ export abstract class InstalledCommand extends MachineCommand {
     return this.#terminal;
   }
 
-  /** For a command that means another cluster than that of `box`. */
+  /** The error for a command that targets a different cluster than this machine's. */
   protected belongsTo({ cluster }: InstalledMachine): OrionError {
     const remedy = '`orion uninstall --data` removes it from there';
     return new OrionError('CONFLICT', `this machine belongs to cluster ${cluster} already: ${remedy}`);
   }
 
-  /** For a command that is repeated. Throws CONFLICT if it means another cluster than that of `box`. */
+  /** Resumes a repeated command. Throws CONFLICT if it targets a different cluster than this machine's. */
   protected async continueMachine(
     box: InstalledMachine,
     directory: string,
@@ -87,7 +87,7 @@ export abstract class InstalledCommand extends MachineCommand {
     }
   }
 
-  /** In the terminal: goes on until somebody ends it. */
+  /** In the foreground, waits until the user interrupts. */
   protected async stay(): Promise<void> {
     if (this.#terminal === undefined) return;
     this.say(

@@ -16,7 +16,7 @@ export abstract class MachineCommand extends OrionCommand {
 
   protected readonly system: System = thisSystem;
 
-  /** Of the box that is here, or would be made. */
+  /** The data directory of this machine, existing or to be created. */
   protected get directory(): string {
     const services = this.isAboutServices
       ? (directoryOfServices(this.system) ?? directoryLeftBehind(this.system))
@@ -24,18 +24,18 @@ export abstract class MachineCommand extends OrionCommand {
     return resolve(this.dataDir ?? services ?? (this.system.isRoot ? defaultDirectory : this.userDirectory));
   }
 
-  /** Where a user who is not root runs a box in a terminal. */
+  /** The default data directory of a user who is not root. */
   protected get userDirectory(): string {
     const { env } = this.context;
     return join(env['XDG_DATA_HOME'] || join(env['HOME'] ?? homedir(), '.local', 'share'), 'orion');
   }
 
-  /** Whether this is about the services of the machine, if it has some, and not about what runs in a terminal of this user. */
+  /** Whether the command targets the systemd services rather than a foreground installation of this user. */
   protected get isAboutServices(): boolean {
     return this.dataDir === undefined && directoryOfServices(this.system) !== undefined;
   }
 
-  /** Services need root: runs the same command again as that. False if it goes on here. */
+  /** Reruns the command with sudo if it needs root. Returns false if this process should continue. */
   protected hasRunAsRoot(): boolean {
     if (!this.isAboutServices || this.system.isRoot) return false;
     this.say('This needs root, so sudo may ask for your password.');

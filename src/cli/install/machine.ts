@@ -1,13 +1,13 @@
-// What makes a machine a box of a cluster: two files that describe it, and the data of its peer and its agent, in one folder.
+// The data directory of an installed machine: two files that describe it, and the data of its peer and agent.
 //
-//   cluster.toml   of its peer (src/platform/config/cluster.ts); a box that runs an agent alone has none
-//   orion.env      its name, its cluster, and where peers are: variables for the units of systemd, too
+//   cluster.toml   the peer's configuration (src/platform/config/cluster.ts); absent without a peer
+//   orion.env      machine name, cluster and peer URLs; also read by the systemd units
 //   peer/ agent/   data
-//   service-home/  of the user that runs services (accounts.ts)
-//   logs/          of both, where they run in a terminal
+//   service-home/  home of the user that runs services (accounts.ts)
+//   logs/          logs of peer and agent when they run in a terminal
 //
-// B1. `unfinished` stands beside the data while a box is made. What is found beside it was begun and not finished, by a command that died:
-//     the next one removes it. Folders that this program has not begun are never touched.
+// B1. The file `unfinished` exists during setup. If a command finds it, an earlier one died, and its data is
+//     removed. Directories that this program did not create are never touched.
 
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { formatAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 
-/** `founder`: it made the cluster. `member`: its peer joined. `agent`: it has no peer. */
+/** `founder` created the cluster, `member` joined it with a peer, and `agent` has no peer. */
 const roles = ['founder', 'member', 'agent'] as const;
 
 export interface InstalledMachine {
@@ -56,7 +56,7 @@ export function agentArguments({ name, peers }: InstalledMachine, directory: str
   return ['agent', 'start', '--peers', peers.join(','), ...own];
 }
 
-/** The box that was made with these folders; undefined if there is none. Throws CONFIG_INVALID. */
+/** The machine installed in `directory`; undefined if there is none. Throws CONFIG_INVALID. */
 export function readMachine(directory: string): InstalledMachine | undefined {
   const file = variablesFile(directory);
   if (!existsSync(file) || isUnfinished(directory)) return undefined;
@@ -93,7 +93,7 @@ function readText(file: string): string {
 /** B1 */
 export const isUnfinished = (directory: string): boolean => existsSync(beginningFile(directory));
 
-/** Throws CONFLICT where another peer or agent has its data, USAGE for a folder that cannot be used. */
+/** Throws CONFLICT if the directory holds data of another peer or agent, and USAGE if it is unusable. */
 export function beginMachine(directory: string): void {
   for (const used of [peerDirectory(directory), agentDirectory(directory)]) {
     if (!existsSync(used) || readdirSync(used).length === 0) continue;
@@ -101,7 +101,7 @@ export function beginMachine(directory: string): void {
     throw new OrionError('CONFLICT', message);
   }
   try {
-    process.umask(0o022); // The peer's user reads the files that describe the box.
+    process.umask(0o022); // The peer's user reads the files that describe the machine.
     makeDirectories(directory);
     writeFileSync(beginningFile(directory), 'a command that sets this box up runs, or was killed\n');
     for (const own of [peerDirectory(directory), agentDirectory(directory)]) makeDirectories(own, 0o700);
@@ -111,7 +111,7 @@ export function beginMachine(directory: string): void {
   }
 }
 
-/** `place`: of its peer. */
+/** `place`: the addresses of its peer. */
 export function writeMachine(box: InstalledMachine, place: Place | undefined, directory: string): void {
   const { role, name, cluster, peers } = box;
   const variables = {
@@ -133,7 +133,7 @@ export function writeMachine(box: InstalledMachine, place: Place | undefined, di
 
 export const finishMachine = (directory: string): void => rmSync(beginningFile(directory), { force: true });
 
-/** Removes the files that describe the box, and its data. */
+/** Removes the files that describe the machine, and its data. */
 export function clearMachine(directory: string): void {
   const own = [clusterFile, variablesFile, peerDirectory, agentDirectory, homeDirectory, logDirectory];
   // A process that was just killed may have made one more file.

@@ -9,21 +9,20 @@ import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
 import { agentDirectory, type InstalledMachine } from './machine.ts';
 
-/** For the answer of one peer, in milliseconds. */
 const answerMs = 3_000;
 
 export interface Neighbour {
   readonly url: string;
-  /** What its clock says minus what this one does, in milliseconds; undefined when it did not answer. */
+  /** The peer's clock minus the local one; undefined if it did not respond. */
   readonly aheadMs: number | undefined;
-  /** Why it did not answer. */
+  /** Why it did not respond. */
   readonly problem: string;
 }
 
 export const askNeighbours = (box: InstalledMachine, directory: string): Promise<readonly Neighbour[]> =>
   Promise.all(peersKnownTo(box, directory).map((url) => ask(url, directory)));
 
-/** Whether the peer of this box runs. */
+/** Whether the peer of this machine is running. */
 export async function isPeerHere(
   { role, peers: [own = ''] }: InstalledMachine,
   directory: string,
@@ -31,7 +30,7 @@ export async function isPeerHere(
   return role !== 'agent' && (await ask(own, directory)).aheadMs !== undefined;
 }
 
-/** Throws NO_LEADER with its reasons while the peer of this box cannot serve, or what the connection says. */
+/** Throws NO_LEADER while this machine's peer is not ready, or the connection's error. */
 export async function assertReady({ peers: [own = ''] }: InstalledMachine, directory: string): Promise<void> {
   const { status, text } = await get(own, '/readyz', directory);
   if (status !== 200) throw new OrionError('NO_LEADER', text);
@@ -63,7 +62,7 @@ async function ask(url: string, directory: string): Promise<Neighbour> {
   }
 }
 
-/** URLs: where its agent found peers last, else those from when the box was set up. */
+/** The peer URLs that the agent last saw, else those from setup. */
 function peersKnownTo({ peers }: InstalledMachine, directory: string): readonly string[] {
   try {
     const text = readFileSync(join(agentDirectory(directory), 'peers.json'), 'utf8');

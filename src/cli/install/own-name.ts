@@ -10,10 +10,10 @@ import { isHere, machineAddresses } from '../../platform/discovery/machine-addre
 import type { Place } from './machine.ts';
 
 const apiPort = 6_060;
-/** The port for other peers is so much higher than that of the API. */
+/** The Raft port is the API port plus this offset. */
 const raftOffset = 1_000;
 
-/** `given`, or the name of this machine as far as it can be one of a node. Throws USAGE. */
+/** `given`, or the host name converted to a valid node name. Throws USAGE. */
 export function ownName(given: string | undefined, host: string = hostname()): string {
   if (given !== undefined) {
     if (namePattern.test(given)) return given;
@@ -29,8 +29,8 @@ export function ownName(given: string | undefined, host: string = hostname()): s
 }
 
 /**
- * Where the peer of this box listens. `given`: HOST, or HOST:PORT for its API. Throws USAGE for an address that is not here, CONFLICT for a
- * port that is taken.
+ * The addresses of this machine's peer. `given`: HOST, or HOST:PORT for its API. Throws USAGE for an address
+ * of another machine, and CONFLICT for a port in use.
  */
 export async function ownPlace(given: string | undefined): Promise<Place> {
   const api = given === undefined ? ownAddress() : parsed(given);
@@ -63,7 +63,7 @@ function parsed(given: string): Address {
   throw new OrionError('USAGE', `--address is the IP address or the name of this machine, not "${given}"`);
 }
 
-/** Others may resolve a name of this box otherwise: then `orion doctor` there says so. */
+/** Other machines may resolve the name differently; `orion doctor` reports that there. */
 async function leadsHere(host: string): Promise<boolean> {
   if (isIP(host) !== 0) return isHere(host);
   try {
@@ -75,7 +75,7 @@ async function leadsHere(host: string): Promise<boolean> {
   }
 }
 
-/** Throws CONFLICT, or USAGE for a port that this user may not have. */
+/** Throws CONFLICT, or USAGE for a port that this user may not bind. */
 async function assertFree(address: Address): Promise<void> {
   const code = await new Promise<string | undefined>((resolve) => {
     const server = createServer();

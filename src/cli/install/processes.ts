@@ -1,4 +1,4 @@
-// What /proc shows of the agent that runs on this machine.
+// Reads the local agent's process details from /proc.
 
 import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';

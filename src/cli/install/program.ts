@@ -18,10 +18,10 @@ export const copyDirectories = ({ root }: System): readonly string[] => [
   `${root}/opt/orion`,
   `${root}/usr/local/lib/orion`,
 ];
-/** Says that this program made the copy, and may remove it. */
+/** Marks a copy that the installer made and may remove. */
 const markOf = (directory: string): string => join(directory, 'copied-by-orion');
 
-/** What the program needs of its folder: the rest is for those who work on it. */
+/** The parts of the package that are needed at run time. */
 const parts = [
   'package.json',
   'dist/agent',
@@ -33,7 +33,7 @@ const parts = [
   'examples/systemd',
 ];
 
-/** The folder of package.json. */
+/** The directory of package.json. */
 export const packageDirectory = (mainFile: string): string => join(mainFile, '../../..');
 
 /** `program` itself if root can trust it, or else a copy of it. Throws CONFLICT if there is no place for the copy. */
@@ -153,11 +153,11 @@ function packagesOf(root: string): readonly string[] {
     }
   };
   visit(root);
-  // What stands within another one is copied with it.
+  // Nested packages are copied with their parent.
   return [...found].filter((one) => ![...found].some((other) => one.startsWith(`${other}/`)));
 }
 
-/** As node finds it from `folder`. */
+/** Resolves a package from `directory` as Node does. */
 function findPackage(name: string, directory: string): string | undefined {
   for (let at = directory; ; at = dirname(at)) {
     const candidate = join(at, 'node_modules', name);

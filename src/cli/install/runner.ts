@@ -4,12 +4,12 @@
 import type { InstalledMachine } from './machine.ts';
 
 export interface Runner {
-  /** Starts both, again if they run. */
+  /** Starts or restarts both. */
   start(box: InstalledMachine): Promise<void>;
-  /** Why there is no use in waiting for them, if that is known. */
+  /** The reason to stop waiting for them, if there is one. */
   failure(): string | undefined;
   /** Where their logs are, in a sentence. */
   readonly logs: string;
-  /** Ends both, and removes what `start` made. */
+  /** Stops both, and removes what `start` created. */
   remove(): Promise<void>;
 }

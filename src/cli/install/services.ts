@@ -1,8 +1,9 @@
-// The peer and the agent of a machine as systemd services, which start at boot.
+// Runs the peer and the agent as systemd services, which start at boot.
 //
-// V1. `install` makes a new installation, converts one of an earlier release, and continues one that was interrupted: each step looks at
-//     what is there.
-// V2. The agent is stopped last, and only for a moment: after ten seconds without it, other nodes would replace its replicas.
+// V1. `install` creates an installation, converts one of an earlier release, or resumes an interrupted one:
+//     each step checks the current state.
+// V2. The agent is stopped last, and only briefly: after ten seconds without it, other nodes would replace
+//     its replicas.
 
 import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -53,14 +54,14 @@ import {
 } from './units.ts';
 
 export interface ServicesOptions {
-  /** Of the box. */
+  /** The machine's data directory. */
   readonly directory: string;
   /** The file that node runs as `orion`. */
   readonly mainFile: string;
   readonly system: System;
 }
 
-/** Of the box that runs as services here; undefined if there is none. */
+/** The data directory of the installed services; undefined if there are none. */
 export function directoryOfServices(system: System): string | undefined {
   const [file] = valuesOf(filesOfUnit(agentUnit, system).slice(0, 1), 'EnvironmentFile');
   return file !== undefined && basename(file) === 'orion.env' ? dirname(file) : undefined;
@@ -82,7 +83,7 @@ export function directoryLeftBehind(system: System): string | undefined {
   return home && [home, dirname(home)].find((directory) => existsSync(variablesFile(directory)));
 }
 
-/** Throws USAGE for a folder that services cannot use. */
+/** Throws USAGE for a directory that services cannot use. */
 export function assertUsable(directory: string): void {
   if (/^[\w./@+-]+$/.test(directory) && !/^\/(home|root|tmp|run)\//.test(`${directory}/`)) return;
   const message = `services cannot keep data in ${directory}: choose a directory outside home directories, without spaces, with --data-dir`;
@@ -166,7 +167,7 @@ export class Services implements Runner {
     handOver(dataDir, user, owner);
   }
 
-  /** Only a person ends the wait: systemd starts again what ends. */
+  /** Only an interrupt ends the wait, because systemd restarts a daemon that exits. */
   failure(): string | undefined {
     return this.#failure;
   }

@@ -36,15 +36,15 @@ import { assertReady } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import type { Runner } from './runner.ts';
 
-/** How long a new peer may take until it answers, on a small board with other work, in milliseconds. */
+/** How long a new peer may take to become ready, even on a small, busy machine. */
 const answerMs = 120_000;
 const pollMs = 250;
 
-/** A clock that says less has not been set since the machine was switched on. */
+/** An earlier date means that the clock has not been set since boot. */
 const earliest = '2025-01-01';
 
 export interface Site {
-  /** Of the box. */
+  /** The machine's data directory. */
   readonly directory: string;
   readonly runner: Runner;
 }
@@ -52,7 +52,7 @@ export interface Site {
 export interface BootstrappedMachine {
   readonly box: InstalledMachine;
   readonly recoveryKey: string;
-  /** For the next box. */
+  /** For the next machine. */
   readonly invitation: string;
 }
 
@@ -62,7 +62,7 @@ export async function bootstrapMachine(
     readonly cluster: string;
     readonly name: string;
     readonly place: Place;
-    /** Default: in a process of its own. */
+    /** Default: in a separate process. */
     readonly issue?: Issue;
   },
 ): Promise<BootstrappedMachine> {
@@ -91,7 +91,7 @@ export async function bootstrapMachine(
   }
 }
 
-/** Ends a box that is not {@link finishMachine finished}, and removes it. */
+/** Stops and removes an installation that is not {@link finishMachine finished}. */
 export async function discard({ directory, runner }: Site): Promise<void> {
   await runner.remove();
   clearMachine(directory);
@@ -107,18 +107,18 @@ async function begin(site: Site): Promise<void> {
   beginMachine(site.directory);
 }
 
-/** What a command left behind that was killed: it may hold the ports of this machine. */
+/** Removes the leftovers of a killed command, which may still hold this machine's ports. */
 export async function removeUnfinished(site: Site): Promise<void> {
   if (isUnfinished(site.directory)) await discard(site);
 }
 
 export interface JoinedMachine {
   readonly box: InstalledMachine;
-  /** For the next box; undefined after an agent has joined. */
+  /** For the next machine; undefined after an agent has joined. */
   readonly invitation: string | undefined;
 }
 
-/** `place`: of its peer; absent for an agent alone. */
+/** `place`: the addresses of its peer; undefined for an agent alone. */
 export async function joinMachine(
   site: Site,
   {
@@ -158,7 +158,7 @@ export async function joinMachine(
   return joined;
 }
 
-/** SHA-256 of the certificates by which tokens and invitations may name the cluster of the machine in `folder`. */
+/** SHA-256 of the certificates by which tokens and invitations may name the cluster of the machine in `directory`. */
 export function casOf(directory: string): readonly string[] {
   const { authorities = [], certificates = [] } = new CredentialFile(agentDirectory(directory)).current ?? {};
   return [...authorities, ...certificates.slice(1)].map((one) => fingerprintOf(new X509Certificate(one)));
@@ -175,7 +175,7 @@ export async function isAccepted(site: Site, box: InstalledMachine, token: strin
     );
 }
 
-/** An access token for `user` from the peer of this box. Throws what {@link untilTakesPart} throws. */
+/** An access token for `user` from the peer of this machine. Throws what {@link untilTakesPart} throws. */
 export function firstToken(site: Site, box: InstalledMachine, user: string): Promise<string> {
   const full = `${user}-${box.name}`.slice(0, 58);
   let name = full.replace(/-$/, '');
@@ -187,14 +187,14 @@ export function firstToken(site: Site, box: InstalledMachine, user: string): Pro
         name,
       });
     } catch (error) {
-      // Of an earlier box with this name, or an answer was lost.
+      // The name belongs to an earlier machine, or a response was lost.
       if (isOrionError(error, 'CONFLICT')) name = `${full}-${randomHex(2)}`;
       throw error;
     }
   });
 }
 
-/** Resolves once the peer of a box that was there before is ready. Throws what {@link untilTakesPart} throws. */
+/** Resolves once the peer of an existing installation is ready. Throws what {@link untilTakesPart} throws. */
 export const untilReady = (site: Site, box: InstalledMachine): Promise<void> =>
   untilTakesPart(site, () => assertReady(box, site.directory));
 
@@ -209,8 +209,8 @@ export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =
   );
 
 /**
- * What `ask` answers as soon as the peer of this box takes part in its cluster. Throws INTERNAL when it ends at its start, and UNREACHABLE when
- * it does not come so far.
+ * Retries `ask` until it succeeds. Throws INTERNAL if a daemon exits during startup, and UNREACHABLE on
+ * timeout.
  */
 async function untilTakesPart<T>(
   { runner }: Pick<Site, 'runner'>,

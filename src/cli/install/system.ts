@@ -5,21 +5,24 @@ import { existsSync } from 'node:fs';
 import { OrionError } from '../../lib/errors.ts';
 
 export interface System {
-  /** Before each path outside the data: empty on a real machine. */
+  /** Prefix of every path outside the data directory; empty on a real machine. */
   readonly root: string;
   readonly isRoot: boolean;
-  /** It runs, and so starts services. */
+  /** Whether systemd is running. */
   readonly hasSystemd: boolean;
-  /** Runs a program, and answers what it prints. Throws INTERNAL with what it says when it fails. */
+  /** Runs a program and returns its output. Throws INTERNAL with its error output if it fails. */
   run(command: string, ...args: readonly string[]): string;
-  /** Runs `line` with `sudo` in this terminal, and answers its exit code. Throws FORBIDDEN where there is no `sudo`. */
+  /**
+   * Runs `line` with `sudo` in this terminal and returns its exit code. Throws FORBIDDEN if `sudo` is
+   * missing.
+   */
   asRoot(line: readonly string[]): number;
 }
 
 export const thisSystem: System = {
   root: '',
   isRoot: process.getuid?.() === 0,
-  hasSystemd: existsSync('/run/systemd/system'), // as sd_booted(3) has it
+  hasSystemd: existsSync('/run/systemd/system'), // as in sd_booted(3)
   run: (command, ...args) => {
     const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
     if (status === 0) return stdout;

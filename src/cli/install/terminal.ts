@@ -14,7 +14,6 @@ import type { Runner } from './runner.ts';
 
 const restartMs = 2_000;
 const logBytesMax = 16 * 1024 ** 2;
-/** Between two looks at the size of the logs, in milliseconds. */
 const logLookMs = 10_000;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -63,7 +62,7 @@ export class Terminal implements Runner {
     return this.#failure;
   }
 
-  /** T1. Resolves when both have ended. */
+  /** T1. Resolves when both have exited. */
   async untilInterrupted(): Promise<void> {
     this.#state = 'running';
     const looks = setInterval(() => {

@@ -57,12 +57,12 @@ export function tokensOf({ env }: Caller, authorities: readonly string[]): reado
     .filter((token) => authorities.includes(caIn(token) ?? ''));
 }
 
-/** Commands of the caller use the cluster from now on, as after `orion login`. Answers the name of the new context. */
+/** Makes the cluster the caller's current context, as `orion login` does. Returns the context's name. */
 export function addContext(caller: Caller, { cluster, peers, token }: Access): string {
   return caller.as(() => {
     const { peers: known } = readContexts(caller.env);
     let name = cluster;
-    // One that leads here is of an earlier cluster on this machine.
+    // A context with these peers belongs to an earlier cluster on this machine, and is replaced.
     const isOther = (urls: readonly string[] = peers): boolean => !urls.some((url) => peers.includes(url));
     for (let next = 2; isOther(known.get(name)); next += 1) name = `${cluster}-${next}`;
     keepAccess(name, { peers, credentials: { token } }, caller.env);

@@ -22,7 +22,7 @@ export class Draft {
   readonly #name: string;
   readonly #owner: string;
   readonly #head: readonly string[];
-  /** As it was before anybody touched it. */
+  /** The text as first written. */
   readonly #original: string;
 
   constructor(file: string, { metadata, spec }: Service) {
@@ -46,7 +46,10 @@ export class Draft {
     await this.#write([], this.#original);
   }
 
-  /** What the file says now, without our lines; nothing when it was removed in the editor. Throws `USAGE` for another encoding. */
+  /**
+   * The file's content without the marked lines; empty if the editor removed it. Throws `USAGE` for another
+   * encoding.
+   */
   async text(): Promise<string> {
     const bytes = await readFile(this.file).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return Buffer.of();
@@ -59,7 +62,7 @@ export class Draft {
     return lines.filter((line) => !line.startsWith(mark)).join('\n');
   }
 
-  /** Whether `text` asks for nothing. */
+  /** Whether `text` is empty or unchanged. */
   isUntouched(text: string): boolean {
     return text === this.#original || text.trim() === '';
   }
@@ -107,7 +110,7 @@ export class Draft {
   }
 }
 
-/** Where `path` stands in a text that parses: a peer, which never saw the text, names no line. */
+/** Finds the line of `path` locally, because a peer never sees the text. */
 function lineOf(text: string, path: string): number | undefined {
   try {
     return readManifests(text, 'yaml', {})[0]?.document.lineOf(partsOf(path));

@@ -7,7 +7,7 @@
 import { OrionError } from '../../lib/errors.ts';
 
 const nameForm = /^[A-Za-z_][A-Za-z0-9_]*$/;
-/** Behind a backslash within double quotes; a backslash before anything else stays. */
+/** Escapes within double quotes. A backslash before any other character is kept. */
 const escapes: Readonly<Record<string, string>> = {
   n: '\n',
   r: '\r',
@@ -53,14 +53,14 @@ export function parseEnvFile(text: string, file: string): Readonly<Record<string
   return Object.fromEntries(variables);
 }
 
-/** Where the text in quotes ends; -1: not yet. */
+/** The index of the closing quote, or -1. */
 function endOf(text: string, quote: string): number {
   if (quote !== '"') return text.indexOf(quote);
   const [inside = ''] = /^(?:[^"\\]|\\[^])*/.exec(text) ?? [];
   return inside.length < text.length && text[inside.length] === '"' ? inside.length : -1;
 }
 
-/** A `#` behind a space begins a comment everywhere; without a space, only for some programs (V1). */
+/** A `#` after a space always starts a comment; without a space, programs disagree (V1). */
 function unquoted(written: string, name: string, refuse: (why: string) => OrionError): string {
   const value = written.replace(/\s+#.*$/s, '').trimStart();
   if (value.includes('#'))
@@ -73,6 +73,6 @@ const doubleQuoted = (value: string, known: ReadonlyMap<string, string>): string
     escaped === undefined ? (known.get(name ?? '') ?? whole) : (escapes[escaped] ?? whole),
   );
 
-/** `${NAME}` stands for a variable of this file further up; anything else is text. */
+/** Expands `${NAME}` to an earlier variable of this file; everything else is literal. */
 const filledIn = (value: string, known: ReadonlyMap<string, string>): string =>
   value.replaceAll(/\$\{([A-Za-z_]\w*)\}/g, (whole, name: string) => known.get(name) ?? whole);

@@ -14,17 +14,20 @@ export const jsonFile = /\.json$/i;
 const manifestFile = /\.(?:ya?ml|json)$/i;
 /** Locks, swap files and copies of editors, of macOS, and of programs that merge or synchronise. */
 const leftover = /^(?:\._|\.#|#.*#$|~\$|\.~)|(?:~|\.(?:sw[a-p]|bak|old|orig|rej|tmp|save|part))$/i;
-/** Read of a file with another name, to see whether it was meant as a manifest. */
+/** How much to read of a file with another extension, to detect a misnamed manifest. */
 const glanceBytes = 4_096;
 
 export interface DirectoryFiles {
   /** By name. */
   readonly manifests: readonly string[];
-  /** What was passed over although somebody may miss it (F1), in sentences. */
+  /** Messages about skipped files that the user may have meant to include (F1). */
   readonly notes: readonly string[];
 }
 
-/** Throws `USAGE` for a folder without manifests: it would ask for nothing, or with `--prune` for worse. */
+/**
+ * Throws `USAGE` for a directory without manifests: applying it would do nothing, or delete services with
+ * `--prune`.
+ */
 export function manifestsIn(directory: string): DirectoryFiles {
   const manifests: string[] = [];
   const notes: string[] = [];
@@ -46,7 +49,10 @@ export function manifestsIn(directory: string): DirectoryFiles {
   throw new OrionError('USAGE', [message, ...notes].join('\n'));
 }
 
-/** What a file is if it is none of ours, empty where nobody takes it for one; undefined: it is read, also to tell what is wrong in it. */
+/**
+ * Describes a file of another tool; empty if it needs no mention. Undefined if it must be read as a manifest,
+ * even an invalid one.
+ */
 function otherKind(file: string): string | undefined {
   const { text } = textOfFile(file);
   const isJson = jsonFile.test(file);
@@ -67,7 +73,7 @@ function otherKind(file: string): string | undefined {
 const isMap = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** JSON as tsconfig.json has it: with comments, and commas behind the last item. */
+/** Accepts comments and trailing commas, as in tsconfig.json. */
 function withoutComments(text: string): string {
   const string = /"(?:\\.|[^"\\\n])*"/.source;
   const plain = text.replaceAll(new RegExp(`${string}|//[^\\n]*|/\\*[^]*?\\*/`, 'g'), (found) =>
@@ -82,7 +88,7 @@ function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** F1. Looks at the beginning alone. */
+/** F1. Reads only the start of the file. */
 function beginsAsManifest(file: string): boolean {
   const bytes = Buffer.alloc(glanceBytes);
   try {

@@ -108,17 +108,17 @@ export class ManifestFiles {
     );
   }
 
-  /** Uploads what the cluster lacks of the files of services. */
+  /** Uploads the sources that the cluster lacks. */
   upload(client: OrionClient): Promise<void> {
     return this.#files.upload(client);
   }
 
-  /** Of all files that an apply reads, as they are now: each with a text that is another one after each change. */
+  /** Maps every file that an apply reads to a string that changes whenever the file does. */
   versions(): Promise<ReadonlyMap<string, string>> {
     return this.#files.versions();
   }
 
-  /** Nothing more is uploaded: temporary files go. */
+  /** Removes temporary files; no upload is possible afterwards. */
   release(): void {
     this.#files.release();
   }
@@ -132,7 +132,7 @@ export class ManifestFiles {
     return this.manifests.flatMap(({ services }) => services.map(({ name }) => name));
   }
 
-  /** Likely mistakes: each as a peer tells it, and with its place for people. */
+  /** Likely mistakes, each as a peer words it and with file and line. */
   get mistakes(): readonly { readonly told: string; readonly placed: string }[] {
     return this.#sources.flatMap(({ manifest, document, file }) =>
       [...mistakesIn(manifest), ...this.#withoutPackages(manifest)].map((mistake) => {
@@ -148,7 +148,7 @@ export class ManifestFiles {
     );
   }
 
-  /** A program that would not find its packages: git ignores them as a rule. */
+  /** Warns if a program would lack its packages, which are usually ignored by git. */
   #withoutPackages(manifest: Manifest): readonly Mistake[] {
     return programsIn(manifest).flatMap(({ name, spec, path }) => {
       if (!this.#files.lacksPackages(spec)) return [];
@@ -158,7 +158,7 @@ export class ManifestFiles {
     });
   }
 
-  /** `error` as a peer gave it for these manifests, with file and line of each issue. Anything else stays as it is. */
+  /** Adds file and line to each issue of a peer's validation error. Returns other errors unchanged. */
   located(error: unknown): unknown {
     if (!isOrionError(error) || error.issues.length === 0) return error;
     return withIssues(
@@ -178,7 +178,7 @@ export class ManifestFiles {
   }
 }
 
-/** `sources` with the archives for which the digests in them stand. Throws the place of what cannot be packed. */
+/** Replaces the placeholder digests in `sources` with their archives. A packing error names file and line. */
 async function packed(
   sources: readonly FileManifest[],
   archives: SourceFiles,
@@ -209,7 +209,7 @@ async function packed(
   }));
 }
 
-/** JSON is YAML, too, and read as that its values have lines. */
+/** JSON is parsed as YAML to get line numbers. */
 function manifestsOf(
   text: string,
   { isJson, ...options }: ParseOptions & { readonly isJson: boolean },
@@ -218,7 +218,7 @@ function manifestsOf(
   try {
     return readManifests(text, 'yaml', options);
   } catch (error) {
-    // Sound JSON can still have more parts than are read as YAML; a peer takes it.
+    // Valid JSON can exceed the limits of the YAML parser; a peer still accepts it.
     if (isJson && isOrionError(error, 'MALFORMED')) return readManifests(text, 'json', options);
     throw error;
   }

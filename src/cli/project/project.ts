@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { decodeText } from '../../lib/text-encoding.ts';
 
 export interface Project {
-  /** A name for its manifest: that of its package, else that of the folder. */
+  /** A name for its manifest: the package's name, else the directory's. */
   readonly name: string;
   /** Undefined: there is nothing to run yet. */
   readonly program: Program | undefined;
@@ -13,11 +13,11 @@ export interface Project {
 
 interface Program {
   readonly run: { readonly runtime: 'node'; readonly entry: string } | { readonly command: string };
-  /** On which it listens, where it takes none from its environment. */
+  /** The fixed port of a program that does not read one from its environment. */
   readonly port: number | undefined;
 }
 
-/** Where a program begins that no package.json names, with one of `extensions`. */
+/** Entry files to try, with one of `extensions`, if package.json names none. */
 export const entriesWith = (extensions: readonly string[]): readonly string[] =>
   ['server', 'app', 'main', 'index'].flatMap((name) => extensions.map((extension) => `${name}.${extension}`));
 
@@ -55,7 +55,7 @@ export function portIn(program: string): number | undefined {
   return port === undefined ? undefined : Number(port);
 }
 
-/** What cannot be read as JSON says nothing. */
+/** Invalid JSON is ignored. */
 export function packageIn(directory: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(textOf(join(directory, 'package.json')));

@@ -26,26 +26,29 @@ import { isMap, packageIn } from './project.ts';
 
 type Place = { readonly directory: string } | { readonly git: GitPlace; readonly written: string };
 
-/** Of rules about what is packed, the strongest last. Files in a repository are there on purpose, so its .gitignore says nothing. */
+/**
+ * Ignore files, in rising precedence. A repository's .gitignore is not used, because its files were committed
+ * on purpose.
+ */
 const ignoreFiles = { directory: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
 
 export class SourceFiles {
-  /** By what the user wrote, as seen from its manifest; with what stands for it (P1). */
+  /** Sources by location, each with its placeholder (P1). */
   readonly #places = new Map<string, { readonly place: Place; readonly stand: Source }>();
-  /** By the digest that stood for it. */
+  /** By placeholder digest. */
   readonly #packed = new Map<string, PackedSource>();
   /**
-   * Manifests and files with variables, which archives leave out: a change of `replicas` is none of the program, and passwords have no
-   * business there.
+   * Manifests and environment files, which archives omit: a change of `replicas` must not change the source,
+   * and passwords must not be uploaded.
    */
   readonly #local = new Set<string>();
   readonly #read = new Set<string>();
-  /** Digests of folders whose package.json names packages that are not in them. */
+  /** Digests of directories whose package.json names packages that are not in them. */
   readonly #bare = new Set<string>();
   readonly #ends: (() => void)[] = [];
   readonly #stderr: Writable;
 
-  /** `stderr`: for the progress of uploads, where a person sees it. */
+  /** `stderr`: shows upload progress if it is a terminal. */
   constructor(stderr: Writable) {
     this.#stderr = stderr;
   }
@@ -67,7 +70,7 @@ export class SourceFiles {
     return textOfFile(file).text;
   }
 
-  /** What stands for `written` until it is packed. `base`: the folder of its manifest. */
+  /** Returns the placeholder for `written`. `base`: the directory of its manifest. */
   stand(written: string, base: string): Source {
     const git = gitPlaceOf(written, base);
     const place: Place = git === undefined ? { directory: resolve(base, written) } : { git, written };
@@ -79,7 +82,9 @@ export class SourceFiles {
     return stand;
   }
 
-  /** Packs all of them. Throws the first problem, after `locate` has said where `stand` is named. */
+  /**
+   * Packs all sources. Throws the first error, with the position that `locate` returns for its placeholder.
+   */
   async pack(locate: (stand: Source, error: OrionError) => OrionError): Promise<void> {
     for (const { place, stand } of this.#places.values()) {
       try {
@@ -91,12 +96,12 @@ export class SourceFiles {
     }
   }
 
-  /** The archive for which `source` stands; one that was written out stays. */
+  /** Returns the archive for a placeholder, and any other source unchanged. */
   archiveOf(source: Source): Source {
     return this.#packed.get(source.digest)?.source ?? source;
   }
 
-  /** Whether the packages that the program in a folder needs are neither sent nor installed. */
+  /** Whether the packages that the program in a directory needs are neither sent nor installed. */
   lacksPackages({ source, build, runtime }: ServiceSpec): boolean {
     if (source === undefined || build !== undefined || !['node', 'command'].includes(runtime)) return false;
     return this.#bare.has(source.digest);
@@ -129,7 +134,7 @@ export class SourceFiles {
     }
   }
 
-  /** Of all that was read and packed, as it is now: each file with a text that is another one after each change. */
+  /** Maps every file that was read or packed to a string that changes whenever the file does. */
   async versions(): Promise<ReadonlyMap<string, string>> {
     const versions = new Map<string, string>();
     for (const file of this.#read) {
@@ -142,7 +147,7 @@ export class SourceFiles {
         const listed = await listSource(place.directory, this.#options('directory'));
         for (const [file, version] of listed.versions()) versions.set(file, version);
       } catch (error) {
-        versions.set(place.directory, messageOf(error)); // It changes when this does.
+        versions.set(place.directory, messageOf(error)); // A different error counts as a change.
       }
     }
     return versions;

@@ -1,10 +1,10 @@
-// The working directory as the shell shows it. The kernel resolves links, and a service whose path leads through `current ->
-// releases/7` would stay with that release when the link moves on.
+// Resolves paths against the shell's logical working directory. The kernel resolves links, so a service whose
+// path goes through `current -> releases/7` would otherwise keep that release when the link changes.
 
 import { statSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 
-/** `path` as an absolute one, by way of `$PWD` where that leads to the same place. */
+/** Makes `path` absolute, using `$PWD` if that resolves to the same place. */
 export function absolutePath(path: string, env: Readonly<Record<string, string | undefined>>): string {
   const resolved = resolve(path);
   const shown = env['PWD'];

@@ -1,4 +1,4 @@
-// `orion cert set|authority`: certificates for hosts of routes, beside those that the cluster gets itself.
+// `orion cert set|authority`: uploads certificates for routes, and prints the CA for local names.
 
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';

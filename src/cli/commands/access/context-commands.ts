@@ -29,7 +29,7 @@ const columns: readonly Column<ContextRow>[] = [
 abstract class ContextCommand extends OrionCommand {
   output = outputOption();
 
-  /** What is printed of the contexts that there are. Throws before anything is done when `-o` is none. */
+  /** Validates `-o` first, then computes and prints `value`. */
   protected async show<T>(value: () => T, views: Views<T>): Promise<void> {
     const format = parseOutputFormat(this.output);
     this.print(await rendered(format, value(), views, this.tableStyle(format)));
@@ -54,11 +54,11 @@ export class ContextListCommand extends ContextCommand {
   }
 }
 
-/** Changes the file, and says what it did. */
+/** Base class of the commands that modify the context file. */
 abstract class ContextChange extends ContextCommand {
   name = Option.String({ name: 'NAME' });
 
-  /** The contexts after the change; throws when it cannot be. */
+  /** Returns the contexts after the change; throws if it is invalid. */
   protected abstract changed(contexts: Contexts): Contexts;
   protected abstract readonly action: string;
 

@@ -13,7 +13,6 @@ import { keepAccess } from '../../connection/keep-access.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 
-/** Between two looks, in milliseconds. */
 const lookMs = 500;
 
 export class ClusterLockCommand extends ClientCommand {
@@ -74,7 +73,9 @@ export class ClusterLockCommand extends ClientCommand {
     this.print('Plain text is still accepted. To end it: orion cluster lock --finish\n');
   }
 
-  /** Until all machines with this role that can have certificates have them. Answers those without one. */
+  /**
+   * Waits until every eligible machine with this role has a certificate. Returns the machines without one.
+   */
   async #follow(client: OrionClient, awaited: 'peer' | 'agent'): Promise<SecurityResponse['plain']> {
     let told = 0;
     for (;;) {

@@ -73,7 +73,7 @@ export class CertRotateCommand extends OutputCommand {
       const contexts = answer.token === undefined ? [] : this.access().replaceToken(answer.token);
       for (const context of contexts) this.say(`context ${context} has your new token`);
     } finally {
-      // The old token has ended, so the new one is printed even if it cannot be stored.
+      // The old token is revoked, so the new one is printed even if it cannot be stored.
       await this.show(format, answer, { table: renderSecurity, names: namesIn });
     }
   }

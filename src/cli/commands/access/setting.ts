@@ -1,4 +1,4 @@
-// `orion setting set|get|ls|rm`: small texts that the cluster keeps, and that services can use.
+// `orion setting set|get|ls|rm`: small text values that the cluster stores for services.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
@@ -50,7 +50,9 @@ export class SettingSetCommand extends OutputCommand {
     return withinLimit(this.#unmarked(textOfFile(file ?? '')));
   }
 
-  /** A byte-order mark says how a file is encoded, and is no part of its text: programs that get the setting would stumble over it. */
+  /**
+   * Drops the byte-order mark: it is not part of the text, and would confuse programs that read the setting.
+   */
   #unmarked({ text, mark }: InputText): string {
     if (mark !== undefined) {
       const how = mark === 'UTF-8' ? 'without its byte-order mark' : `as UTF-8: the file is in ${mark}`;
@@ -60,7 +62,7 @@ export class SettingSetCommand extends OutputCommand {
   }
 }
 
-/** Throws TOO_LARGE: a peer would break the connection off before it had read so much. */
+/** Throws TOO_LARGE locally, because a peer would close the connection before reading the whole body. */
 function withinLimit(data: string): string {
   const bytes = Buffer.byteLength(data);
   if (bytes <= limits.settingBytesMax) return data;
@@ -91,7 +93,7 @@ export class SettingGetCommand extends OutputCommand {
     await this.show(format, setting, { ...settingViews, table: ({ spec }) => this.#text(spec.data) });
   }
 
-  /** Without an end of its own, the next prompt would stand behind it. */
+  /** On a terminal, adds a final line break so that the prompt starts on a new line. */
   #text(data: string): string {
     if (!isTerminal(this.context.stdout)) return data;
     return escaped(data.endsWith('\n') ? data : `${data}\n`);

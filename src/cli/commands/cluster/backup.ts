@@ -46,7 +46,7 @@ export class BackupCommand extends ClientCommand {
     }
   }
 
-  /** Verified as it comes, and durable when it resolves. */
+  /** Verifies the backup while downloading it. The file is durable when this resolves. */
   async #download(path: string): Promise<{ readonly header: BackupHeader; readonly bytes: number }> {
     const file = await open(path, 'w', 0o600).catch((error: unknown) => {
       throw new OrionError('USAGE', `${path} cannot be written: ${messageOf(error)}`);

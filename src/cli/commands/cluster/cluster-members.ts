@@ -13,10 +13,10 @@ abstract class MembersCommand extends OutputCommand {
 
   /** The id of the peer that is added, removed or promoted. */
   abstract id: string;
-  /** How many voters the change takes away or brings in, once it is done. */
+  /** The change in the number of voters. */
   protected abstract difference(view: ClusterView): number;
   protected abstract change(): Promise<MembersResponse>;
-  /** What has happened, for people. */
+  /** The result, as a message for the user. */
   protected abstract outcome(): string;
 
   /** Further consequences, printed before the question. */
@@ -35,7 +35,7 @@ abstract class MembersCommand extends OutputCommand {
     });
   }
 
-  /** By what the peer that is asked knows, which may be a little behind: with `--yes` it counts for nothing. */
+  /** Uses the contacted peer's view, which may lag slightly. `--yes` skips it. */
   async #ask(view: ClusterView): Promise<void> {
     const before = view.quorum.voters;
     const after = before + this.difference(view);
@@ -140,7 +140,7 @@ export class ClusterPromoteCommand extends MembersCommand {
   }
 }
 
-/** Throws `NOT_FOUND` before anyone is asked about a peer that there is not. */
+/** Throws `NOT_FOUND` for an unknown peer, so that no confirmation is requested for it. */
 export function memberOf({ peers }: ClusterView, id: string): ClusterView['peers'][number] {
   const peer = peers.find((one) => one.id === id);
   if (peer !== undefined) return peer;

@@ -31,7 +31,7 @@ export class ClusterStatusCommand extends OutputCommand {
   }
 }
 
-/** The table of peers, the quorum, and where the log stands. */
+/** Renders the peers, the quorum and the log position. */
 function renderCluster(view: ClusterView, style: TableStyle): string {
   const leader = view.leader === null ? 'no leader is known' : `${view.leader} leads`;
   const log = `term ${view.term}, committed ${view.commitIndex}, applied ${view.appliedIndex}, as ${view.self} sees it`;
@@ -47,7 +47,7 @@ function renderLog({ self, log: { base, lastIndex, bytes } }: ClusterView): stri
   return `log of ${self}: entries ${base + 1} to ${lastIndex}, ${bytesOf(bytes)}`;
 }
 
-/** `3/3 voters, can lose 1`; only a leader knows who is there. */
+/** `3/3 voters, can lose 1`; only the leader knows which voters are connected. */
 function renderQuorum({ quorum }: ClusterView): string {
   if (quorum.have === null) return `${quorum.voters} voters, ${quorum.need} needed`;
   const spare = quorum.have - quorum.need;

@@ -4,10 +4,13 @@ import { OrionError } from '../../../lib/errors.ts';
 import { drainedType, partsOfDrain } from '../../../model/scheduling/node.ts';
 import { observe, type ObjectSource } from '../inspect/observe.ts';
 
-/** `cancelled`: somebody uncordoned the node; `stopped`: by the signal. */
+/** `cancelled`: the node was uncordoned; `stopped`: the signal aborted. */
 type DrainEnd = 'drained' | 'cancelled' | 'stopped';
 
-/** Says each news of the drain of `name` once. Throws NOT_FOUND if the node goes, and what the client throws. */
+/**
+ * Reports each change in the drain of `name` once. Throws NOT_FOUND if the node is deleted, and client
+ * errors.
+ */
 export async function followDrain(
   client: ObjectSource,
   name: string,

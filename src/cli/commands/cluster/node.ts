@@ -14,7 +14,7 @@ import { followDrain } from './drain-follow.ts';
 abstract class NodeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
-  /** `outcome`: what to say of the node after its name. */
+  /** `outcome`: the text printed after the node's name. */
   protected async tell(write: Promise<Node>, outcome: string): Promise<void> {
     const format = this.outputFormat();
     const name = objectName('node', this.name);

@@ -79,8 +79,8 @@ export class PeerStartCommand extends OrionCommand {
   }
 
   /**
-   * In `ms`, unless the process has ended by then: an exit waits for threads, and one that hangs in a write to a dead disk
-   * would keep it for ever.
+   * Kills the process after `ms`. A normal exit waits for threads, and would hang if one is blocked on a dead
+   * disk.
    */
   async #endHard(ms: number, reason: unknown): Promise<void> {
     await sleep(ms);

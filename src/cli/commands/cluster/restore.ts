@@ -1,4 +1,4 @@
-// `orion restore FILE`: the first peer of a new cluster, with everything that a backup holds.
+// `orion restore FILE`: creates the first peer of a new cluster from a backup.
 
 import { Option } from 'clipanion';
 import { OrionCommand } from '../../orion-command.ts';

@@ -19,7 +19,7 @@ interface StopRequest extends StopMessage {
 
 const signals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
-/** Resolves with the first request to stop. `onShutdown`: the signal of a shutdown, where one is heard (T3). */
+/** Resolves with the first stop request. `onShutdown`: the signal that announces a machine shutdown (T3). */
 export function stopRequested(onShutdown?: NodeJS.Signals): Promise<StopRequest> {
   return new Promise((resolve) => {
     const leaveServices = (): void => settle({ kind: 'stop', services: false });

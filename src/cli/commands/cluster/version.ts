@@ -1,4 +1,5 @@
-// `orion version`: of this program, and of every peer, agent and proxy. It warns of mismatches, and of what holds the level back.
+// `orion version`: shows the versions of this program and of every peer, agent and proxy. Warns about
+// mismatches and about peers that hold back the feature level.
 
 import { supportedLevel } from '../../../model/level.ts';
 import { version } from '../../../model/version.ts';
@@ -11,7 +12,7 @@ import { type Column, renderTable } from '../../output/table.ts';
 
 interface Build {
   readonly id: string;
-  /** Null when it is not known: nothing was heard of it, or it is of a release that does not say. */
+  /** Null if the component is not connected, or its release does not report a version. */
   readonly version: string | null;
   /** The highest feature level that it supports. */
   readonly level: number | null;
@@ -21,9 +22,9 @@ interface Versions {
   readonly client: string;
   readonly level: ClusterView['level'] | null;
   readonly peers: readonly (Build & { readonly api: string })[];
-  /** Null while no leader can tell. */
+  /** Null if no leader reports them. */
   readonly agents: readonly Build[] | null;
-  /** By the node whose agent reports it. Null while no leader can tell. */
+  /** By node. Null if no leader reports them. */
   readonly proxies: readonly Omit<Build, 'level'>[] | null;
 }
 
@@ -86,7 +87,7 @@ const levelColumn: Column<Build> = {
 
 const apiColumn: Column<Versions['peers'][number]> = { title: 'API', cell: (peer) => peer.api, leaves: 1 };
 
-/** What does not go together, and what to do about it. */
+/** Version mismatches, each with a hint. */
 function warnings(versions: Versions): readonly string[] {
   return [differing(versions), outdatedProxies(versions), waiting(versions)].filter(
     (warning) => warning !== undefined,
@@ -112,7 +113,7 @@ function outdatedProxies({ agents, proxies }: Versions): string | undefined {
   return `warning: the proxy runs another version than the agent on ${names}: upgrade and restart all agents of that machine; if that does not help, see the proxy's log`;
 }
 
-/** Which peers keep the cluster below the level that the others support: one that is off does, too. */
+/** Names the peers, including disconnected ones, that keep the cluster below the supported level. */
 function waiting({ level, peers }: Versions): string | undefined {
   if (level === null || level === undefined || level.active >= level.supported) return undefined;
   const behind = peers.filter((peer) => (peer.level ?? 0) < level.supported);

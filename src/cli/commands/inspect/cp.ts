@@ -1,4 +1,5 @@
-// `orion cp FROM TO`, one of them `SERVICE[/INDEX]:PATH`: files and folders as `cp -r` copies them, or a tar file by way of `-`.
+// `orion cp FROM TO`, where one side is `SERVICE[/INDEX]:PATH`: copies like `cp -r`, or streams a tar file
+// with `-`.
 
 import { Option } from 'clipanion';
 import { stat } from 'node:fs/promises';
@@ -103,7 +104,7 @@ async function sourceAt(path: string): Promise<Source> {
   return { path, isFolder: stats.isDirectory() };
 }
 
-/** An error of the replica's side counts more than its consequences here. */
+/** Prefers the replica's error over the local error that it caused. */
 async function withTunnel(tunnel: Tunnel, work: Promise<unknown>): Promise<void> {
   try {
     await work;

@@ -1,4 +1,4 @@
-// `orion events`: what happened to objects, the newest at the end.
+// `orion events`: lists events, newest last.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,7 +1,7 @@
-// `orion exec SERVICE[/INDEX] [-it] -- COMMAND…`: a program in the place of a replica.
+// `orion exec SERVICE[/INDEX] [-it] -- COMMAND…`: runs a program in a replica's environment.
 //
-// X1. The exit code is that of the program, or 125 if there is none, as with `docker exec`.
-// X2. Standard output and standard error hold what the program wrote, byte for byte.
+// X1. The exit code is the program's, or 125 if it could not be run, as with `docker exec`.
+// X2. Standard output and standard error hold the program's output, byte for byte.
 
 import { Option } from 'clipanion';
 import { basename } from 'node:path';
@@ -74,7 +74,7 @@ export class ExecCommand extends ClientCommand {
     const signalled = new Set<string>();
     const listeners = passedSignals.map((name) => {
       const listener = (): void => {
-        if (signalled.has(name)) tunnel.close(); // It does not end by that.
+        if (signalled.has(name)) tunnel.close(); // The first signal did not stop it.
         signalled.add(name);
         tunnel.signal(name);
       };
@@ -87,7 +87,7 @@ export class ExecCommand extends ClientCommand {
     ]);
     try {
       await written.catch((error: unknown) => {
-        tunnel.close(); // Nobody reads what it writes, as in `orion exec … | head`.
+        tunnel.close(); // The reader has closed the pipe, as in `orion exec … | head`.
         throw new OrionError('INVALID', 'The output of the command was closed by its reader.', {
           cause: error,
         });

@@ -8,10 +8,9 @@ import { OrionCommand } from '../../orion-command.ts';
 import { outputOption, parseOutputFormat, rendered } from '../../output/output.ts';
 import type { TableStyle } from '../../output/table.ts';
 
-/** Cells of a line of text. */
 const lineWidth = 96;
 
-/** What can be explained, and where it stands in which schema. */
+/** A kind that can be explained, with its schema and the path within it. */
 interface Subject {
   readonly title: string;
   readonly schema: SchemaName;
@@ -47,7 +46,7 @@ export class ExplainCommand extends OrionCommand {
   }
 }
 
-/** Throws `USAGE` for what is no kind. */
+/** Throws `USAGE` for an unknown kind. */
 function subjectOf(kind: string): Subject {
   if (/^(config|manifest)s?$/i.test(kind)) {
     return { title: 'Config (orion.yaml)', schema: 'Manifest', path: [] };

@@ -19,11 +19,11 @@ export interface FollowOptions {
   readonly format: OutputFormat;
   readonly style: TableStyle;
   readonly print: (text: string) => void;
-  /** For people. */
+  /** Prints a message for the user. */
   readonly say: (text: string) => void;
 }
 
-/** Resolves never; rejects when the cluster refuses the request. */
+/** Never resolves; rejects if the cluster refuses the request. */
 export async function followObjects(options: FollowOptions): Promise<void> {
   const { client, kind, selectors } = options;
   const list = await client.listAll(collectionOf(kind), selectors);
@@ -48,7 +48,7 @@ export async function followObjects(options: FollowOptions): Promise<void> {
   }
 }
 
-/** F1: what leads from `known` to `items`. */
+/** F1: the changes between `known` and `items`. */
 function differences(
   known: ReadonlyMap<string, OrionObject>,
   items: readonly OrionObject[],

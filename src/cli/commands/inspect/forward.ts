@@ -66,7 +66,7 @@ export class ForwardCommand extends ClientCommand {
       const sent = pipeline(socket, tunnel.input).catch(() => undefined);
       socket.once('close', (hasFailed) => {
         if (hasFailed) tunnel.close();
-        else void sent.then(() => tunnel.close()); // What it sent last arrives.
+        else void sent.then(() => tunnel.close()); // Deliver the remaining data first.
       });
       const received = pipeline(tunnel.output, socket).catch(() => undefined);
       await tunnel.ended;

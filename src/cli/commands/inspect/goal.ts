@@ -31,8 +31,8 @@ export function parseGoal(text: string): Goal {
 }
 
 /**
- * Whether `object` (undefined: it is not there) is as `goal` says. A condition counts only once it speaks of the spec as it
- * is now. A field is compared as text; an object or a list, as JSON.
+ * Whether `object` (undefined if absent) meets `goal`. A condition counts only if it describes the current
+ * spec. A field is compared as text; an object or a list, as JSON.
  */
 export function isReached(goal: Goal, object: OrionObject | undefined): boolean {
   if (goal.kind === 'delete') return object === undefined;

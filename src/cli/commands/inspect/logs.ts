@@ -1,7 +1,7 @@
-// `orion logs SERVICE [-f] [--previous] [--since 10m] [--grep TEXT] ...`: what the replicas of a service write.
+// `orion logs SERVICE [-f] [--previous] [--since 10m] [--grep TEXT] ...`: prints the output of replicas.
 //
-// L1. Standard output holds what the replicas wrote, and nothing else: what is missing of it is told on standard error. Only a terminal
-//     shows the level of a JSON line in front of it, and control characters as text.
+// L1. Standard output holds only that output; gaps are reported on standard error. Only on a terminal are
+//     JSON lines prefixed with their level and control characters escaped.
 
 import { Option } from 'clipanion';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';

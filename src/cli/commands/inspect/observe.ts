@@ -10,12 +10,11 @@ import { namePattern } from '../../../model/names.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import { Outages } from '../../output/outages.ts';
 
-/** What this needs of the client. */
 export type ObjectSource = Pick<OrionClient, 'listAll' | 'watch'>;
 
 type ObjectOf<K extends ObjectKind> = Extract<OrionObject, { kind: K }>;
 
-/** What is known of some kinds. */
+/** A cache of objects, by kind and name. */
 export class Objects {
   readonly #byKind = new Map<string, Map<string, OrionObject>>();
 
@@ -69,7 +68,7 @@ export async function objectsNow(client: ObjectSource, kinds: readonly ObjectKin
   return (await listed(client, kinds)).objects;
 }
 
-/** The objects of `kinds` as they are now, and again after each change, until `signal` is aborted. `say`: for people. */
+/** Yields the objects of `kinds` now and after each change, until `signal` aborts. `say` reports outages. */
 export async function* observe(
   client: ObjectSource,
   kinds: readonly ObjectKind[],
@@ -101,7 +100,7 @@ async function listed(
   let from: string | undefined;
   for (const kind of kinds) {
     const { items, resourceVersion } = await client.listAll(collectionOf(kind));
-    from ??= resourceVersion; // The oldest: what came later is passed over (O2).
+    from ??= resourceVersion; // Watch from the oldest version; repeated changes are ignored (O2).
     for (const item of items) objects.put(item);
   }
   return { objects, from: from ?? '0' };

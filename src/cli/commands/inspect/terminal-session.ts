@@ -13,12 +13,15 @@ export function terminalSizeOf(output: object): TerminalSize {
   return { columns: columns || smallest.columns, rows: rows || smallest.rows };
 }
 
-/** DEC modes that programs set, and that spoil a shell: cursor keys, mouse, focus, pasting in brackets. The cursor is shown again. */
+/**
+ * Resets the DEC modes that would disturb a shell (cursor keys, mouse, focus, bracketed paste), and shows the
+ * cursor.
+ */
 const usualModes =
   '\x1b[?1l\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1004l\x1b[?1006l\x1b[?2004l\x1b[?25h\x1b[0m';
 const otherScreen = { enter: '\x1b[?1049h', leave: '\x1b[?1049l' };
 
-/** Answers the exit code; rejects as `ended` does. */
+/** Returns the exit code; rejects if `tunnel.ended` does. */
 export async function withTerminal(
   tunnel: Tunnel,
   { input, output }: { readonly input: ReadStream; readonly output: WriteStream },

@@ -21,13 +21,12 @@ const refreshMs = 2_000;
 const orders = ['cpu', 'memory', 'restarts', 'lag'] as const;
 type Order = (typeof orders)[number];
 
-/** A table of one kind of things. */
+/** A sorted table of replicas or nodes. */
 interface Ranking<T> {
   readonly columnsFor: (rows: readonly T[]) => readonly Column<T>[];
-  /** What is in it, in order. */
   readonly rowsOf: (usage: Usage) => readonly T[];
   readonly nameOf: (row: T) => string;
-  /** Only of this one. */
+  /** Restricts the rows to this service. */
   readonly service?: string | undefined;
 }
 
@@ -70,7 +69,7 @@ export class TopCommand extends OutputCommand {
     const client = this.client();
     const usage = await usageFrom(client);
     if (ranking.service !== undefined && ranking.rowsOf(usage).length === 0) {
-      await client.get('services', ranking.service); // Throws for one that is not there.
+      await client.get('services', ranking.service); // Throws if the service does not exist.
       this.say(`no replica of ${ranking.service} runs`);
     }
     const { stdout } = this.context;
@@ -142,7 +141,7 @@ async function usageFrom(client: OrionClient): Promise<Usage> {
   }
 }
 
-/** Highest first; those that are equal stay as they are. */
+/** Highest first; ties keep their order. */
 const by =
   <T>(valueOf: (row: T) => number | undefined) =>
   (a: T, b: T): number =>

@@ -70,8 +70,8 @@ export class WaitCommand extends OutputCommand {
   }
 
   /**
-   * The object as it was last seen, once the goal is reached or the signal is aborted. Throws NOT_FOUND when it is not
-   * there, or goes, though it shall be as something.
+   * Returns the object as last seen, once the goal is reached or the signal aborts. Throws NOT_FOUND if it is
+   * absent or deleted, unless deletion is the goal.
    */
   async #untilReached({ kind, name, goal, signal }: Waited): Promise<OrionObject | undefined> {
     const client = this.client();
@@ -101,7 +101,7 @@ export class WaitCommand extends OutputCommand {
   }
 }
 
-/** What the one object that is watched became, step by step; undefined where it went. */
+/** The successive states of the watched object; undefined means deleted. */
 function statesIn(update: WatchUpdate): readonly (OrionObject | undefined)[] {
   if (update.type === 'RESET') return [update.items[0]];
   if (update.type !== 'CHANGE') return [];

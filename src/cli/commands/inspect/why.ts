@@ -17,7 +17,7 @@ import type { OutputFormat } from '../../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { findObject, objectsNow } from './observe.ts';
 
-/** Of an object's events; all of them are in the JSON. */
+/** The table shows this many events; the JSON has all. */
 const eventsShown = 10;
 
 export class WhyCommand extends OutputCommand {
@@ -122,7 +122,7 @@ function renderWhyUrl({ answer, service, problems }: WhyUrl): string {
   return `answered by ${answer}\n${lines.map((line) => `  ${printable(line)}\n`).join('')}${more}`;
 }
 
-/** `service/hello` is taken as it is printed elsewhere. Throws `USAGE` for another kind. */
+/** Accepts `service/hello` as well as `hello`. Throws `USAGE` for another kind. */
 function nameIn(text: string): string {
   if (!text.includes('/')) return text;
   const { kind, name = '' } = parseTarget(text, undefined);
@@ -225,7 +225,7 @@ function lastWords(replicas: readonly ReplicaState[]): string {
     .join('');
 }
 
-/** One column a filter: `ok`, or what it lacks. */
+/** One column per filter: `ok`, or the reason why the node fails it. */
 function verdictColumns(nodes: readonly NodeVerdict[], isWide: boolean): readonly Column<NodeVerdict>[] {
   const names = nodes[0]?.filters.map(({ filter }) => filter) ?? [];
   return [
@@ -239,13 +239,13 @@ function verdictColumns(nodes: readonly NodeVerdict[], isWide: boolean): readonl
         cell: (one) => (verdict(one)?.passed === true && !isWide ? 'ok' : (verdict(one)?.detail ?? '')),
         tone: (one) => (verdict(one)?.passed === false ? 'bad' : undefined),
         isCut: true,
-        leaves: nodes.every((one) => verdict(one)?.passed === true) ? 1 : undefined, // it is no reason
+        leaves: nodes.every((one) => verdict(one)?.passed === true) ? 1 : undefined, // passed everywhere
       };
     }),
   ];
 }
 
-/** A line for each: what would let more nodes take a replica. */
+/** One line for each hint that would let more nodes accept a replica. */
 function remedies(nodes: readonly NodeVerdict[]): string {
   const lines = nodes.flatMap(({ filters }) => filters.flatMap(({ remedy }) => remedy ?? []));
   return [...new Set(lines)].map((line) => `  ${line}\n`).join('');

@@ -65,7 +65,7 @@ export class RunCommand extends OutputCommand {
 
   /** Undefined if `signal` aborts first. Throws NOT_FOUND if the run is deleted before its result is seen. */
   async #untilEnded(created: Run, signal: AbortSignal): Promise<Run | undefined> {
-    if (!isActive(created)) return created; // the answer to a repeated request
+    if (!isActive(created)) return created; // the response to a repeated request
     const { name, resourceVersion: from } = created.metadata;
     const { onPeer } = new Outages((text) => this.say(text));
     const updates = this.client().watch({

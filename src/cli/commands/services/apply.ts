@@ -54,7 +54,10 @@ export class ApplyCommand extends FollowCommand {
   }
 }
 
-/** Uploads the files of services, and sends `files` as one request. Throws what the client throws, with the places of problems in the files. */
+/**
+ * Uploads the sources of services and applies `files` in one request. Adds file and line to validation
+ * errors.
+ */
 export async function applyFiles(
   client: OrionClient,
   files: ManifestFiles,
@@ -71,7 +74,10 @@ export async function applyFiles(
   }
 }
 
-/** What a peer warns of, and the likely mistakes in `files`, with their places; a peer of an older version knows none of them. */
+/**
+ * Merges the peer's warnings with the locally detected ones, which have file and line and which older peers
+ * do not report.
+ */
 export function warningsOf({ warnings = [] }: ApplyResponse, { mistakes }: ManifestFiles): readonly string[] {
   const told = new Set(mistakes.map((mistake) => mistake.told));
   return [...warnings.filter((warning) => !told.has(warning)), ...mistakes.map(({ placed }) => placed)];

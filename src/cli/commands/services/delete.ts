@@ -34,7 +34,7 @@ export class DeleteCommand extends OutputCommand {
     if (kind.name === 'Peer') {
       throw new OrionError('USAGE', 'a peer cannot be deleted: use orion cluster remove');
     }
-    // A run goes with its job, or by `keep`: the API takes its deletion as a cancellation.
+    // Runs are deleted with their job or by `keep`; the API treats DELETE as a cancellation.
     await this.deleteObject(kind.name, name, kind.name === 'Run' ? 'cancelled' : 'deleted');
   }
 }

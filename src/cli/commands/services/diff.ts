@@ -1,4 +1,4 @@
-// `orion diff -f FILE|DIR|-`: what applying files would change.
+// `orion diff -f FILE|DIR|-`: shows what applying manifests would change.
 
 import { Option } from 'clipanion';
 import { exitFailed, exitOk, exitUsage } from '../../exit.ts';
@@ -7,7 +7,7 @@ import { renderDiff } from '../../output/dry-run.ts';
 import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
 import { applyFiles, applyViews } from './apply.ts';
 
-/** As diff(1) has it: something differs. */
+/** As in diff(1). */
 const exitDiffers = 1;
 
 export class DiffCommand extends OutputCommand {

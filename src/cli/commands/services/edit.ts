@@ -25,7 +25,7 @@ import { FollowCommand } from './follow-command.ts';
 
 /** Used if neither VISUAL nor EDITOR is set. */
 const defaultEditor = 'vi';
-/** Of one text, while the status of its service keeps changing. */
+/** Attempts to apply one text while the service's status keeps changing. */
 const triesMax = 10;
 
 export class EditCommand extends FollowCommand {
@@ -92,7 +92,7 @@ export class EditCommand extends FollowCommand {
     }
   }
 
-  /** Resolves when the editor has ended. Throws `USAGE` when there is none, or it says that it failed. */
+  /** Resolves when the editor exits. Throws `USAGE` if it is missing or fails. */
   async #openEditor(file: string): Promise<void> {
     const { env } = this.context;
     const editor = env['VISUAL'] || env['EDITOR'] || defaultEditor;
@@ -113,7 +113,7 @@ export class EditCommand extends FollowCommand {
   }
 }
 
-/** Applies `body` if the service still asks for what it did when it was `opened` (E2). Throws what the client throws. */
+/** Applies `body` if the service's spec still equals that of `opened` (E2). */
 async function applyOver(client: OrionClient, opened: Service, body: string): Promise<ApplyResponse> {
   let known = opened;
   for (let tries = 1; ; tries += 1) {
@@ -134,7 +134,7 @@ const overtaken = (name: string, cause: unknown): OrionError =>
     { cause },
   );
 
-/** All that an edit could overwrite. */
+/** The fields that an edit could overwrite. */
 const askedOf = ({ metadata, spec }: Service): unknown => [
   metadata.uid,
   metadata.owner,
@@ -144,5 +144,5 @@ const askedOf = ({ metadata, spec }: Service): unknown => [
 
 /** Ctrl-C reaches the whole process group; while the editor runs, only the editor handles it. */
 function leaveToEditor(): void {
-  // Nothing is to be done here.
+  // Registering a listener disables the default exit.
 }

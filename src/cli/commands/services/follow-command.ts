@@ -18,7 +18,7 @@ import { paintFor } from '../../output/colour.ts';
 import { LiveLines } from '../../output/live-lines.ts';
 import { type FollowOutcome, followRollouts, lookAtRollouts } from './rollout-follow.ts';
 
-/** How long a command that is not followed looks whether its services run, in milliseconds. */
+/** How long a command that does not follow rollouts waits for its services to run. */
 const lookMs = 5_000;
 import { printable } from '../../../views/text.ts';
 
@@ -36,21 +36,21 @@ export abstract class FollowCommand extends OutputCommand {
     return this.wait ?? (isTerminal(stdout) && isTerminal(stderr));
   }
 
-  /** What to think about once more, on standard error. */
+  /** Prints warnings on standard error. */
   protected warn(warnings: readonly string[]): void {
     const { stderr, env } = this.context;
     for (const warning of warnings)
       this.say(`${paintFor(stderr, env)('warning:', 'warning')} ${printable(warning)}`);
   }
 
-  /** How long it is followed, in milliseconds. Throws `USAGE`; to be called before anything is done. */
+  /** The value of `--timeout`. Throws `USAGE`, so call it before making changes. */
   protected patienceMs(): number {
     return parseDuration(this.timeout, '--timeout');
   }
 
   /**
-   * Follows the rollouts of the services `names`, says how they end, and sets the exit code: 1 for one that failed or took
-   * too long, 130 for Ctrl-C. Answers with what was seen last.
+   * Follows the rollouts of the services `names`, reports the outcome, and sets the exit code: 1 for a
+   * failure or timeout, 130 for Ctrl-C. Returns the last observed state.
    */
   protected async follow(client: OrionClient, names: readonly string[]): Promise<FollowOutcome> {
     const patienceMs = this.patienceMs();
@@ -115,7 +115,7 @@ export abstract class FollowCommand extends OutputCommand {
 const moreOf = (name: string): string =>
   `  progress: orion rollout status ${name}; logs: orion logs ${name}; why: orion why ${name}`;
 
-/** What people can do about services that failed; those of before go on running. */
+/** Hints for failed rollouts. The replicas of the previous revision keep running. */
 function remedies(failed: readonly (readonly [string, Rollout | undefined])[]): string {
   return failed
     .flatMap(([name, rollout]) => [

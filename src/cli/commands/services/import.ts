@@ -1,4 +1,4 @@
-// `orion import FILE`: a manifest made from a file of Compose or PM2, or a Procfile.
+// `orion import FILE`: converts a Compose file, a PM2 ecosystem file or a Procfile to a manifest.
 
 import { Option } from 'clipanion';
 import { OrionCommand } from '../../orion-command.ts';

@@ -19,7 +19,7 @@ export class InitCommand extends OrionCommand {
     details: `It runs the start script of package.json, or a file such as server.js. If there is neither, the command also writes a small ${serverName}. It never changes existing files.`,
   };
 
-  // oxlint-disable-next-line typescript/require-await -- every command answers with a promise
+  // oxlint-disable-next-line typescript/require-await -- the base class requires a promise
   protected override async run(): Promise<void> {
     if (existsSync(fileName)) throw isHere(fileName);
     const project = projectIn(process.cwd());
@@ -64,7 +64,7 @@ server.listen(Number(PORT), '127.0.0.1', () => {
 process.on('SIGTERM', () => server.close(() => process.exit(0)));
 `;
 
-/** Valid as it stands. `build`: what installs the packages of the project, if it has any. */
+/** Returns a valid manifest. `build`: the command that installs the project's packages, if it has any. */
 export function manifestFor({ name, program }: Project, build?: string): string {
   const run = program?.run ?? { runtime: 'node', entry: serverName };
   const port = program?.port;

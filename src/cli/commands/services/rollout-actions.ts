@@ -11,7 +11,7 @@ abstract class RolloutActionCommand extends OutputCommand {
 
   protected abstract readonly action: RolloutAction;
 
-  /** What happens now, in a few words. */
+  /** The result, in a few words. */
   protected abstract outcomeOf(service: Service): string;
 
   protected override async run(): Promise<void> {

@@ -25,10 +25,12 @@ export interface FollowOutcome {
   readonly rollouts: ReadonlyMap<string, Rollout | undefined>;
 }
 
-/** Where a rollout is told: its state as it changes, and what is worth a line of its own. */
+/** Receives the progress of rollouts: `show` for their state, `note` for separate messages. */
 type RolloutTeller = Pick<LiveLines, 'show' | 'note'>;
 
-/** As {@link followRollouts}, for `forMs` at most, or until `ended`; only failures are said. */
+/**
+ * Like {@link followRollouts}, but stops after `forMs` or when `ended` resolves, and reports only failures.
+ */
 export async function lookAtRollouts(
   client: ObjectSource,
   names: readonly string[],
@@ -65,7 +67,7 @@ export async function followRollouts(
   const say = (text: string): void => lines.note(text);
   const told = new Set<string>();
   const failed = new Set<string>();
-  /** Services of which a failed replica was told. */
+  /** Services for which a failed replica was reported. */
   const explained = new Set<string>();
   let rollouts: ReadonlyMap<string, Rollout | undefined> = new Map();
   for await (const objects of observe(client, ['Service', 'Assignment', 'Node'], { signal, say })) {
@@ -90,7 +92,6 @@ export async function followRollouts(
   return { end: 'stopped', rollouts };
 }
 
-/** In which colour a rollout stands. */
 export const rolloutTones: Readonly<Record<Rollout['state'], Tone | undefined>> = {
   waiting: undefined,
   progressing: undefined,
@@ -98,7 +99,7 @@ export const rolloutTones: Readonly<Record<Rollout['state'], Tone | undefined>> 
   failed: 'bad',
 };
 
-/** The rollout of each service in `names` as it is now; undefined for one that is not there. */
+/** The current rollout of each service in `names`; undefined for a service that does not exist. */
 export async function rolloutsNow(
   client: ObjectSource,
   names: readonly string[],
@@ -156,7 +157,7 @@ function lineOf(name: string, rollout: Rollout | undefined): LiveLine {
   };
 }
 
-/** Why a replica failed; the lines that it wrote last stand indented below. */
+/** Describes a replica's failure, followed by its last output lines. */
 function failureText(service: string, { index, node, reason, exitCode, message }: FailedReplica): string {
   const [how = '', ...wrote] = message.split('\n');
   const code = exitCode === null || how.includes(String(exitCode)) ? '' : `, exit code ${exitCode}`;
@@ -164,7 +165,7 @@ function failureText(service: string, { index, node, reason, exitCode, message }
   return [`${first}${how === '' ? '' : `: ${how}`}`, ...wrote.map((line) => `    ${line}`)].join('\n');
 }
 
-/** That a failed rollout went back, and, `inFull`, with the lines that a replica wrote last. */
+/** Describes a reverted rollout; with `inFull`, adds the failed replica's last output lines. */
 function revertText(service: string, { message, reverted = '' }: Rollout, inFull: boolean): string {
   const wrote = inFull ? reverted.split('\n').slice(1) : [];
   return [`${objectName('service', service)}: ${message}`, ...wrote.map((line) => `    ${line}`)].join('\n');

@@ -6,8 +6,8 @@ import type { Service } from '../../../model/objects.ts';
 import { parseName } from '../../kinds.ts';
 
 /**
- * What `write` answers for each of `given`, names of services as `web` or `service/web`. Throws `NOT_FOUND` before the first write if
- * one of them is not there.
+ * Calls `write` for each service in `given` (`web` or `service/web`). Throws `NOT_FOUND` before the first
+ * write if one does not exist.
  */
 export async function writeServices(
   client: OrionClient,
@@ -21,7 +21,7 @@ export async function writeServices(
   return written;
 }
 
-/** `web` of `web` and `service/web`; undefined for what can name no service. */
+/** Returns `web` for `web` and `service/web`; undefined for an invalid service name. */
 export function serviceNameIn(text: string): string | undefined {
   const name = text.replace(/^(?:services?|svc)\//i, '');
   return namePattern.test(name) ? name : undefined;

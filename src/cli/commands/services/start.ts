@@ -85,7 +85,7 @@ export class StartCommand extends FollowCommand {
     if (this.follows) await this.follow(client, names);
   }
 
-  /** Options that only something new takes. */
+  /** The given options that apply only to a new program. */
   #wishes(): readonly string[] {
     const { name, port, replicas, env, command, build } = this;
     const given = { name, port, replicas, env, command, build };
@@ -191,7 +191,7 @@ export class StartCommand extends FollowCommand {
   }
 }
 
-/** A word with a mistake in it looks like the name of an image: nothing is created where none could run. */
+/** A mistyped name looks like an image name, so create nothing if no node can run containers. */
 async function assertContainers(client: OrionClient, given: string): Promise<void> {
   const { items } = await client.listAll('nodes');
   if (items.length === 0 || items.some(({ status }) => status.runtimes.includes('container'))) return;

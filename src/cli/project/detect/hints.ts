@@ -6,7 +6,7 @@ import { join } from 'node:path';
 interface Kind {
   readonly files: readonly string[];
   readonly what: string;
-  /** Lines to type; `PATH` stands for what was given. */
+  /** Suggested commands; `PATH` is replaced by the user's argument. */
   readonly remedy: string;
 }
 
@@ -68,7 +68,7 @@ const kinds: readonly Kind[] = [
   },
 ];
 
-/** What is known of `folder`, which was given as `path`, and what to type. */
+/** Describes `directory`, which the user gave as `path`, and suggests commands. */
 export function hintFor(directory: string, path: string): string {
   for (const { files, what, remedy } of kinds) {
     const file = files.find((one) => existsSync(join(directory, one)));

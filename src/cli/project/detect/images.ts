@@ -8,7 +8,7 @@ import type { Program } from './program.ts';
 const pattern =
   /^(?:[\w.-]+(?::\d+)?\/)?[a-z0-9]+(?:[._/-]+[a-z0-9]+)*(?::[\w][\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$/;
 
-/** Undefined for a text that is no name of an image, or more likely that of a file. */
+/** Undefined if `text` is not an image name, or is more likely a file name. */
 export function imageProgram(text: string): Program | undefined {
   const isFile =
     /^[./~]/.test(text) || /^[^/:]+\.(?:[cm]?[jt]s|py|sh|rb|php|html?|ya?ml|json|wasm)$/.test(text);

@@ -6,7 +6,7 @@ import { hash128 } from '../../../lib/hash.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import type { Program } from './program.ts';
 
-/** Its value is a digest of the folder's path, which itself is no valid label value. */
+/** Its value is a digest of the directory's path, because a path is not a valid label value. */
 const originLabel = 'started-from';
 
 function originOf({ fields: { source } }: Program): string | undefined {

@@ -10,7 +10,7 @@ type Package = Readonly<Record<string, unknown>>;
 
 interface Manager {
   readonly name: string;
-  /** Without the packages that only developers need. */
+  /** Omits development dependencies. */
   readonly install: string;
   readonly installAll: string;
 }
@@ -74,7 +74,7 @@ interface Started {
   readonly args: readonly string[];
 }
 
-/** The program in `folder`; undefined if there is none for Node. `file`: the one to run, relative to `folder`. */
+/** The Node program in `directory`, if any. `file`: the one to run, relative to `directory`. */
 export function packageProgram(directory: string, file?: string): Program | undefined {
   const found = packageIn(directory);
   const title =
@@ -110,8 +110,8 @@ export function packageProgram(directory: string, file?: string): Program | unde
 }
 
 /**
- * What `command` needs in the project `folder`: the command that installs its packages, and the words that find a tool among them.
- * Undefined without a package.json.
+ * The install command of the project in `directory`, and `command` adjusted to find a tool among its
+ * packages. Undefined without a package.json.
  */
 export function packagedCommand(
   directory: string,
@@ -129,14 +129,14 @@ export function packagedCommand(
   return { build, command: Object.hasOwn(packages, program) ? ['npx', ...command] : command };
 }
 
-/** Names that say nothing of what a program does. */
+/** Generic names that do not identify a program. */
 const isGeneric = (file: string): boolean => /^(?:server|app|main|index)\.\w+$/.test(basename(file));
 
 interface Running {
   readonly directory: string;
   readonly found: Package;
   readonly name: string;
-  /** The `build` script makes what runs. */
+  /** Whether the program is the output of the `build` script. */
   readonly isBuilt: boolean;
 }
 
@@ -181,7 +181,7 @@ function byManager(script: string, { directory, found, name, isBuilt }: Running)
   };
 }
 
-/** The command that makes the packages of a project complete; none for one that needs none. */
+/** The command that installs a project's packages, if it needs any. */
 function installing(
   directory: string,
   found: Package,
@@ -233,7 +233,7 @@ function scriptOf({ scripts }: Package, name: string): string | undefined {
   return typeof script === 'string' && script.trim() !== '' ? script.trim() : undefined;
 }
 
-/** Undefined for what needs a shell, an option of node, or a tool of the project. */
+/** Undefined if the script needs a shell, a Node option, or a tool of the project. */
 function startedBy(script: string | undefined): Started | undefined {
   if (script === undefined || /[$&|;<>*?`(){}]/.test(script)) return undefined;
   const split = splitShellWords(script);

@@ -10,7 +10,7 @@ import { hintFor } from './hints.ts';
 import { packageProgram, scriptPattern } from './packages.ts';
 import type { Program } from './program.ts';
 
-/** What runs a file that is no program by itself, by its extension. */
+/** Interpreters by file extension. */
 const interpreters: Readonly<Record<string, readonly string[]>> = {
   '.py': ['python3', '-u'],
   '.sh': ['sh'],
@@ -19,13 +19,13 @@ const interpreters: Readonly<Record<string, readonly string[]>> = {
   '.pl': ['perl'],
 };
 
-/** What the user said of the program beside its path. */
+/** The user's options for the program. */
 export interface Wanted {
   readonly command?: string | undefined;
   readonly build?: string | undefined;
 }
 
-/** Undefined if there is nothing at `path`. Throws `USAGE` for what `orion start` cannot run, with what to do. */
+/** Undefined if `path` does not exist. Throws `USAGE` with a hint if `orion start` cannot run it. */
 export function programAt(path: string, wanted: Wanted, workingDirectory: string): Program | undefined {
   const place = resolve(workingDirectory, path);
   const stats = statOf(place);
@@ -53,7 +53,7 @@ function statOf(place: string): Stats | undefined {
   }
 }
 
-/** The project of a file: the nearest folder with a package.json, not above the working directory. */
+/** The project of a file: the nearest directory with a package.json, not above the working directory. */
 function directoryFor(file: string, workingDirectory: string): string {
   const own = dirname(file);
   for (let directory = own; ; directory = dirname(directory)) {

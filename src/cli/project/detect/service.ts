@@ -11,9 +11,9 @@ import type { Program } from './program.ts';
 
 /** `--port 8080:80`. */
 export interface PublishedPort {
-  /** Of every node. */
+  /** The port published on every node. */
   readonly outer: number;
-  /** Of the program. */
+  /** The port on which the program listens. */
   readonly inner: number | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface Wishes {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** What follows from the program alone, and not from what was said of its service. */
+/** Fields that come from detection rather than from the user's options. */
 const programFields = new Set(
   'path source build runtime runtimeVersion image static entry command args'.split(' '),
 );

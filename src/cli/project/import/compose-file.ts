@@ -8,7 +8,7 @@ import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { textOfFile } from '../input-text.ts';
 import { variablesOfFile } from './variables.ts';
 
-/** Files that include or extend each other. */
+/** The maximum depth of includes and `extends`. */
 const depthMax = 16;
 
 export interface ComposeProject {
@@ -22,13 +22,13 @@ export interface ComposeProject {
 
 export interface ComposeService {
   readonly value: Raw;
-  /** Absolute: where its paths begin. */
+  /** The absolute base directory of its paths. */
   readonly directory: string;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Throws `USAGE`, and MALFORMED for what is no YAML. */
+/** Throws `USAGE`, or MALFORMED for invalid YAML. */
 export function readCompose(
   file: string,
   { env, profiles }: { readonly env: Variables; readonly profiles: readonly string[] },
@@ -49,7 +49,7 @@ export function readCompose(
 
 export const mapOf = (value: unknown): Raw => (isRaw(value) ? value : {});
 
-/** Services of profiles that are not asked for do not run; those that others depend on do. */
+/** Omits the services of unselected profiles, unless another service depends on them. */
 function chosen(
   all: ReadonlyMap<string, ComposeService>,
   profiles: readonly string[],
@@ -129,7 +129,7 @@ class Reader {
     return merged(this.#extended(source, String(service), { file: from, depth: depth + 1 }), own);
   }
 
-  /** Texts with their variables, as Compose fills them in: `${NAME:-default}`, `$$` for one `$`. */
+  /** Interpolates variables as Compose does: `${NAME:-default}`, and `$$` for `$`. */
   #filled(value: unknown, variables: Variables): unknown {
     if (typeof value === 'string') return value.includes('$') ? this.#text(value, variables) : value;
     if (Array.isArray(value)) return value.map((one) => this.#filled(one, variables));
@@ -176,5 +176,5 @@ function merged(base: Raw, own: Raw): Raw {
   return result;
 }
 
-/** Lists that are one value. */
+/** Lists that are replaced as a whole. */
 const wholeLists = new Set(['command', 'entrypoint', 'test']);

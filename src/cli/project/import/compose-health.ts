@@ -32,7 +32,7 @@ export function composeHealth(given: unknown, checking: Checking): object | unde
 const within = (seconds: number | undefined): number | undefined =>
   seconds === undefined ? undefined : Math.min(3_600, Math.max(0.1, seconds));
 
-/** A request to itself by curl or wget, which needs neither of them here. */
+/** Converts a curl or wget request to the service itself into an HTTP check, which needs neither tool. */
 const requestPattern =
   /^(?:\/usr\/bin\/)?(?:curl|wget)\b[^|;&]*?\bhttps?:\/\/(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::(\d+))?(\/[^\s'"|;&#]*)?['"]?[^|;&]*(?:\|\|\s*exit\s+\d+)?$/;
 

@@ -5,7 +5,7 @@ import { mapOf } from './compose-file.ts';
 import { secondsOf, sizeOf, wordOf } from './compose-values.ts';
 import { type ServiceDraft, shown } from './draft.ts';
 
-/** Keys that mean nothing here, or that others tell. */
+/** Keys that are irrelevant here or converted elsewhere. */
 const passedOver = new Set(
   (
     'image build command entrypoint environment env_file ports expose volumes secrets configs depends_on ' +
@@ -15,7 +15,7 @@ const passedOver = new Set(
   ).split(' '),
 );
 
-/** Remedies for keys that have no counterpart. */
+/** Hints for unsupported keys. */
 const remedies: Readonly<Record<string, string>> = {
   privileged:
     'a program that needs the whole machine runs as a process: source and command in place of image',

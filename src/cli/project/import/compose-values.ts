@@ -1,4 +1,4 @@
-// Values of a Compose file in the forms that a manifest has.
+// Converts Compose values to their manifest form.
 
 import { isRaw } from '../../../model/documents/raw.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
@@ -50,7 +50,10 @@ export interface ComposePort {
   readonly isFixed?: boolean;
 }
 
-/** `8080:80`, `127.0.0.1:5432:5432`, `9000-9001:9000-9001/udp`, or the long form. `unread`: what is none of these. */
+/**
+ * `8080:80`, `127.0.0.1:5432:5432`, `9000-9001:9000-9001/udp`, or the long form. `unread`: unparsable
+ * entries.
+ */
 export function portsOf(value: unknown): {
   readonly ports: readonly ComposePort[];
   readonly unread: readonly unknown[];

@@ -27,17 +27,17 @@ export interface ImportOptions {
   readonly profiles: readonly string[];
 }
 
-/** One service on its way. */
+/** A service during conversion. */
 interface Entry {
   readonly title: string;
   readonly service: ComposeService;
   readonly draft: ServiceDraft;
   readonly variables: Readonly<Record<string, string>>;
-  /** What of them stands in files that the manifest names. */
+  /** The variables that come from files that the manifest names. */
   readonly filed: Readonly<Record<string, string>>;
   readonly command: readonly string[] | undefined;
   readonly entrypoint: readonly string[] | undefined;
-  /** Runs from a folder, not from an image. */
+  /** Runs from a directory, not from an image. */
   readonly directory: string | undefined;
   readonly ports: readonly ComposePort[];
 }
@@ -166,7 +166,7 @@ function variablesOf(
   return { variables: result, filed };
 }
 
-/** Where its variables and words lead. */
+/** The references to other services in its variables and arguments. */
 function referencesOf(
   { variables, command = [], entrypoint = [] }: Entry,
   titles: readonly string[],
@@ -197,7 +197,7 @@ function knownPorts(
   return all;
 }
 
-/** Sets `ports`, and answers on which other services find it. */
+/** Sets `ports`, and returns those on which other services reach it. */
 function setPorts(entry: Entry, ports: readonly ComposePort[], titles: readonly string[]): Peer['ports'] {
   const { draft, directory } = entry;
   const leadsToOthers = referencesOf(entry, titles).length > 0;

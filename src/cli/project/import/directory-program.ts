@@ -7,14 +7,17 @@ import { packagedCommand, packageProgram, scriptPattern } from '../detect/packag
 import type { Program } from '../detect/program.ts';
 import type { ServiceDraft } from './draft.ts';
 
-/** A folder or file as it stands in a manifest that is written to the working directory. */
+/** The path as written in a manifest in the working directory. */
 export const pathFor = (directory: string): string => {
   const path = relative(process.cwd(), directory);
   if (path === '') return '.';
   return path.startsWith('..') ? directory : `./${path}`;
 };
 
-/** Sets what runs: `command` in `folder`, or without one what the folder tells. Undefined: it tells nothing. */
+/**
+ * Sets the command to run in `directory`, detecting one if `command` is absent. Undefined if none is
+ * detected.
+ */
 export function setDirectoryProgram(
   draft: ServiceDraft,
   directory: string,
@@ -53,7 +56,7 @@ const siteIn = (directory: string): Found | undefined =>
     ? { fields: { runtime: 'static' }, port: 'PORT', notes: [] }
     : undefined;
 
-/** Packages of Python go into a folder of their own, with the programs that they bring. */
+/** Installs Python packages and their executables into a separate directory. */
 function pythonCommand(
   directory: string,
   command: readonly string[],

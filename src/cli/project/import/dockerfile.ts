@@ -59,12 +59,12 @@ function commandIn(text: string): readonly string[] {
     const value: unknown = JSON.parse(text);
     if (Array.isArray(value)) return value.map(String);
   } catch {
-    // It is the form for the shell.
+    // Not JSON, so it is the shell form.
   }
   return shellCommand(text);
 }
 
-/** A line that was written for a shell, without one where it needs none. */
+/** Converts a shell command line to arguments, using a shell only if it needs one. */
 export function shellCommand(text: string): readonly string[] {
   const split = splitShellWords(text);
   const isPlain = !/[$&|;<>*?`(){}~\n]/.test(text) && !/^\s*\w+=/.test(text);

@@ -15,7 +15,7 @@ export class ServiceDraft {
     this.name = name;
   }
 
-  /** Without an effect for undefined. */
+  /** Ignores undefined. */
   set(field: string, value: unknown, remark?: string): void {
     if (value === undefined) return;
     this.#fields.set(field, value);
@@ -50,10 +50,10 @@ export class ServiceDraft {
 }
 
 export interface ManifestDraft {
-  /** Of the project; it becomes the owner. */
+  /** The project's name, which becomes the owner. */
   readonly name: string;
   readonly services: readonly ServiceDraft[];
-  /** What concerns no service, or one that is left out. */
+  /** Notes about the whole file, or about omitted services. */
   readonly notes: readonly string[];
 }
 
@@ -72,7 +72,7 @@ export function textOfDraft({ name, services, notes }: ManifestDraft, from: stri
   return manifestText(manifest, { head, remarks: services.flatMap((one, index) => one.remarksAt(index)) });
 }
 
-/** Names that orion takes, by those of the other file; each is used once. */
+/** Maps imported names to unique, valid orion names. */
 export function namesFor(given: readonly string[]): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   const taken = new Set<string>();

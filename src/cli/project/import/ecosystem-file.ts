@@ -15,7 +15,10 @@ import { textOfFile } from '../input-text.ts';
 const evaluationMs = 10_000;
 const nobody = 65_534;
 
-/** Gets the text on standard input, since another user may not read the file. The result goes to its third pipe: the file may print. */
+/**
+ * Reads the file's text from standard input, because its user may not be able to read the file. Writes the
+ * result to a third pipe, because the file may print.
+ */
 const evaluator = `
 const { readFileSync, writeSync } = require('node:fs');
 const { Module } = require('node:module');
@@ -66,7 +69,7 @@ async function evaluated(file: string, content: string): Promise<string> {
       ...(process.getuid?.() === 0 && { uid: nobody, gid: nobody }),
     },
   );
-  child.stdin?.on('error', () => undefined); // it may end without reading
+  child.stdin?.on('error', () => undefined); // it may exit without reading
   child.stdin?.end(content);
   const [, , errors, result] = child.stdio;
   try {
@@ -89,7 +92,7 @@ async function evaluated(file: string, content: string): Promise<string> {
 const remedy = (file: string): string =>
   `If you trust it, convert it to JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
 
-/** All of `stream`; `stop` is called when that is too much. */
+/** Reads all of `stream`, and calls `stop` if it exceeds the limit. */
 async function bounded(stream: unknown, stop: () => void): Promise<string> {
   const readable = stream as NodeJS.ReadableStream;
   let bytes = 0;
@@ -100,7 +103,7 @@ async function bounded(stream: unknown, stop: () => void): Promise<string> {
   return text(readable);
 }
 
-/** The line of an uncaught error that says what is wrong. */
+/** Extracts the message from the output of an uncaught error. */
 const reasonIn = (said: string): string =>
   said.split('\n').find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ??
   said.trim().split('\n')[0] ??

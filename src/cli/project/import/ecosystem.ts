@@ -12,7 +12,7 @@ import { setDirectoryProgram } from './directory-program.ts';
 import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
 import { readEcosystem } from './ecosystem-file.ts';
 
-/** Keys that others tell, or that orion does by itself. */
+/** Keys that are converted elsewhere, or whose function orion has built in. */
 const passedOver = new Set(
   (
     'name script args cwd interpreter exec_interpreter interpreter_args node_args interpreterArgs ' +
@@ -81,7 +81,7 @@ function serviceOf(
   return draft;
 }
 
-/** The words that PM2 runs in `folder`. */
+/** The command line that PM2 runs in `directory`. */
 function commandOf(app: Raw, directory: string): readonly string[] {
   const script = String(app['script']);
   const given = app['interpreter'] ?? app['exec_interpreter'];

@@ -53,5 +53,5 @@ export function portOfImage(image: string): number | undefined {
   return Object.hasOwn(ports, name) ? ports[name] : undefined;
 }
 
-/** Whether a service on `port` is likely to speak HTTP, as far as the number tells. */
+/** Guesses from the port number whether a service speaks HTTP. */
 export const isHttpPort = (port: number): boolean => !otherProtocols.has(port);

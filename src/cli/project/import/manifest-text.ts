@@ -3,7 +3,10 @@
 import { Document, isMap, isScalar, isSeq } from 'yaml';
 
 export interface Remark {
-  /** Of the key or item below the comment, from the root of the manifest; of a service, it is told of the service as a whole. */
+  /**
+   * Path from the manifest's root to the key or item below the comment. A service's path comments on the
+   * whole service.
+   */
   readonly path: readonly (string | number)[];
   readonly text: string;
 }

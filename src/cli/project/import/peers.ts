@@ -20,18 +20,18 @@ interface PeerPort {
 export interface Reference {
   /** Name of the service in the other file. */
   readonly peer: string;
-  /** As written, or that of the scheme; undefined: not told. */
+  /** The explicit port or the scheme's default; undefined if there is neither. */
   readonly port: number | undefined;
 }
 
 interface Found extends Reference {
   readonly start: number;
   readonly end: number;
-  /** The text is a host, and its port stands elsewhere. */
+  /** The text is a bare host, whose port is given elsewhere. */
   readonly isHostAlone: boolean;
 }
 
-/** Ports of URLs that name none. */
+/** Default ports of URL schemes. */
 const schemePorts: Readonly<Record<string, number>> = {
   http: 80,
   ws: 80,
@@ -103,7 +103,7 @@ export function withAddressedPeers(
     result[name] = withAddresses(value, peers, name);
     remarks.set(name, `${value.slice(found.start, found.end)} on every node`);
     if (!found.isHostAlone) continue;
-    // The port of a host that stands alone is in a variable beside it, or only in the program.
+    // The port of a bare host is in a sibling variable, or only in the program.
     const beside = /HOST(?:NAME)?$/i.test(name) ? name.replace(/HOST(?:NAME)?$/i, 'PORT') : `${name}_PORT`;
     const port = portFor(peer, Number(variables[beside]));
     if (port === undefined) continue;

@@ -1,4 +1,4 @@
-// Repeats one request at a fixed pace, without waiting for answers, and measures what its sender notices.
+// Repeats one request at a fixed rate, without waiting for responses, and measures failures and latency.
 
 import type { Clock } from '../../../../lib/clock.ts';
 import { messageOf } from '../../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// The course of a rehearsal: one fault at a time, under probes, with a complete recovery after each.
+// Runs a rehearsal: one fault at a time, under probes, with a complete recovery after each.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../../client/index.ts';
