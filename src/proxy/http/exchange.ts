@@ -14,6 +14,12 @@ export interface RequestLine {
   readonly target: string;
 }
 
+/** Receives the body of a response. */
+export interface BodySink {
+  write(data: Buffer): boolean;
+  end(data: Buffer | undefined, trailers: readonly string[]): void;
+}
+
 export abstract class Exchange {
   readonly client: ClientConnection;
   readonly method: string;

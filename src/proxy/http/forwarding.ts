@@ -6,15 +6,16 @@
 import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
 import { splice } from '../splice.ts';
-import type { BodySink } from './compression.ts';
-import type { Exchange } from './exchange.ts';
+import type { BodySink, Exchange } from './exchange.ts';
 import { httpLimits } from './limits.ts';
+import type { OutgoingResponse } from './middleware/middleware.ts';
+import { bodyTooLarge } from './pages.ts';
 import { type Destination, Passage, type Traffic } from './passage.ts';
 import type { Receiver, ReplicaConnection } from './replica-connection.ts';
 import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
-import { changedResponse, switchingHead } from './response-changes.ts';
 import type { ResponseHead } from './response-head.ts';
+import type { Route } from './route.ts';
 import type { Watched } from './under-way.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -77,7 +78,15 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     this.#activeMs = this.traffic.nowMs;
     this.traffic.waiting.found(to.service);
     this.#isEndless = head.contentType?.startsWith('text/event-stream') === true;
-    const { headers, sink } = changedResponse(exchange, to, head, this.backend?.id ?? '');
+    if (head.length !== undefined) head.headers.push('Content-Length', String(head.length));
+    const response: OutgoingResponse = {
+      head,
+      replica: this.backend?.id ?? '',
+      headers: head.headers,
+      sink: undefined,
+    };
+    for (const onResponse of to.route.responseHooks) onResponse(exchange, response, to);
+    const { headers, sink } = response;
     exchange.respond(head.status, headers, sink === undefined && head.length !== undefined);
     this.#hasHead = true;
     if (sink !== undefined) this.#sink = sink;
@@ -139,7 +148,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     this.#connection = connection;
     this.#sent += 1;
     this.#activeMs = this.traffic.nowMs;
-    const head = requestHead(exchange, to.target, to.route.requestChanges);
+    const head = requestHead(exchange, to.target, to.headChanges);
     connection.send(head, { method: exchange.method, isWhole: exchange.body === undefined }, this);
     if (exchange.body !== undefined) this.#sendBody(connection);
   }
@@ -160,12 +169,12 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
 
   #sendPiece(connection: ReplicaConnection, data: Buffer, isChunked: boolean): void {
     const { exchange } = this;
-    const { bodyMax } = this.to.route.spec;
+    const { bodyBytesMax } = this.to;
     exchange.bytesIn += data.length;
     if (this.#connection !== connection) return; // it was answered early
     this.#activeMs = this.traffic.nowMs;
-    if (bodyMax !== undefined && exchange.bytesIn > bodyMax)
-      return this.#giveUp(413, `This route takes ${bodyMax} bytes at most.`);
+    if (bodyBytesMax !== undefined && exchange.bytesIn > bodyBytesMax)
+      return this.#giveUp(413, bodyTooLarge(bodyBytesMax));
     if (!connection.write(data, isChunked)) exchange.body?.pause(); // F2
   }
 
@@ -199,4 +208,13 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
   #replicaName(): string {
     return `${this.to.service}/${this.backend?.index}`;
   }
+}
+
+/** The response with which both ends switch to another protocol. */
+function switchingHead({ switchHooks }: Route, head: ResponseHead): string {
+  const headers = switchHooks.reduce<readonly string[]>((before, onSwitch) => onSwitch(before), head.headers);
+  let lines = 'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n';
+  if (head.upgrade !== undefined) lines += `Upgrade: ${head.upgrade}\r\n`;
+  for (let at = 0; at < headers.length; at += 2) lines += `${headers[at]}: ${headers[at + 1]}\r\n`;
+  return `${lines}\r\n`;
 }

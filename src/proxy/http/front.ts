@@ -1,5 +1,5 @@
 // HTTP for clients: routes on the ports of this machine, and published ports whose clients speak HTTP.
-// Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (gate.ts, forwarding.ts).
+// Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (routing.ts, forwarding.ts).
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -18,7 +18,6 @@ import { ClientConnection, type PublishedTarget } from './client-connection.ts';
 import type { Exchange } from './exchange.ts';
 import { inspectFirstPiece, speaksHttp2 } from './first-piece.ts';
 import { Forwarding } from './forwarding.ts';
-import { Gate } from './gate.ts';
 import { GrpcForwarding, isGrpc } from './grpc-forwarding.ts';
 import { GrpcSessions } from './grpc-sessions.ts';
 import { httpLimits } from './limits.ts';
@@ -28,6 +27,7 @@ import { ReplicaPool } from './replica-pool.ts';
 import { endHalfClosed, requests1, type RequestsOptions } from './requests-1.ts';
 import { serve2 } from './requests-2.ts';
 import { Router } from './router.ts';
+import { routeRequest } from './routing.ts';
 import { SecureEntrance } from './secure-entrance.ts';
 import { InFlight } from './under-way.ts';
 import { WaitingRoom } from './waiting-room.ts';
@@ -63,18 +63,16 @@ export class HttpFront {
   constructor(options: HttpFrontOptions) {
     this.#options = options;
     const { table, secrets, backends, observer, waiting = new WaitingRoom() } = options;
-    const router = new Router(table);
     const certificates = new Certificates(options);
     const passwords = new Passwords(secrets);
-    const gate = new Gate({
-      router,
+    const router = new Router(table, {
       certificates,
       passwords,
       httpsPort: () => this.#httpsPort,
-      forward: (exchange, to) => this.#forward(exchange, to),
+      forward: this.#forward,
     });
     const clientOf = (socket: Duplex): ClientConnection => this.#clients.get(socket) as ClientConnection;
-    this.#requests = { observer, clientOf, pass: (exchange: Exchange) => this.#pass(gate, exchange) };
+    this.#requests = { observer, clientOf, pass: (exchange: Exchange) => this.#pass(router, exchange) };
     this.#requests1 = requests1(this.#requests);
     this.#secure = new SecureEntrance(certificates, (socket) =>
       this.#serve(socket, socket.alpnProtocol === 'h2'),
@@ -90,7 +88,6 @@ export class HttpFront {
         certificates.update();
         this.#secure.update();
       }
-      gate.update();
     });
     secrets.onChange(() => {
       passwords.update();
@@ -162,19 +159,19 @@ export class HttpFront {
   }
 
   /** A fault with one request ends that one, and not the connections of the whole machine. */
-  #pass(gate: Gate, exchange: Exchange): void {
+  #pass(router: Router, exchange: Exchange): void {
     try {
-      gate.pass(exchange);
+      routeRequest(exchange, router, this.#forward);
     } catch (error) {
       this.#options.log({ route: exchange.route, error: messageOf(error) }, 'a request cannot be answered');
       exchange.abort();
     }
   }
 
-  #forward(exchange: Exchange, to: Destination): void {
+  readonly #forward = (exchange: Exchange, to: Destination): void => {
     if (isGrpc(exchange)) new GrpcForwarding(this.#traffic, this.#sessions, exchange, to).start();
     else new Forwarding(this.#traffic, this.#pool, exchange, to).start();
-  }
+  };
 
   #look(): void {
     this.#traffic.nowMs = performance.now();

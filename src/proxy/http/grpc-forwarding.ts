@@ -101,13 +101,11 @@ export class GrpcForwarding extends Passage<ClientHttp2Session> {
 
   #headers(): OutgoingHttpHeaders {
     const { exchange, to } = this;
-    const { requestChanges } = to.route;
+    const { headChanges } = to;
     const lines: string[] = [];
-    passedHeaders(exchange, requestChanges, (name, value) => lines.push(name, value));
+    passedHeaders(exchange, headChanges, (name, value) => lines.push(name, value));
     const { client, host } = exchange;
-    for (const line of `${client.forwardedHeaders}${requestChanges?.added ?? ''}`
-      .split('\r\n')
-      .slice(0, -1)) {
+    for (const line of `${client.forwardedHeaders}${headChanges?.added ?? ''}`.split('\r\n').slice(0, -1)) {
       const colon = line.indexOf(': ');
       lines.push(line.slice(0, colon), line.slice(colon + 2));
     }

@@ -57,3 +57,9 @@ export function refuse(exchange: Exchange, { status, text, headers = [], errorPa
     errorPage ?? (isHtml ? page(titles[status] ?? 'Error', text) : `${text}\n`),
   );
 }
+
+export const bodyTooLarge = (bytesMax: number): string => `This route takes ${bytesMax} bytes at most.`;
+
+/** Browsers may cache it for an hour only, because a route can change. */
+export const sendRedirect = (exchange: Exchange, url: string): void =>
+  exchange.reply(308, ['Location', url, 'Cache-Control', 'max-age=3600'], '');

@@ -7,20 +7,23 @@ import { messageOf } from '../../lib/errors.ts';
 import type { Backend, Backends } from '../backends.ts';
 import type { Exchange } from './exchange.ts';
 import { refuse } from './pages.ts';
+import type { HeadChanges } from './request-head.ts';
 import type { Route } from './route.ts';
 import type { InFlight } from './under-way.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
-/** Where a request goes. */
+/** Where a request goes, and how. Middleware sets the optional fields. */
 export interface Destination {
   readonly route: Route;
-  readonly service: string;
-  /** Path and query for the service. */
-  readonly target: string;
-  /** Id of the replica that the client had before. */
-  readonly preferred?: string | undefined;
-  /** Set-Cookie headers for the answer: name, value. */
-  readonly cookies: readonly string[];
+  service: string;
+  /** The path and query that the service receives. */
+  target: string;
+  /** The id of the replica to try first. */
+  preferred?: string | undefined;
+  /** Set-Cookie headers for the response, as alternating names and values. */
+  cookies?: readonly string[];
+  headChanges?: HeadChanges;
+  bodyBytesMax?: number;
 }
 
 /** What all requests share. */
@@ -92,7 +95,7 @@ export abstract class Passage<Connection> {
   /** Answers the request without a service. */
   protected refuse(status: number, text: string): void {
     this.isOver = true;
-    const errorPage = status >= 500 ? this.to.route.spec.errorPage : undefined;
+    const errorPage = status >= 500 ? this.to.route.errorPage : undefined;
     refuse(this.exchange, { status, text, errorPage });
   }
 

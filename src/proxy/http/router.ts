@@ -2,8 +2,9 @@
 
 import { hostNamesFor, isBelow } from '../../model/network/route-choice.ts';
 import type { NetworkTable } from '../table.ts';
+import type { PublishedTarget } from './client-connection.ts';
 import { httpLimits } from './limits.ts';
-import { compileRoute, type Route } from './route.ts';
+import { compileRoute, type Route, type RouteContext } from './route.ts';
 
 /** What a host header leads to. */
 export interface Host {
@@ -15,15 +16,19 @@ export interface Host {
 
 export class Router {
   readonly #table: NetworkTable;
+  readonly #context: RouteContext;
+  readonly #published = new Map<string, Route>();
   /** By host name, `*.` included; every other host is the empty name. */
   #routes: ReadonlyMap<string, readonly Route[]> = new Map();
   /** As clients write them. Empty after each change. */
   #hosts = new Map<string, Host | undefined>();
   #answers: ReadonlyMap<string, string> = new Map();
 
-  constructor(table: NetworkTable) {
+  constructor(table: NetworkTable, context: RouteContext) {
+    this.#context = context;
     this.#table = table;
     this.update();
+    table.onChange(() => this.#published.clear());
   }
 
   /** The rows have changed. */
@@ -31,7 +36,7 @@ export class Router {
     const routes = new Map<string, Route[]>();
     for (const [name, spec] of this.#table.entries('route')) {
       const host = spec.host?.toLowerCase() ?? '';
-      const route = compileRoute(name, spec);
+      const route = compileRoute(name, spec, this.#context);
       const before = routes.get(host);
       if (before === undefined) routes.set(host, [route]);
       else before.push(route);
@@ -63,7 +68,18 @@ export class Router {
     return undefined;
   }
 
-  /** What an authority of certificates wants to see at `path`. */
+  /** The route of a published port, which has no options. */
+  published({ service, port }: PublishedTarget): Route {
+    const key = `${service}/${port}`;
+    let route = this.#published.get(key);
+    if (route === undefined) {
+      route = compileRoute(undefined, { path: '/', tls: 'off', service, port }, this.#context);
+      this.#published.set(key, route);
+    }
+    return route;
+  }
+
+  /** The response to an ACME HTTP-01 challenge at `path`. */
   challengeAnswer(path: string): string | undefined {
     if (this.#answers.size === 0 || !path.startsWith(challengePath)) return undefined;
     return this.#answers.get(path.slice(challengePath.length));

@@ -1,16 +1,24 @@
-// Text for clients that accept gzip.
+// `compress`: sends text as gzip to clients that accept it.
 
 import { constants, createGzip, type Gzip } from 'node:zlib';
-import { acceptsGzip } from '../../lib/accept-encoding.ts';
-import type { Exchange } from './exchange.ts';
-import { httpLimits } from './limits.ts';
-import type { ResponseHead } from './response-head.ts';
+import { acceptsGzip } from '../../../lib/accept-encoding.ts';
+import type { BodySink, Exchange } from '../exchange.ts';
+import { httpLimits } from '../limits.ts';
+import type { ResponseHead } from '../response-head.ts';
+import type { Middleware } from './middleware.ts';
 
-/** Takes the body of an answer. */
-export interface BodySink {
-  write(data: Buffer): boolean;
-  end(data: Buffer | undefined, trailers: readonly string[]): void;
-}
+export const compress: Middleware = (spec) => {
+  if (spec.compress !== true) return undefined;
+  return {
+    onResponse(exchange, response) {
+      const { head } = response;
+      const headers = compressedHeaders(exchange, head, response.headers);
+      if (headers === undefined) return;
+      response.headers = headers;
+      if (exchange.method !== 'HEAD') response.sink = compressTo(exchange, head.length === undefined);
+    },
+  };
+};
 
 const text =
   /^(?:text\/(?!event-stream)|application\/(?:[\w.+-]*(?:json|xml|javascript|yaml)|wasm)|image\/(?:svg|bmp|x-icon)|font\/(?:ttf|otf))/i;
@@ -21,9 +29,9 @@ const valueOf = (headers: readonly string[], name: string): string | undefined =
   return undefined;
 };
 
-/** Headers for the client if this answer is compressed; undefined: it goes as it is. */
-export function compressedHeaders(exchange: Exchange, head: ResponseHead): string[] | undefined {
-  const { headers, status, length, contentType } = head;
+/** The headers of the compressed response, or undefined if it stays uncompressed. Adds `Vary` to text in both cases. */
+function compressedHeaders(exchange: Exchange, head: ResponseHead, headers: string[]): string[] | undefined {
+  const { status, length, contentType } = head;
   if (contentType === undefined || !text.test(contentType)) return undefined;
   headers.push('Vary', 'Accept-Encoding');
   const isFit =
@@ -32,16 +40,16 @@ export function compressedHeaders(exchange: Exchange, head: ResponseHead): strin
   if (valueOf(headers, 'content-encoding') !== undefined) return undefined;
   if (valueOf(headers, 'cache-control')?.includes('no-transform') === true) return undefined;
   const kept = headers.flatMap((name, at) => {
-    if (at % 2 === 1 || name.toLowerCase() === 'accept-ranges') return [];
+    if (at % 2 === 1 || /^(?:accept-ranges|content-length)$/i.test(name)) return [];
     const value = headers[at + 1] ?? '';
-    // The bytes are others than those that the service has named so (RFC 9110, section 8.8.1).
+    // Compression changes the bytes, so the ETag becomes weak (RFC 9110, section 8.8.1).
     return name.toLowerCase() === 'etag' && !value.startsWith('W/') ? [name, `W/${value}`] : [name, value];
   });
   return [...kept, 'Content-Encoding', 'gzip'];
 }
 
-/** `isStream`: nobody knows when the next piece comes, so each is sent whole. */
-export function compressTo(exchange: Exchange, isStream: boolean): BodySink {
+/** With `isStream`, each chunk is flushed, because the next one may be a long time coming. */
+function compressTo(exchange: Exchange, isStream: boolean): BodySink {
   const gzip: Gzip = createGzip({
     level: 5,
     flush: isStream ? constants.Z_SYNC_FLUSH : constants.Z_NO_FLUSH,

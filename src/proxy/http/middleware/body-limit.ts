@@ -1,0 +1,15 @@
+// `bodyMax`: refuses a large Content-Length. A body of unknown length is counted as it streams (forwarding.ts).
+
+import { bodyTooLarge, refuse } from '../pages.ts';
+import type { Middleware } from './middleware.ts';
+
+export const bodyLimit: Middleware = ({ bodyMax }) => {
+  if (bodyMax === undefined) return undefined;
+  return {
+    onRequest(exchange, request, next) {
+      request.bodyBytesMax = bodyMax;
+      if ((exchange.bodyLength ?? 0) <= bodyMax) next(exchange, request);
+      else refuse(exchange, { status: 413, text: bodyTooLarge(bodyMax) });
+    },
+  };
+};
