@@ -1,5 +1,9 @@
 // Headers of tar files: POSIX ustar, with pax records for what does not fit in it. Reads those of GNU tar, too.
 // The bytes of a header follow from the entry alone, so that equal folders make equal archives everywhere.
+//
+// Why no library reads them: `tar` 7.5 and `tar-stream` 3.3 both accept an archive that is cut off between two entries, and both
+// ignore a damaged pax record and use the name truncated to 100 bytes. `tar` also truncates a long name that contains a newline,
+// and `tar-stream` reads entries after the end marker. Checking for these around a library means parsing the headers anyway.
 
 import { OrionError } from '../../lib/errors.ts';
 
