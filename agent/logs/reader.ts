@@ -3,7 +3,8 @@
 // R1. While lines are selected, one call looks at `logScanLines` of them at most, however few are wanted, and at no further one after
 //     `logTurnMs`: the caller decides when to go on.
 
-import { lineTestOf, type LogSelection } from '../../src/protocol/agent/log-selection.ts';
+import { lineTestOf } from '../../src/platform/logging/line-filter.ts';
+import type { LogSelection } from '../../src/protocol/agent/log-selection.ts';
 import { agentLimits } from '../limits.ts';
 import type { LogFile, TimedLine } from './file.ts';
 
