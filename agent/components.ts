@@ -61,7 +61,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const { agentId, start } = directory.identity;
   const prng = new Prng(randomInt(2 ** 32));
   const timing = { ...defaultTiming, ...options.timing };
-  if (!hasProc) log({}, 'no /proc here: what started as an earlier agent died is not found again');
+  if (!hasProc)
+    log({}, '/proc is not available: a replica that starts just as the agent crashes cannot be adopted');
   if (users.workloads !== undefined && users.proxy === undefined) {
     log({}, 'the proxy runs as root: create the user orion-proxy, or pass --proxy-as');
   }
@@ -86,7 +87,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
   const secrets = new SecretOpening(agentId, directory.path, user);
   const machine = new Machine(join(directory.path, 'programs'), user);
-  let reportAgain: ((assignmentId: string) => void) | undefined; // Before that, no report has been made.
+  let reportAgain: ((assignmentId: string) => void) | undefined; // Unset until the supervisor exists; nothing is reported earlier.
   const runtimes = createRuntimes({
     agentId,
     nodeId,
@@ -106,7 +107,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     runtimes,
     lacks,
     lookMs: timing.lookMs,
-    onChange: () => session.reopen('this node can run something else now'),
+    onChange: () => session.reopen('the runtimes or hardware of this node have changed'),
   });
   await inventory.start();
   const nextSequence = createSequence(start);
@@ -255,7 +256,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.close': (message) => streams.onMessage(message),
       'logs.keep': (message) => logs.pruneRuns(message),
       'logs.remove': (message) => logs.pruneRuns(message),
-      shutdown: () => departure.onAnswer(),
+      shutdown: () => departure.onAcknowledged(),
     },
     onHeard: (sentSeconds) => lease.renew(sentSeconds),
     onClosed: () => {
@@ -270,7 +271,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     credentials,
     send: (message) => void session.send(message),
     onEnrolled: () => {
-      session.reopen('this agent has other credentials');
+      session.reopen('this agent has new credentials');
       renewal.start();
     },
     log,

@@ -32,13 +32,13 @@ import type { SystemUser } from './users/users.ts';
 export interface AgentDirectory {
   readonly path: string;
   readonly identity: AgentIdentity;
-  /** Lets the next agent in. */
+  /** Releases the lock. */
   release(): void;
 }
 
 /**
- * Creates or opens it and takes its lock. Throws CONFIG_INVALID, DISK_FULL, or DIRECTORY_LOCKED while another agent lives
- * in it. `user`: that of `--run-as`.
+ * Creates or opens the directory and locks it. Throws CONFIG_INVALID, DISK_FULL, or DIRECTORY_LOCKED if another agent uses it.
+ * `user` is the `--run-as` user.
  */
 export function openDirectory(path: string, user?: SystemUser): AgentDirectory {
   if (user !== undefined) {
@@ -56,7 +56,7 @@ export function openDirectory(path: string, user?: SystemUser): AgentDirectory {
     return openMade(path);
   } catch (error) {
     if (!isErrno(error, 'ENOSPC')) throw error;
-    const message = `there is no room in ${path}: make some, or give the agent another directory`;
+    const message = `no space left in ${path}: free some disk space, or give the agent another directory`;
     throw new OrionError('DISK_FULL', message, { cause: error });
   }
 }
@@ -72,7 +72,7 @@ function openMade(path: string): AgentDirectory {
   }
 }
 
-/** An agent that was killed while it wrote a file has left its beginning. */
+/** Removes the temporary files of an agent that was killed while writing. */
 function removeUnfinished(directory: string): void {
   for (const name of fs.readdirSync(directory)) {
     if (name.endsWith(unfinishedSuffix)) fs.rmSync(join(directory, name), { force: true });
@@ -80,8 +80,8 @@ function removeUnfinished(directory: string): void {
 }
 
 /**
- * Counts this start, durably. It never falls behind the minutes since 1970, so that an agent whose directory was wiped
- * does not report under sequences that were used before.
+ * Durably increments the start count. It is never below the minutes since 1970, so an agent whose directory was wiped does not
+ * reuse sequence numbers.
  */
 function beginStart(path: string): AgentIdentity {
   const known = readWhole(path, agentIdentitySchema);
@@ -107,7 +107,7 @@ function takeLock(directory: string): () => void {
   }
   let isHeld = true;
   return () => {
-    if (isHeld) fs.rmSync(path, { force: true }); // Once: later it is somebody else's.
+    if (isHeld) fs.rmSync(path, { force: true }); // Only once: later, another agent may hold it.
     isHeld = false;
   };
 }
@@ -143,5 +143,5 @@ function tryLink(from: string, to: string): boolean {
 const locked = (directory: string, holder: ProcessIdentity): OrionError =>
   new OrionError(
     'DIRECTORY_LOCKED',
-    `process ${holder.pid} is the agent of ${directory}; stop it first, or give this one a directory of its own`,
+    `process ${holder.pid} is the agent of ${directory}; stop it first, or use another directory`,
   );

@@ -7,32 +7,32 @@ import { writeDurably } from '../src/platform/fs/durable-file.ts';
 
 const beginning = Buffer.allocUnsafeSlow(64 * 1024);
 
-/** Makes a directory and its missing parents; one that exists is fine. Throws CONFIG_INVALID. */
+/** Creates a directory and its parents, unless it exists. Throws CONFIG_INVALID. */
 export function makeDirectory(path: string): void {
   try {
     makeDirectories(path);
   } catch (error) {
     throw new OrionError(
       'CONFIG_INVALID',
-      `${path} cannot be made: ${messageOf(error)}; give the agent another directory, or the right to make this one`,
+      `cannot create ${path}: ${messageOf(error)}; give the agent another directory, or permission to create this one`,
       { cause: error },
     );
   }
 }
 
-/** Replaces the file at `path`; durable when it returns. Its directory exists. */
+/** Durably replaces the file at `path`. Its directory must exist. */
 export function writeWhole(path: string, value: unknown): void {
   writeDurably(path, `${JSON.stringify(value)}\n`);
 }
 
-/** What a schema of zod offers; the schemas themselves stand in src/protocol. */
+/** The part of a zod schema that is needed here. The schemas are in src/protocol. */
 interface Schema<T> {
   safeParse(
     value: unknown,
   ): { readonly success: true; readonly data: T } | { readonly success: false; readonly error: Error };
 }
 
-/** The file's content, or undefined when there is none. Throws CONFIG_INVALID for a file that is not of this form. */
+/** Undefined if the file does not exist. Throws CONFIG_INVALID if it does not match the schema. */
 export function readWhole<T>(path: string, schema: Schema<T>): T | undefined {
   let text: string;
   try {
@@ -45,11 +45,11 @@ export function readWhole<T>(path: string, schema: Schema<T>): T | undefined {
   if (parsed.success) return parsed.data;
   throw new OrionError(
     'CONFIG_INVALID',
-    `${path} is damaged or from a later version: ${messageOf(parsed.error)}; restore it, or delete it to begin anew`,
+    `${path} is damaged or from a later version: ${messageOf(parsed.error)}; restore it, or delete it to start over`,
   );
 }
 
-/** The beginning of a file that a service can write, and so make large. Empty if it cannot be read. */
+/** Reads only the start of a file, since a service could make it large. Empty if it is unreadable. */
 export function readBeginning(path: string): string {
   try {
     const file = fs.openSync(path, 'r');

@@ -4,61 +4,61 @@ import { assert } from '../src/lib/assert.ts';
 import { KiB, MiB, limits } from '../src/lib/limits.ts';
 
 export const agentLimits = {
-  /** Addresses that an agent tries beside the known ones while no peer answers: the newest. */
+  /** Discovered addresses that an agent also tries while no peer responds. The newest are kept. */
   agentPeersFoundMax: 8,
-  /** Between two looks of an agent at what is installed on its machine, in milliseconds. */
+  /** Interval between scans of the software installed on the machine. */
   agentLookMs: 30_000,
-  /** A control group that nobody has used for so long after it was made belongs to no start, in milliseconds. */
+  /** An unused cgroup of this age belongs to no start. */
   abandonedGroupMs: 60_000,
-  /** After the leader heard a node last, its replicas with `onIsolation: stop` are asked to stop, in milliseconds. */
+  /** From the leader's last contact with a node until its replicas with `onIsolation: stop` are asked to stop. */
   leaseMs: 5_500,
-  /** After the same moment, what is left of them is killed, in milliseconds. */
+  /** From the same moment until they are killed. */
   leaseKillMs: 7_500,
-  /** From an agent's hello to its welcome, which waits for a commit, in milliseconds. */
+  /** Timeout from the hello to the welcome, which waits for a commit. */
   agentWelcomeMs: 3_000,
-  /** For a leader to answer that the machine of an agent shuts down, in milliseconds: long enough for another one to be elected. */
+  /** Timeout for a leader to acknowledge a shutdown. Long enough for an election. */
   agentShutdownMs: 5_000,
-  /** Without a message or a pong for this long an agent gives its leader up, in milliseconds; looked at with each heartbeat. */
+  /** An agent drops a leader that sends no message or pong for this long. Checked at each heartbeat. */
   agentSilenceMs: 2_500,
-  /** First wait after every peer was tried in vain, at most, in milliseconds; doubled with each such round. */
+  /** Maximum first wait after all peers have failed. It doubles with each round. */
   agentRetryBaseMs: 100,
-  /** The longest such wait while some peer answers, in milliseconds: an election is over soon. */
+  /** Maximum wait while some peer responds. Short, because elections are quick. */
   agentRetryAnsweredMaxMs: 300,
-  /** The longest such wait while no peer answers, in milliseconds. */
+  /** Maximum wait while no peer responds. */
   agentRetryMaxMs: 2_000,
-  /** Redirects that an agent follows at once; after them it asks the next peer. */
+  /** Redirects that an agent follows in a row before it tries the next peer. */
   agentRedirectsMax: 2,
   /** URLs of peers that an agent remembers. */
   agentPeersMax: 32,
-  /** Characters that tell of the end of a replica, in one report. */
+  /** Length of the message about a replica's end, per report. */
   agentReportChars: 4_096,
-  /** Ends of such runs that an agent remembers. */
+  /** Results of hook runs that an agent remembers. */
   hookEndsMax: 200,
-  /** What the engine keeps of the output of one container, in each of two files: the agent copies it to the log of the replica. */
+  /** Size of each of the engine's two log files per container. The agent copies them to the replica's log. */
   containerLogBytesMax: 10 * MiB,
-  /** Until the engine has something to say of an image that it fetches, in milliseconds. */
+  /** Timeout for the engine to report anything about an image pull. */
   imageAnswerMs: 600_000,
-  /** Between two notes of how much of an image has arrived, in milliseconds. */
+  /** Interval between progress notes of an image pull. */
   imageNoteMs: 5_000,
-  /** How long the agent asks an engine that does not answer how a container ended, in milliseconds. */
+  /** How long the agent keeps asking an unresponsive engine for a container's exit status. */
   containerEndMs: 30_000,
-  /** Moments of reading remembered for one log file; beyond it neighbours become one. */
+  /** Timestamps kept per log file. Beyond this, adjacent ones are merged. */
   logMarksMax: 20_000,
   /** Bytes of a log file read at once. */
   logReadBytes: 64 * KiB,
-  /** Processes that a program left in the background may still write after its end, until they pause for so long, in milliseconds. */
+  /** After a program exits, output from its background processes is forwarded until they pause for this long. */
   tunnelRestMs: 100,
-  /** Lines that an agent looks at before it looks at its clock. */
+  /** Lines scanned between checks of the clock. */
   logScanLines: 250,
-  /** How long one look at logs may take on an agent before everything else has its turn, in milliseconds. */
+  /** How long log processing may run before it yields to the event loop. */
   logTurnMs: 10,
-  /** One log line; the rest of a longer one is cut off. */
+  /** Longer log lines are truncated. */
   logLineBytesMax: 16 * KiB,
-  /** One log file of a replica; beyond it long lines are cut and the older half is given up. */
+  /** Size of a replica's log file. Beyond it, long lines are truncated and the older half is dropped. */
   logFileBytesMax: 10 * MiB,
-  /** Bytes of a log file that has grown past its bound which are looked at to shorten it: a flood, or what came without an agent. */
+  /** Bytes scanned to shorten an oversized log file, such as after a flood or while no agent ran. */
   logScanBytesMax: 64 * MiB,
-  /** Between two looks for such logs that are too old, in milliseconds. */
+  /** Interval between checks for expired logs. */
   logPruneMs: 3_600_000,
 } as const;
 

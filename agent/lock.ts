@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import type { ProcessIdentity } from '../src/protocol/agent/agent-directory.ts';
 
-/** The process that holds the lock at `path`. Undefined: absent, or of no known form, and so nobody's. */
+/** The process that holds the lock at `path`. Undefined if the file is missing or malformed, which counts as unlocked. */
 export function readLock(path: string): ProcessIdentity | undefined {
   try {
     const { pid, startTime, bootId } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;

@@ -13,47 +13,47 @@ import { endOldGuards } from './users/memory-directory.ts';
 import { resolveUsers, type Users } from './users/users.ts';
 
 export interface AgentOptions {
-  /** URLs of peers; one that answers is enough, it names the others. */
+  /** Peer URLs. One reachable peer is enough, since it lists the others. */
   readonly peers: readonly string[];
   /** A DNS label, the node's name in the cluster. */
   readonly nodeId: string;
-  /** Created when it is not there. */
+  /** Created if it does not exist. */
   readonly dataDir: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Where the services of this node are reached; default that by which it reaches its peers. */
+  /** The address of this node's services. Default: the local address of the connection to the peers. */
   readonly address?: string;
-  /** For people; default the host's name. */
+  /** Display name. Default: the hostname. */
   readonly name?: string;
-  /** Default: all that the machine has. */
+  /** Default: the whole machine. */
   readonly capacity?: Resources;
-  /** Speak to peers on other machines without credentials: in plain text. Default false. */
+  /** Allows plain-text connections to peers on other machines, without credentials. Default: false. */
   readonly insecure?: boolean;
-  /** Id of a cluster that this agent may move to, whatever it belonged to. */
+  /** Id of a cluster that this agent may switch to, even if it belongs to another. */
   readonly acceptCluster?: string;
-  /** Name or uid of the user of workloads; default the agent's. Needs root. */
+  /** Name or uid of the user that runs workloads. Default: the agent's user. Needs root. */
   readonly runAs?: string;
   /** The same for the proxy; `resolveUsers` has the default. */
   readonly proxyAs?: string;
-  /** Where the proxy of this machine serves routes and names; default 80, 443 and 53, or higher ones for a user who may not open these. */
+  /** The proxy's HTTP, HTTPS and DNS ports. Default: 80, 443 and 53, or higher ports if the user may not bind those. */
   readonly proxyPorts?: Partial<ProxyPorts>;
   readonly timing?: Partial<AgentTiming>;
-  /** Bound of one log file in bytes; default `agentLimits.logFileBytesMax`. */
+  /** Maximum size of a log file. Default: `agentLimits.logFileBytesMax`. */
   readonly logFileBytesMax?: number;
   readonly log: Log;
 }
 
 export interface Agent {
-  /** Ends the agent; its services live on. */
+  /** Stops the agent and leaves its services running. */
   stop(): Promise<void>;
-  /** Ends the agent and its services; the next start runs them again. */
+  /** Stops the agent and its services. The next start runs them again. */
   stopAll(): Promise<void>;
-  /** The same as the machine shuts down: the cluster is told first, so that other nodes start the replicas at once. */
+  /** Like `stopAll`, but notifies the cluster first, so that other nodes start the replicas at once. */
   shutDown(): Promise<void>;
 }
 
 /**
- * Starts the agent; resolves when its replicas are found again and it looks for the leader. Throws USAGE, FORBIDDEN,
- * DIRECTORY_LOCKED or CONFIG_INVALID.
+ * Resolves once the agent has adopted its replicas and begun to look for the leader. Throws USAGE, FORBIDDEN, DIRECTORY_LOCKED
+ * or CONFIG_INVALID.
  */
 export async function startAgent(options: AgentOptions): Promise<Agent> {
   checkNames(options);

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { isErrno } from './files.ts';
 
-/** Makes directories for their user alone. Throws if another user owns one or can write it. */
+/** Creates directories that only this user can access. Throws if another user owns one or can write to it. */
 export function makePrivate(...directories: readonly string[]): void {
   for (const path of directories) {
     try {
@@ -13,6 +13,6 @@ export function makePrivate(...directories: readonly string[]): void {
     }
     const found = fs.lstatSync(path);
     const isOwn = found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o027) === 0;
-    if (!isOwn) throw new Error(`${path} belongs to somebody else: remove it`);
+    if (!isOwn) throw new Error(`${path} belongs to another user, or is not private: remove it`);
   }
 }

@@ -6,12 +6,11 @@ import { shutdownSignal } from '../src/lib/shutdown-signal.ts';
 import { readLock } from './lock.ts';
 import { isAlive } from './runtimes/process/process-table.ts';
 
-/** Between two looks whether it has ended, in milliseconds. */
 const pollMs = 50;
 
 /**
- * Resolves when the agent has ended, with its pid; undefined if there is none. With `services` they stop, too, and the cluster
- * replaces them. Throws FORBIDDEN for an agent of another user.
+ * Resolves with the agent's pid once it has exited, or undefined if none runs. With `services`, they stop too and the cluster
+ * replaces them. Throws FORBIDDEN for another user's agent.
  */
 export async function stopAgent(
   directory: string,

@@ -6,32 +6,32 @@ import { agentLimits } from './limits.ts';
 import type { ReplicaTiming } from './replicas/replica.ts';
 
 export interface AgentTiming extends ReplicaTiming {
-  /** Before a replica that ended again, soon after its last start, is started once more. */
+  /** Delay before restarting a replica that failed again soon after its last start. */
   readonly restartBackoff: BackoffOptions;
-  /** Between two looks at processes that an earlier agent started, in milliseconds: nobody tells of their end. */
+  /** Interval for polling adopted processes, whose exit raises no event. */
   readonly adoptedPollMs: number;
-  /** Between two looks at processes that are being stopped, in milliseconds. */
+  /** Interval for polling processes that are being stopped. */
   readonly stoppingPollMs: number;
-  /** How long the last output of a process that ended may take into its log, in milliseconds. */
+  /** Timeout for the last output of an exited process to reach its log. */
   readonly drainMs: number;
   /**
-   * How long a fresh agent waits for its leader's word before it starts anything by itself, in milliseconds. Its
-   * replicas may run elsewhere by now; but a machine that comes back without any peer must serve again, too.
+   * How long a restarted agent waits for a leader before it starts replicas itself. They may run elsewhere by then, but a
+   * machine that boots without any peer must still serve.
    */
   readonly launchHoldMs: number;
-  /** How long a replica waits for something before its status says so, in milliseconds. */
+  /** How long a replica waits before its status reports the wait. */
   readonly reportWaitMs: number;
-  /** After so long without progress, a download, pull or build counts towards the deadline of its rollout again, in milliseconds. */
+  /** After this long without progress, a download, pull or build counts towards the rollout's deadline again. */
   readonly stallMs: number;
-  /** See lease.ts: after the leader heard the node last, when its lease is over, and when guards kill. */
+  /** From the last contact with the leader until the lease expires, and until guards kill. See lease.ts. */
   readonly lease: { readonly overMs: number; readonly killMs: number };
-  /** Between two tries to save what the node shall run, in milliseconds. */
+  /** Interval between attempts to save the node's assignments. */
   readonly saveRetryMs: number;
-  /** Between two looks at the log files, in milliseconds. */
+  /** Interval for polling log files. */
   readonly logPollMs: number;
-  /** Between two measurements of what replicas use, in milliseconds. */
+  /** Interval between samples of the replicas' resource usage. */
   readonly usageSampleMs: number;
-  /** Between two looks at what is installed, in milliseconds. */
+  /** Interval between scans of the installed software. */
   readonly lookMs: number;
 }
 

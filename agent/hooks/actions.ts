@@ -8,10 +8,10 @@ import type { Answer } from './command.ts';
 
 export type Ended = Extract<HookEnd, { kind: 'ended' }>;
 
-/** Before a further try. */
+/** Back-off between attempts. */
 const retryMs = { baseMs: 1_000, maxMs: 30_000 };
 
-/** `signal` ends it at once. */
+/** `signal` aborts the hook at once. */
 export async function runActions(
   actions: readonly HookAction[],
   options: {

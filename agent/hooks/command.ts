@@ -15,24 +15,24 @@ export interface Answer {
   readonly hasPassed: boolean;
   /** Follows the name of the action: `exited with code 1`. */
   readonly words: string;
-  /** The end of what it wrote, or answered; empty if there is nothing to tell. */
+  /** The tail of its output or response. May be empty. */
   readonly output: string;
 }
 
 export const failed = (words: string): Answer => ({ hasPassed: false, words, output: '' });
 
-/** Between the request to end and the kill, in milliseconds. */
+/** From SIGTERM to SIGKILL. */
 const graceMs = 3_000;
-/** For what the program left behind to end by itself, in milliseconds. */
+/** How long the program's leftover processes get to exit by themselves. */
 const leftoverMs = 500;
 const statusDescriptor = 3;
 
-/** `$0` is the log, the others are program and arguments. The status is told apart from the output. */
+/** `$0` is the log; the rest are the program and its arguments. The exit status is reported separately from the output. */
 const script = `trap : TERM
 { (exec ${statusDescriptor}>&-; exec "$@") 2>&1; echo "$?" >&${statusDescriptor}; } |
 (trap '' TERM; exec ${statusDescriptor}>&-; tee -a "$0" | tail -c ${limits.hookReportChars})`;
 
-/** Resolves when nothing of it is left. `signal` ends it: then it has not passed, whatever its exit code. */
+/** Resolves when all its processes are gone. A command that `signal` aborts has failed, whatever its exit code. */
 export function runCommand(
   argv: readonly string[],
   options: {
@@ -95,7 +95,7 @@ export function runCommand(
   });
 }
 
-/** What `stream` gives, so far; it is short. */
+/** Collects the short output of `stream`. */
 function collect(stream: Readable | null, onData: () => void = () => {}): () => string {
   const pieces: Buffer[] = [];
   stream?.on('data', (data: Buffer) => {
@@ -110,6 +110,6 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   try {
     process.kill(-pid, signal);
   } catch {
-    // Nothing of it is left.
+    // The group is already gone.
   }
 }

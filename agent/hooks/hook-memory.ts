@@ -31,12 +31,12 @@ export class HookMemory {
     return this.#runs.has(id);
   }
 
-  /** Undefined for one that runs. */
+  /** Undefined while the run is in progress. */
   endOf(id: string): HookEnd | undefined {
     return this.#runs.get(id);
   }
 
-  /** Durable when it returns. Throws what the disk has to say: then the run must not start. */
+  /** Durable when it returns. Throws on I/O errors, and then the run must not start. */
   begin(id: string): void {
     this.#runs.set(id, undefined);
     try {
@@ -56,7 +56,7 @@ export class HookMemory {
     try {
       this.#save();
     } catch (error) {
-      this.#log({ run: id, error: messageOf(error) }, 'the end of a hook cannot be saved');
+      this.#log({ run: id, error: messageOf(error) }, 'cannot save the result of a hook');
     }
   }
 

@@ -26,7 +26,7 @@ import { sendRequest, subjectOf } from './request.ts';
 type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
 type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
 
-/** A replica, as hooks find it. */
+/** The replica that a hook runs for. */
 export interface Place {
   readonly assigned: Assigned;
   readonly ports: Readonly<Record<string, number>>;
@@ -39,9 +39,9 @@ export interface HooksOptions {
   readonly nodeId: string;
   readonly logs: Pick<Logs, 'get' | 'note' | 'pathOf'>;
   readonly lookup: LookupFunction;
-  /** Undefined for a replica that is not here any more. */
+  /** Undefined for a replica that has been removed. */
   readonly placeOf: (assignmentId: string) => Place | undefined;
-  /** False: there is no leader that takes it. */
+  /** False if the message could not be sent to a leader. */
   readonly send: (message: EndMessage) => boolean;
   readonly fraction: () => number;
   readonly secrets: SecretOpening;
@@ -51,16 +51,16 @@ export interface HooksOptions {
   readonly log: Log;
 }
 
-/** What a hook is told, beside the environment of its replica. */
+/** Passed to a hook in addition to its replica's environment. */
 interface Occasion {
   readonly hook: HookName;
   readonly revision: number;
   readonly reason?: string | undefined;
 }
 
-/** Between two looks whether a replica is still wanted while its hook runs, in milliseconds. */
+/** Interval for checking that a replica is still wanted while its hook runs. */
 const wantedMs = 100;
-/** Ends of `beforeStart` that wait for a leader; a further one is only in the log of its replica. */
+/** Results of `beforeStart` queued for a leader. Further ones appear only in the replica's log. */
 const waitingMax = 100;
 
 export class Hooks {
@@ -76,17 +76,17 @@ export class Hooks {
     endLeft(options.agentId, `${hookVariable}=`);
   }
 
-  /** Why the replica must not start, with the last lines that its hook wrote; undefined if it may. */
+  /** Returns why the replica must not start, with the hook's last output, or undefined if it may. */
   async beforeStart(place: Place, isWanted: () => boolean): Promise<string | undefined> {
     const { assigned } = place;
     const actions = assigned.hooks?.beforeStart;
     if (actions === undefined) return undefined;
     const unwanted = new AbortController();
-    const look = setInterval(() => {
+    const poll = setInterval(() => {
       if (!isWanted()) unwanted.abort();
     }, wantedMs);
     const occasion = { hook: 'beforeStart', revision: assigned.revision } as const;
-    const end = await this.#run(place, occasion, actions, unwanted.signal).finally(() => clearInterval(look));
+    const end = await this.#run(place, occasion, actions, unwanted.signal).finally(() => clearInterval(poll));
     if (!unwanted.signal.aborted) this.#reportStart(assigned, end);
     if (end.hasPassed) return undefined;
     return `beforeStart failed: ${end.words}${end.output === '' ? '' : `; it wrote last:\n${end.output}`}`;
@@ -95,29 +95,29 @@ export class Hooks {
   // K1
   onRun({ service, assignmentId, run }: RunMessage): void {
     const { id, hook, revision, reason, actions, isUnknown } = run;
-    const tell = (end: HookEnd): void =>
+    const send = (end: HookEnd): void =>
       void this.#options.send({ type: 'hook.end', service, assignmentId, run: id, end });
     if (this.#memory.has(id)) {
       const end = this.#memory.endOf(id);
-      if (end !== undefined) tell(end);
+      if (end !== undefined) send(end);
       return;
     }
     const place = isUnknown === true ? undefined : this.#options.placeOf(assignmentId);
-    if (place === undefined) return tell({ kind: 'notStarted' });
+    if (place === undefined) return send({ kind: 'notStarted' });
     try {
       this.#memory.begin(id);
     } catch (error) {
       const words = `it was not started, because the agent cannot note it: ${messageOf(error)}`;
-      return tell({ kind: 'ended', hasPassed: false, words, output: '', seconds: 0 });
+      return send({ kind: 'ended', hasPassed: false, words, output: '', seconds: 0 });
     }
     void this.#run(place, { hook, revision, reason }, actions).then((end) => {
-      if (this.#closing.signal.aborted) return; // The next agent says that nobody saw its end.
+      if (this.#closing.signal.aborted) return; // The next agent reports the run as interrupted.
       this.#memory.end(id, end);
-      tell(end);
+      send(end);
     });
   }
 
-  /** A leader listens. */
+  /** Sends the queued results. */
   onWelcome(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -142,7 +142,7 @@ export class Hooks {
     const { lookup, logs, fraction, secrets } = this.#options;
     const { assignmentId, workload } = assigned;
     const variables = this.#variablesOf({ assigned, ports }, occasion);
-    // A replica that is gone has no log of its own any more.
+    // A removed replica has no log.
     const hasLog = (): boolean => logs.get(assignmentId) !== undefined;
     const note = (text: string): void =>
       void (hasLog() && logs.note(assignmentId, `${occasion.hook} ${text}`));
@@ -191,14 +191,14 @@ export class Hooks {
   }
 }
 
-/** Beside those of the replica. */
+/** In addition to the replica's variables. */
 const variablesFor = ({ hook, revision, reason }: Occasion): Record<string, string> => ({
   [hookVariable]: hook,
   ORION_REVISION: String(revision),
   ...(reason !== undefined && { ORION_REASON: reason }),
 });
 
-/** The body of a request that has none of its own. `text` is what chat programs show. */
+/** The default request body. Chat services display `text`. */
 function factsOf(
   { service, index }: Assigned,
   node: string,

@@ -4,16 +4,16 @@
 import * as fs from 'node:fs';
 import { agentVariable, assignmentVariable, identify, isAlive } from '../runtimes/process/process-table.ts';
 
-/** Set for hooks alone. */
+/** Set only for hooks. */
 export const hookVariable = 'ORION_HOOK';
 
 /** Names the version of files that a build makes (sources/building.ts). */
 export const buildVariable = 'ORION_BUILD';
 
-/** Passes over the process table, while these programs still start others. */
+/** Maximum scans of the process table while these programs keep forking. */
 const passesMax = 10;
 
-/** Kills all whose environment has a variable that begins with `start`, as `ORION_HOOK=`. */
+/** Kills processes with an environment variable that starts with `start`, such as `ORION_HOOK=`. */
 export function endLeft(agentId: string, start: string): void {
   endLeftIf(agentId, (variables) => {
     const has = (beginning: string): boolean => variables.some((variable) => variable.startsWith(beginning));
@@ -21,13 +21,13 @@ export function endLeft(agentId: string, start: string): void {
   });
 }
 
-type Judge = (variables: readonly string[], pid: number) => boolean;
+type Matcher = (variables: readonly string[], pid: number) => boolean;
 
-/** Kills all processes of this agent that `judge` says, by their variables (`NAME=value`) and pid. */
-export function endLeftIf(agentId: string, judge: Judge): void {
+/** Kills this agent's processes that `matches` selects by their variables (`NAME=value`) and pid. */
+export function endLeftIf(agentId: string, matches: Matcher): void {
   const isLeft = (pid: number): boolean => {
     const variables = variablesOf(pid);
-    return variables.includes(`${agentVariable}=${agentId}`) && judge(variables, pid);
+    return variables.includes(`${agentVariable}=${agentId}`) && matches(variables, pid);
   };
   for (let pass = 0; pass < passesMax; pass += 1) {
     let hasFound = false;
@@ -40,7 +40,7 @@ export function endLeftIf(agentId: string, judge: Judge): void {
       try {
         process.kill(pid, 'SIGKILL');
       } catch {
-        // It ended meanwhile.
+        // It has already exited.
       }
     }
     if (!hasFound) return;
@@ -51,7 +51,7 @@ function variablesOf(pid: number): readonly string[] {
   try {
     return fs.readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
   } catch {
-    return []; // It ended, or is another user's.
+    return []; // It has exited, or belongs to another user.
   }
 }
 

@@ -16,7 +16,7 @@ export interface RequestContext {
   readonly lookup: LookupFunction;
 }
 
-/** For people: the rest of an address can be a secret. */
+/** For display. The rest of the URL may be secret. */
 export const subjectOf = ({ url, method = methodDefault }: HookRequest): string =>
   `${method} ${URL.canParse(url) ? new URL(url).host : 'request'}`;
 
@@ -51,7 +51,7 @@ export async function sendRequest(
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const send = url.startsWith('https:') ? requestHttps : requestHttp;
-      // A connection of its own: none stays open after it.
+      // A dedicated connection, so that none stays open afterwards.
       const request = send(url, { method, headers, signal, lookup, agent: false }, resolve);
       request.once('error', reject);
       request.end(hasBody ? text : undefined);
@@ -73,7 +73,7 @@ const lowerCased = (
     Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), filled(value)]),
   );
 
-/** Of a body that breaks off, what came: the status counts already. */
+/** Returns the partial body if it breaks off, since the status already decides the result. */
 async function startOf(response: IncomingMessage): Promise<string> {
   let text = '';
   try {
@@ -82,7 +82,7 @@ async function startOf(response: IncomingMessage): Promise<string> {
       if (text.length >= limits.hookReportChars) break;
     }
   } catch {
-    // It took too long, or the other side left.
+    // Timed out, or the server closed the connection.
   }
   return text.slice(0, limits.hookReportChars).trimEnd();
 }

@@ -146,7 +146,7 @@ function isPinned(pin: string, inode: string): boolean {
   return stats !== undefined && inodeOf(stats) === inode;
 }
 
-/** `file` becomes descriptor 3. Throws with the program's own words. */
+/** `file` becomes descriptor 3. Throws with the program's error output. */
 function run(program: string, args: readonly string[], file?: number): void {
   execFileSync(program, args, { stdio: ['ignore', 'ignore', 'pipe', file ?? 'ignore'], timeout: commandMs });
 }

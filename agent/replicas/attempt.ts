@@ -1,9 +1,11 @@
-// Attempts of jobs on this node: replicas that are never restarted, with an input, deadlines and a recorded result.
+// Job attempts on this node: replicas that never restart, with an input, deadlines and a recorded result.
 //
-// A1. An attempt starts at most once. Its record is durable before its start, and an agent that finds a record without a process
+// A1. An attempt starts at most once. Its record is durable before it starts, and an agent that finds a record without a process
 //     reports EXIT_UNKNOWN. Its end is final.
-// A2. Only a set from a leader starts an attempt, never the saved one: that may list attempts whose records are already removed.
-// A3. An end with the reason STOPPED has a `startedAt` unless no process was started: the leader then places the attempt elsewhere.
+// A2. Only a set from a leader starts an attempt. The saved set never does, since it may list attempts whose records are already
+//     removed.
+// A3. An end with the reason STOPPED has a `startedAt` unless no process was started, in which case the leader places the attempt
+//     elsewhere.
 
 import type { Workload } from '../../src/model/objects.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
@@ -31,13 +33,13 @@ export function timeLeftMs({ run }: Workload, startedAt: string, wallMs: number)
 interface Circumstances {
   readonly finishedMs: number;
   readonly lastLines: string;
-  /** It may run only within the lease of the node, which is over. */
+  /** The attempt needs the node's lease, which has expired. */
   readonly isCutOff: boolean;
 }
 
 const killedCode = 137;
 
-/** `end` with its time and cause, and with the last output also of a process that was stopped. */
+/** Adds the finish time, the cause and the last output to `end`, also for a process that was stopped. */
 export function withResult(end: ReplicaEnd, { finishedMs, lastLines, isCutOff }: Circumstances): ReplicaEnd {
   const { reason, exitCode, startedAt, message = '' } = end;
   const wasEnded = reason === 'STOPPED' || (reason === 'CRASHED' && exitCode === killedCode);
@@ -47,7 +49,7 @@ export function withResult(end: ReplicaEnd, { finishedMs, lastLines, isCutOff }:
       : message.split(lastLinesHeading);
   return {
     ...end,
-    // The times of files are coarse.
+    // File timestamps are coarse.
     finishedAt: new Date(
       Math.max(finishedMs, startedAt === undefined ? 0 : Date.parse(startedAt)),
     ).toISOString(),

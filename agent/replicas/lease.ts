@@ -18,11 +18,11 @@ import type { AgentTiming } from '../timing.ts';
 /** Seconds since boot. */
 export const bootSeconds = (): number => uptime();
 
-/** In memory where that is possible: it is written with each heartbeat. */
+/** In memory if possible, because the lease is written at every heartbeat. */
 const sharedDirectory = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 export class Lease {
-  /** Holds when guards kill, in hundredths of a second since boot. */
+  /** Contains the time at which guards kill, in hundredths of a second since boot. */
   readonly file: string;
   readonly #timing: AgentTiming['lease'];
   #heardSeconds: number;
@@ -42,14 +42,14 @@ export class Lease {
     return !(silentMs >= 0 && silentMs < this.#timing.overMs);
   }
 
-  /** The leader has answered what was sent at `sentSeconds`. */
+  /** The leader has acknowledged the message sent at `sentSeconds`. */
   renew(sentSeconds: number): void {
     if (!this.isOver && sentSeconds <= this.#heardSeconds) return;
     this.#heardSeconds = sentSeconds;
     if (this.#isPublished) this.publish();
   }
 
-  /** Guards need the file from now on. */
+  /** Writes the file for guards, now and at every renewal. */
   publish(): void {
     this.#isPublished = true;
     const killTime = Math.round(this.#heardSeconds * 100 + this.#timing.killMs / 10);
@@ -59,7 +59,8 @@ export class Lease {
     } catch (error) {
       this.#heardSeconds = -this.#timing.killMs / 1_000; // I4
       if (!this.#hasFailed) {
-        const message = 'services with onIsolation: stop cannot run: make room for the file of the lease';
+        const message =
+          'services with onIsolation: stop cannot run: cannot write the lease file; free some space';
         this.#log({ file: this.file, error: messageOf(error) }, message);
       }
       this.#hasFailed = true;

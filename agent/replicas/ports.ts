@@ -11,7 +11,7 @@ import type { Workload } from '../../src/model/objects.ts';
 import { describeHolder, listenersOn } from '../../src/platform/net/port-holder.ts';
 import { isErrno } from '../files.ts';
 
-/** `[from, to)`, below the range from which the kernel (Linux: from 32768) takes ports for outgoing connections. */
+/** `[from, to)`, below the kernel's ephemeral ports (from 32768 on Linux). */
 const range = { from: 20_000, to: 32_768 };
 const attemptsMax = 200;
 
@@ -20,12 +20,12 @@ export type PortsResult =
   | { readonly kind: 'inUse'; readonly message: string };
 
 export class PortBook {
-  /** Port to the assignment that has it. */
+  /** Assignment id by port. */
   readonly #holders = new Map<number, string>();
 
   /**
-   * All ports that a workload asks for: those it held (`held`) while they are free, fixed ones as given, else new ones.
-   * All or none. What the assignment held and does not get again is given back.
+   * Reserves all of a workload's ports or none. Fixed ports are taken as given; others keep their `held` number if it is free,
+   * or get a new one. Held ports that are not reused are released.
    */
   async reserve(request: {
     readonly assignmentId: string;
@@ -53,7 +53,7 @@ export class PortBook {
     return { kind: 'reserved', ports };
   }
 
-  /** Notes the ports of a process that runs already. */
+  /** Registers the ports of a process that is already running. */
   adopt(assignmentId: string, ports: Readonly<Record<string, number>>): void {
     for (const port of Object.values(ports)) this.#holders.set(port, assignmentId);
   }
@@ -90,12 +90,12 @@ export class PortBook {
   }
 }
 
-/** Each version of IP by itself: `::` without IPv4, which Node would include. */
+/** IPv4 and IPv6 are probed separately. By default, Node would include IPv4 in `::`. */
 const hosts = ['127.0.0.1', '0.0.0.0', '::1', '::'];
 
 /**
- * False only if something listens there. A machine without IPv6 cannot be asked about it; for a port that this agent may
- * not bind (below 1024) the kernel's list of sockets decides.
+ * False only if something listens there, so a machine without IPv6 passes. For a port that this agent may not bind (below
+ * 1024), the kernel's socket table decides.
  */
 function isFree(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {

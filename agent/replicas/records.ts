@@ -33,7 +33,7 @@ export class Records {
     return records;
   }
 
-  /** Durable when it returns. Throws what the disk has to say. */
+  /** Durable when it returns. Throws on I/O errors. */
   save(record: ReplicaRecord): void {
     writeWhole(this.#path(record.replica.assigned.assignmentId), record);
   }
@@ -42,17 +42,17 @@ export class Records {
     fs.rmSync(this.#path(assignmentId), { force: true });
   }
 
-  /** Whether a process of it was ever started, or was about to be: `prepare` of its runtime makes this file. */
+  /** Whether a process was ever started, or was about to be. The runtime's `prepare` creates the run file. */
   hasStarted(assignmentId: string): boolean {
     return fs.existsSync(this.runFileOf(assignmentId));
   }
 
-  /** When its runtime recorded something last: the end of a start, which the agent may notice much later. */
+  /** When the runtime last wrote the run file. This dates an exit that the agent may notice much later. */
   lastRecordedMs(assignmentId: string): number | undefined {
     return fs.statSync(this.runFileOf(assignmentId), { throwIfNoEntry: false })?.mtimeMs;
   }
 
-  /** Where its runtime records what becomes of it (runtime.ts). */
+  /** The file in which the runtime records the replica's state (runtime.ts). */
   runFileOf(assignmentId: string): string {
     return join(this.#directory, `${encodeURIComponent(assignmentId)}.run`);
   }

@@ -1,19 +1,20 @@
-// One replica, from its first start to its end: a function of what happened to what to do next. No clock, no process.
+// The state machine of one replica: a pure function from an input to the next state and its effects.
 //
-//   new ─▶ launching ─▶ starting ─▶ running ─▶ (its end) ─▶ waiting ─▶ launching …   as the policy says
-//                └────────────────────┴─▶ stopping ─▶ ended                          when it is not wanted
+//   new ─▶ launching ─▶ starting ─▶ running ─▶ (exit) ─▶ waiting ─▶ launching …   by the restart policy
+//                └────────────────────┴─▶ stopping ─▶ ended                       when it is not wanted
 //
-// S1. An end that was asked for is STOPPED and never a failure: nothing restarts it.
-// S2. At most one process: `launching` is entered only when the last one and its whole group are gone or killed.
-// S3. The first failure is followed by a start at once, others in a row by a growing back-off; a replica that stays up for
-//     `stableMs` begins anew.
-// S4. While `launching` it cannot be stopped: its process may exist already. It is stopped when that is known.
-// S5. The kernel's word of an end may come late, when the next process lives: it counts for its own process alone.
-// S6. A program that shall never be restarted runs at most once: also if it was stopped, or if nothing says how it ended.
-// S7. A replica that serves is reported to be stopping before it is asked to: clients and proxies have `leaveMs` to turn to others.
-// S8. A replica that failed its live check is stopped like any other, and then counts as crashed.
-// S9. One that exceeds its limit of memory is killed at once, as the kernel does it, and counts as crashed.
-// S10. An attempt of a job (attempt.ts) that ended by itself keeps that result, even if it is not wanted any more.
+// S1. A requested stop ends as STOPPED, never as a failure, and is not followed by a restart.
+// S2. There is at most one process: `launching` is entered only after the previous one and its whole group are gone or killed.
+// S3. The first failure restarts at once, and consecutive ones back off. The count resets after `stableMs` of uptime.
+// S4. A replica cannot be stopped while `launching`, since its process may already exist. It is stopped once the launch has
+//     finished.
+// S5. An exit notification may arrive after the next process has started. It applies only to its own process.
+// S6. A program with `restart: never` runs at most once, even if it was stopped or its exit status is unknown.
+// S7. A serving replica is reported as stopping before it is signalled, so clients and proxies have `leaveMs` to switch to
+//     others.
+// S8. A replica that fails its liveness check is stopped normally, and then counts as crashed.
+// S9. A replica that exceeds its memory limit is killed at once, as the kernel would do, and counts as crashed.
+// S10. A job attempt (attempt.ts) that exited by itself keeps that result, even if it is no longer wanted.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
@@ -23,9 +24,9 @@ import { isSameHandle, type Handle } from '../runtimes/runtime.ts';
 import { isAttempt } from './attempt.ts';
 
 export interface ReplicaTiming {
-  /** A process that lives this long runs. */
+  /** Uptime after which a process counts as running. */
   readonly aliveMs: number;
-  /** A process that lives this long is stable; above `aliveMs`. */
+  /** Uptime after which a process counts as stable. Greater than `aliveMs`. */
   readonly stableMs: number;
   /** S7. */
   readonly leaveMs: number;
@@ -33,23 +34,23 @@ export interface ReplicaTiming {
 
 /** How a process ended. */
 export interface Exit {
-  /** 128 + number for a signal, as shells have it; undefined if nothing recorded it. */
+  /** 128 + the signal number for a signal, as in shells. Undefined if it was not recorded. */
   readonly code: number | undefined;
   readonly signal: string | undefined;
   /** The last lines that it wrote. */
   readonly lastLines: string;
-  /** In words: it was killed for memory. */
+  /** A message, if the process was killed for using too much memory. */
   readonly outOfMemory?: string | undefined;
-  /** What this node lacks, so that the program could not run. */
+  /** The missing requirement that kept the program from running on this node. */
   readonly obstacle?: string | undefined;
-  /** Processes that it started were still there, and were ended. */
+  /** It left child processes behind, which were killed. */
   readonly leftOthers?: boolean;
 }
 
 export type ReplicaInput =
   /** `isServing`: S7. */
   | { readonly kind: 'want'; readonly wanted: 'running' | 'stopped'; readonly isServing?: boolean }
-  /** After the agent's own start: the process that was found, or how it ended; neither if none was started. */
+  /** After an agent restart: the process that was found, or its exit. Neither if none was started. */
   | {
       readonly kind: 'restored';
       readonly process: Handle | undefined;
@@ -59,14 +60,14 @@ export type ReplicaInput =
   | { readonly kind: 'launched'; readonly process: Handle; readonly startedAt: string }
   | { readonly kind: 'launchFailed'; readonly reason: string; readonly message: string }
   | { readonly kind: 'exited'; readonly process: Handle; readonly exit: Exit }
-  /** Its live check has failed. */
+  /** The liveness check has failed. */
   | {
       readonly kind: 'unhealthy';
       readonly process: Handle;
       readonly message: string;
       readonly isServing: boolean;
     }
-  /** It uses more memory than it may, or lost processes for that. */
+  /** The replica exceeds its memory limit, or had processes killed for that. */
   | { readonly kind: 'outOfMemory'; readonly process: Handle; readonly message: string }
   /** An attempt has exceeded its time-out. */
   | { readonly kind: 'timedOut' }
@@ -80,15 +81,18 @@ export type ReplicaEffect =
       readonly kind: 'signal';
       readonly process: Handle;
       readonly signal: NodeJS.Signals;
-      /** Only after so long; a change of phase cancels it. */
+      /** A delay. A phase change cancels the signal. */
       readonly afterMs?: number;
     }
-  /** Input `wake` after so long; a change of phase cancels it. */
+  /** Schedules a `wake` input. A phase change cancels it. */
   | { readonly kind: 'wakeAfter'; readonly delayMs: number }
-  /** The same, after the back-off of this failure in a row; 0 is the first, which waits for nothing. */
+  /** Like `wakeAfter`, with the back-off for this consecutive failure. Attempt 0 has no delay. */
   | { readonly kind: 'retry'; readonly attempt: number };
 
-/** S3, for one whose hook or build failed, which costs much and had its own retries: the back-off begins as if it had failed so often before. */
+/**
+ * S3. A failed hook or build is expensive and had its own retries, so its back-off starts as if it had already failed this
+ * often.
+ */
 const longPause = 5;
 
 export interface Step {
@@ -132,7 +136,7 @@ export function step(replica: Replica, input: ReplicaInput, timing: ReplicaTimin
   }
 }
 
-/** The process that a replica has now, if its phase knows of one. */
+/** The replica's current process, if its phase has one. */
 export function processOf(phase: ReplicaPhase): Live | undefined {
   return phase.kind === 'starting' || phase.kind === 'running' || phase.kind === 'stopping'
     ? phase
@@ -226,7 +230,7 @@ function onExited(replica: Replica, exit: Exit): Step {
   if (phase.kind === 'stopping') return stay({ ...replica, phase: { ...phase, exitCode: exit.code } });
   if (phase.kind !== 'starting' && phase.kind !== 'running') return stay(replica);
   const settled = settle(replica, endOf(replica, exit));
-  // S2: what its group still holds (its ports, above all) goes with it.
+  // S2: kill the rest of its group, which may hold its ports.
   return {
     ...settled,
     effects: [{ kind: 'signal', process: phase.process, signal: 'SIGKILL' }, ...settled.effects],
@@ -293,7 +297,7 @@ function onWake(replica: Replica, timing: ReplicaTiming): Step {
         effects: [{ kind: 'wakeAfter', delayMs: timing.stableMs - timing.aliveMs }],
       };
     case 'running':
-      // S3. One that never failed stays the same object: nothing of it is written again.
+      // S3. A replica that never failed keeps its object identity, so its record is not rewritten.
       return stay(replica.failures === 0 ? replica : { ...replica, failures: 0 });
     case 'stopping':
       return { replica, effects: [{ kind: 'signal', process: phase.process, signal: 'SIGKILL' }] };
@@ -308,14 +312,14 @@ function onWake(replica: Replica, timing: ReplicaTiming): Step {
   }
 }
 
-/** Its end was not asked for: the policy decides whether another start follows. */
+/** Handles an end that was not requested. The restart policy decides whether another start follows. */
 function settle(replica: Replica, ended: ReplicaEnd): Step {
   if (isAttempt(replica.assigned)) return end(replica, ended); // S10
   if (replica.wanted === 'stopped') return end(replica, stoppedWhileRunning(replica, ended.exitCode)); // S1
   const policy = replica.assigned.workload.restart;
   const again = policy === 'always' || (policy === 'on-failure' && ended.state === 'failed');
   if (!again) return end(replica, ended);
-  // Exit code 0 again and again is no way to run always: a program that went into the background, or has nothing to do.
+  // Repeated exits with status 0 are a crash loop too: the program has daemonised, or has nothing to do.
   const isOwnEnd = ['CRASHED', 'EXIT_UNKNOWN', 'COMPLETED'].includes(ended.reason);
   const waitsFor: ReplicaEnd =
     isOwnEnd && replica.failures > 0 ? { ...ended, state: 'failed', reason: 'CRASH_LOOP' } : ended;
@@ -348,7 +352,7 @@ function stop(replica: Replica, live: Live, leaveMs = 0): Step {
   };
 }
 
-/** S7, for an agent that does not know whether the last one had begun to stop the replica. */
+/** S7, for a restarted agent, which cannot know whether its predecessor had begun the stop. */
 const leaveMsAfterRestore = ({ assigned }: Replica, { leaveMs }: ReplicaTiming): number =>
   assigned.workload.ports.length > 0 ? leaveMs : 0;
 
@@ -361,11 +365,11 @@ function endOf(
     return { state: 'failed', reason: 'SPAWN_FAILED', message: `${obstacle}${wrote}` };
   }
   if (code === undefined) {
-    const remedy =
+    const advice =
       assigned.workload.restart === 'never' && !isAttempt(assigned)
         ? `, and it runs only once: check what it did, and run \`orion restart ${assigned.service}\` to run it again`
         : '';
-    const message = `it ended, and nothing recorded how${remedy}${wrote}`;
+    const message = `it ended, and nothing recorded how${advice}${wrote}`;
     return { state: 'failed', reason: 'EXIT_UNKNOWN', message };
   }
   const how = signal === undefined ? `exited with code ${code}` : `killed by ${signal}`;
@@ -387,7 +391,7 @@ function stoppedWhileRunning({ assigned }: Replica, exitCode: number | undefined
   return { ...stopped(exitCode), message };
 }
 
-/** S6. The end of a replica that never had a process bears no message. */
+/** S6. A replica that never had a process ends without a message. */
 function mayRunAgain({ assigned }: Replica, { reason, message }: ReplicaEnd): boolean {
   if (isAttempt(assigned)) return false;
   return reason === 'STOPPED' && (assigned.workload.restart !== 'never' || message === undefined);

@@ -11,7 +11,7 @@ import type { WaitReport } from './waits.ts';
 
 export type Status = Extract<AgentUp, { type: 'status' }>;
 
-/** Reports that one start can number: starts stay below 2^25 for decades, and sequences below 2^53. */
+/** Sequence numbers per agent start. Start counts stay below 2^25 for decades, so sequences stay below 2^53. */
 const reportsPerStart = 2 ** 24;
 
 /** Numbers the reports of one start of the agent. */
@@ -20,7 +20,7 @@ export function createSequence(start: number): () => number {
   return () => (last += 1);
 }
 
-/** `health`: of its process, if that runs. */
+/** `health` is undefined unless the replica's process runs. */
 export function statusOf(
   replica: Replica,
   ports: Readonly<Record<string, number>>,
@@ -60,8 +60,8 @@ export function statusOf(
 }
 
 /**
- * `desired`: what the leader asks of the replica. One that only the end of the lease has stopped will start again, so the leader must not
- * take its report for the answer to a stop.
+ * `desired` is the state that the leader wants. A replica that was stopped only by an expired lease will start again, so the
+ * leader must not mistake its report for the acknowledgement of a stop.
  */
 export function withIsolation(status: Status, { assigned }: Replica, desired: Assigned['desired']): Status {
   const isHeldBack = status.reason === 'STOPPED' && desired === 'running' && assigned.onIsolation === 'stop';
@@ -73,7 +73,7 @@ export function withWait(status: Status, wait: WaitReport | undefined): Status {
   return wait === undefined ? status : { ...status, reason: 'WAITING' satisfies ReplicaReason, ...wait };
 }
 
-/** For a peer of the first release, which refuses fields that it does not know. */
+/** For a peer of the first release, which rejects unknown fields. */
 export function forFirstRelease({
   data: _data,
   image: _image,
@@ -95,7 +95,7 @@ function withReadiness(status: Status, health: HealthReport | undefined): Status
 const shortened = (message: string | undefined): Pick<Status, 'message'> =>
   message === undefined ? {} : { message: shorten(message) };
 
-/** Keeps how it ended, and of what it wrote the end. */
+/** Keeps the cause and the tail of the output. */
 function shorten(message: string): string {
   if (message.length <= agentLimits.agentReportChars) return message;
   const head = message.slice(0, message.indexOf('\n') + 1).slice(0, agentLimits.agentReportChars / 2);

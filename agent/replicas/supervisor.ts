@@ -42,25 +42,25 @@ import { Waits } from './waits.ts';
 
 const lastLinesMax = 10;
 /**
- * How long the output of a process that ended may take to end as well, in milliseconds. If it does, no other process writes to it, and
- * such need not be looked for, which takes longer than a start.
+ * How long to wait for the output of an exited process to close. If it closes, no other process writes to it, which saves a
+ * search for leftovers that takes longer than a start.
  */
 const outputEndMs = 30;
 
-/** One replica with everything that belongs to it here. */
+/** A replica with its state in this agent. */
 interface Unit {
   replica: Replica;
   ports: Readonly<Record<string, number>>;
   status: Status;
-  /** By the last set, and until a set says otherwise. */
+  /** From the latest set. */
   desired: Assigned['desired'];
-  /** Nobody asks for it any more. */
+  /** It has left the set. */
   forgotten: boolean;
-  /** An earlier agent started it: its end must be looked for. */
+  /** An earlier agent started it, so its exit must be polled for. */
   adopted: boolean;
-  /** Its process has ended, and what follows is under way. */
+  /** Its process has exited, and cleanup is in progress. */
   ending: boolean;
-  /** Nothing of the process that ended is left. */
+  /** Nothing is left of the exited process. */
   isCleared: boolean;
   /** Known once it has started. */
   data: ReplicaData | undefined;
@@ -104,7 +104,7 @@ export interface SupervisorOptions {
   readonly prng: Prng;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
-  /** Where a service is reached now; undefined if that is not known. */
+  /** The current URL of a service, if known. */
   readonly urlOf: (service: string) => string | undefined;
   /** V8. */
   readonly isWaking: (service: string) => boolean;
@@ -152,7 +152,7 @@ export class Supervisor {
     });
   }
 
-  /** Finds again what an earlier agent left. `desired`: the last accepted set, or undefined when there is none. */
+  /** Adopts the replicas of an earlier agent. `desired` is the last accepted set, if any. */
   async start(desired: readonly Assigned[] | undefined): Promise<void> {
     const { timing, records } = this.#options;
     const wanted = new Map(desired?.map((assigned) => [assigned.assignmentId, assigned]));
@@ -168,15 +168,15 @@ export class Supervisor {
       left.push(this.#restore({ format: 1, replica: newReplica(assigned), ports: {} }, assigned));
     }
     await Promise.all(left);
-    const every = (delayMs: number, look: () => void): number =>
-      this.#timers.push(setInterval(look, delayMs));
+    const every = (delayMs: number, poll: () => void): number =>
+      this.#timers.push(setInterval(poll, delayMs));
     every(timing.adoptedPollMs, () => this.#pollAdopted());
     every(timing.stoppingPollMs, () => this.#pollStopping());
     every(timing.adoptedPollMs, () => this.#pollLease());
     this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
 
-  /** Makes this node run exactly `set`: what is desired of each assignment in it, and nothing else. */
+  /** Makes this node run exactly the assignments in `set`, each in its desired state. */
   apply(set: readonly Assigned[]): void {
     if (this.#phase !== 'running') return;
     const ids = new Set(set.map(({ assignmentId }) => assignmentId));
@@ -195,7 +195,7 @@ export class Supervisor {
     this.#gate.open();
   }
 
-  /** Its runtime has learned more about a replica that has started. */
+  /** Reports a started replica again, because its runtime has new information. */
   reportAgain(assignmentId: string): void {
     const unit = this.#units.get(assignmentId);
     if (unit === undefined) return;
@@ -208,7 +208,7 @@ export class Supervisor {
     return [...this.#units.values()].map(({ status }) => status);
   }
 
-  /** Those with ports, for the proxy. */
+  /** Replicas with ports, for the proxy. */
   get serving(): readonly ServingReplica[] {
     return [...this.#units.values()].flatMap(({ replica: { assigned }, status: { state, ready, ports } }) => {
       const { assignmentId: id, service, index, revision, workload } = assigned;
@@ -217,12 +217,11 @@ export class Supervisor {
     });
   }
 
-  /** All replicas that are here, whether or not they run. */
+  /** All replicas on this node, running or not. */
   get assigned(): readonly Assigned[] {
     return [...this.#units.values()].map(({ replica }) => replica.assigned);
   }
 
-  /** What runs now. */
   get running(): readonly RunningReplica[] {
     return [...this.#units.values()].flatMap((unit) => {
       const process = processOf(unit.replica.phase)?.process;
@@ -265,8 +264,8 @@ export class Supervisor {
   }
 
   /**
-   * Stops every replica for as long as no other agent is started here; resolves when all are gone. `isReplaced`: others take over, so
-   * that clients need the time to turn to them.
+   * Stops every replica until the next agent starts, and resolves when all are gone. With `isReplaced`, other replicas take
+   * over, and clients get time to switch to them.
    */
   async stopAll({ isReplaced }: { readonly isReplaced: boolean }): Promise<void> {
     this.#phase = 'draining';
@@ -306,16 +305,13 @@ export class Supervisor {
     const isOver = phase.kind === 'waiting' || phase.kind === 'ended';
     const found = isOver ? undefined : await this.#runtimeOf(unit).find(replica.assigned, recorded?.process);
     const process = found?.kind === 'alive' ? found.handle : undefined;
-    this.#options.log(
-      { assignment: assignmentId, pid: process?.pid, phase: phase.kind },
-      'replica found again',
-    );
+    this.#options.log({ assignment: assignmentId, pid: process?.pid, phase: phase.kind }, 'replica adopted');
     // S6 of replica.ts, A1 of attempt.ts.
     const mayHaveRun = isAttempt(replica.assigned)
       ? found !== undefined && process === undefined
       : found?.kind === 'unknown' && phase.kind === 'launching' && workload.restart === 'never';
     const exit = found?.kind === 'ended' || mayHaveRun ? this.#exitOf(unit) : undefined;
-    // The state machine ends what a start left behind only if the record names that start.
+    // The state machine kills a start's leftover processes only if the record names that start.
     if (found?.kind === 'ended' && recorded === undefined) this.#signal(unit, found.handle, 'SIGKILL');
     if (this.#options.records.hasStarted(assignmentId))
       unit.data = dataOf(replica.assigned, this.#runtimeOf(unit));
@@ -354,7 +350,7 @@ export class Supervisor {
     this.#want(unit);
   }
 
-  /** The one way in which a replica changes. */
+  /** Every phase change goes through here. */
   #input(unit: Unit, input: ReplicaInput): void {
     if (this.#phase === 'closed') return;
     const before = unit.replica;
@@ -370,8 +366,8 @@ export class Supervisor {
       this.#launcher.teardown(replica.assigned, 'startFailed'); // The previous agent exited during the launch.
     }
     this.#checkWhileLive(unit);
-    // V1: the record of a launch is written with its ports, and follows that of an end at once if nothing is waited for. An agent that
-    // finds the record before that learns of the end from the runtime.
+    // V1: a launch saves the record with its ports, so an end with an immediate retry is not saved separately. An agent that
+    // finds the older record learns of the exit from the runtime.
     const isLaunched = replica.phase.kind === 'launching' || effects.some(isAtOnce);
     if (!isLaunched) this.#saveOrLog(unit, before);
     for (const effect of effects) this.#perform(unit, effect);
@@ -381,7 +377,7 @@ export class Supervisor {
     this.#gate.review();
   }
 
-  /** Runs the time-out of an attempt while its process lives, and completes its end. */
+  /** Runs an attempt's timeout while its process lives, and adds the result to its end. */
   #followAttempt(unit: Unit, before: Replica, input: ReplicaInput): void {
     const { phase, assigned } = unit.replica;
     const live = processOf(phase);
@@ -402,7 +398,7 @@ export class Supervisor {
     unit.replica = { ...unit.replica, phase: { kind: 'ended', end } };
   }
 
-  /** Its process is gone, and the state machine has not heard of it yet: the agent was paused, for example. */
+  /** The process is gone, but the state machine has not been notified yet, for example because the agent was paused. */
   #hasJustEnded(unit: Unit): boolean {
     const live = processOf(unit.replica.phase);
     return live !== undefined && !this.#runtimeOf(unit).isAlive(live.process);
@@ -491,7 +487,7 @@ export class Supervisor {
     clearTimeout(unit.wake);
     unit.wake = setTimeout(() => {
       const { phase, assigned } = unit.replica;
-      // While its live check fails, a replica is not stable, however long it runs.
+      // A replica is not stable while its liveness check fails, whatever its uptime.
       const isEarly = phase.kind === 'running' && !this.#checks.isStable(assigned.assignmentId);
       if (isEarly) this.#wakeAfter(unit, delayMs);
       else this.#input(unit, { kind: 'wake' });
@@ -509,7 +505,7 @@ export class Supervisor {
     this.#checks.begin({ assigned, ports, runtime, process, startedAt, isAdopted: adopted });
   }
 
-  /** Of an assignment that stays, only the health checks change: another workload is another assignment. */
+  /** Health checks change in place. A changed workload is a new assignment. */
   #changeHealth(unit: Unit, { health }: Assigned): void {
     const before = unit.replica;
     if (isDeepStrictEqual(before.assigned.health, health)) return;
@@ -537,7 +533,7 @@ export class Supervisor {
       if (this.#checks.reportOf(assignmentId)?.ready === true) this.#input(unit, { kind: 'wake' }); // V8
       return;
     }
-    if (unit?.replica.phase.kind !== 'running') return; // It is told with the next change of phase.
+    if (unit?.replica.phase.kind !== 'running') return; // Reported with the next phase change.
     const before = unit.status;
     this.#report(unit);
     const { reason, message, ready } = unit.status;
@@ -552,22 +548,22 @@ export class Supervisor {
     const unit = this.#units.get(assignmentId);
     if (unit === undefined) return;
     this.#options.log({ assignment: assignmentId, message }, 'replica is unhealthy');
-    this.#options.logs.note(assignmentId, `this replica is started again: ${message}`);
+    this.#options.logs.note(assignmentId, `restarting this replica: ${message}`);
     this.#input(unit, { kind: 'unhealthy', process, message, isServing: this.#isServing(unit) });
   }
 
-  /** The replica uses `memory` bytes: whether it may go on (S9 of replica.ts). */
+  /** Kills the replica if `memory` bytes exceed its limit (S9 of replica.ts). */
   checkMemory({ assigned, process, runtime }: RunningReplica, memory: number): void {
     const unit = this.#units.get(assigned.assignmentId);
     if (unit === undefined || unit.replica.phase.kind === 'stopping') return;
     const message = runtime.outOfMemory(assigned, memory);
     if (message === undefined) return;
     this.#options.log({ assignment: assigned.assignmentId, message }, 'replica is out of memory');
-    this.#options.logs.note(assigned.assignmentId, `this replica is killed: ${message}`);
+    this.#options.logs.note(assigned.assignmentId, `killing this replica: ${message}`);
     this.#input(unit, { kind: 'outOfMemory', process, message });
   }
 
-  /** S7 of replica.ts: others may use it at this moment. */
+  /** S7 of replica.ts: clients may be using it. */
   #isServing({ replica }: Unit): boolean {
     const { assignmentId, workload } = replica.assigned;
     const isReady = this.#checks.reportOf(assignmentId)?.ready !== false;
@@ -583,7 +579,7 @@ export class Supervisor {
     }
   }
 
-  /** The first process has ended: what it left behind goes too, and then its last output is in the log. */
+  /** The main process has exited: kills its leftovers, then waits for its last output to reach the log. */
   async #onEnded(unit: Unit, process: Handle): Promise<void> {
     const live = processOf(unit.replica.phase);
     if (unit.ending || live === undefined || !isSameHandle(live.process, process)) return;
@@ -619,7 +615,7 @@ export class Supervisor {
     return this.#options.runtimes[replica.assigned.workload.runtime];
   }
 
-  /** True if something of the process was there to receive it. */
+  /** True if any process received the signal. */
   #signal(unit: Unit, process: Handle, signal: NodeJS.Signals): boolean {
     return this.#runtimeOf(unit).signal(unit.replica.assigned, process, signal);
   }
@@ -629,7 +625,7 @@ export class Supervisor {
     const isHeldBack = unit.replica.assigned.onIsolation === 'stop' && this.#options.lease.isOver;
     const wanted = isHeldBack ? 'stopped' : unit.desired;
     if (wanted === 'stopped' && isAttempt(unit.replica.assigned)) {
-      // Its end would be final: a new one waits for the lease, and one that has ended keeps its own result.
+      // A stop would be final. A new attempt waits for the lease, and one that has exited keeps its own result.
       const isWaiting = unit.replica.phase.kind === 'new' && unit.desired === 'running';
       if (isWaiting || this.#hasJustEnded(unit)) return;
     }
@@ -684,7 +680,7 @@ export class Supervisor {
     this.#options.onStatus(unit.status);
   }
 
-  /** A record that was not saved costs only what the next agent knows: the process is found by its mark (V2). */
+  /** A failed save is only logged: the next agent finds the process by its mark (V2). */
   #saveOrLog(unit: Unit, before: Replica): void {
     if (unit.replica === before) return;
     try {
@@ -710,7 +706,7 @@ const stoppedFirst = (a: Assigned, b: Assigned): number =>
 
 const isAtOnce = (effect: ReplicaEffect): boolean => effect.kind === 'retry' && effect.attempt === 0;
 
-/** For the next start: the services on which it depends may have other ports by now. Answers their URLs. */
+/** Updates and returns the URLs of the replica's dependencies, whose ports may have changed. */
 function refreshUrls(unit: Unit, urlOf: (service: string) => string | undefined): readonly string[] {
   const { assigned } = unit.replica;
   const entries = Object.entries(assigned.urls ?? {}).map(
@@ -729,8 +725,8 @@ function release(unit: Unit, { held, gpus }: Assigned): void {
 }
 
 /**
- * Secrets may be sealed to another key of this agent, and the service may depend on others by now. A revert may have pinned its
- * image. The next agent has all this from the set.
+ * Takes over changes for the next start: secrets sealed to a new key, other dependencies, or an image pinned by a revert. They
+ * need no save, since the next agent reads them from the set.
  */
 function changeNextStart(unit: Unit, { secrets, urls, pin }: Assigned): void {
   if (secrets === undefined && urls === undefined && pin === undefined) return;

@@ -1,14 +1,14 @@
-// Settings as files: written before each start of a replica.
+// Writes settings as files before each start of a replica.
 //
-// F1. A file appears whole: it is written beside its place, readable by the user of services alone (0600), and renamed.
-// F2. A relative path stays below the workload's own, wherever symbolic links lead; no directory is made.
-// F3. What a file holds stands in no message.
+// F1. A file appears atomically: it is written under a temporary name, readable only by the service user (0600), and renamed.
+// F2. A relative path stays inside the workload's directory, even through symbolic links. No directory is created.
+// F3. No message includes a file's content.
 //
-// Why files are not removed with their last replica: a path may lie on a file system that nodes share, or several agents may
-// have one machine. The same file, with the same text, is then in use by replicas that this agent knows nothing of, and a service
-// that loses its configuration while it runs is worse than a file that stays.
+// Files are not removed with their last replica. The path may be on a shared file system, or several agents may share a machine,
+// so replicas that this agent does not know may use the same file. A stale file is better than a running service that loses its
+// configuration.
 //
-// Not synced: after a power cut nothing runs that could read it, and the next start writes it again.
+// Files are not synced: after a power cut nothing runs that could read them, and the next start writes them again.
 
 import * as fs from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path';
@@ -40,7 +40,7 @@ export function writeFiles({ assignmentId, workload }: SettingFiles): string | u
   return undefined;
 }
 
-/** Where a file of a workload comes to stand; `directory` is that of `path` without symbolic links. */
+/** Resolves the location of a workload's file. `directory` is the real path of its parent. */
 export function placeOfFile(
   workload: string,
   file: string,

@@ -15,11 +15,11 @@ type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 export interface AcceptanceOptions {
   readonly desired: DesiredSet;
   readonly run: (set: readonly Assigned[]) => void;
-  /** Whether a replica is on this node, and so reported by itself. */
+  /** Whether the supervisor has this replica, and so reports it. */
   readonly isHere: (assignmentId: string) => boolean;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
-  /** Between two tries to save a set, in milliseconds. */
+  /** Interval between attempts to save a set. */
   readonly retryMs: number;
   readonly log: Log;
 }
@@ -27,18 +27,18 @@ export interface AcceptanceOptions {
 export class Acceptance {
   readonly #options: AcceptanceOptions;
   #retry: NodeJS.Timeout | undefined;
-  /** C1: what was asked for when it was reported, by id. */
+  /** C1: the desired state of each replica when it was reported, by id. */
   readonly #reported = new Map<string, Assigned['desired']>();
 
   constructor(options: AcceptanceOptions) {
     this.#options = options;
   }
 
-  /** Why the session cannot go on, or undefined. */
+  /** Returns a reason to close the session, if any. */
   onSet(message: Assignments): string | undefined {
     const refusal = this.#options.desired.accept(message);
     if (refusal !== undefined) return refusal;
-    if (message.complete) this.#reported.clear(); // A new session: what was reported may be lost.
+    if (message.complete) this.#reported.clear(); // In a new session, earlier reports may be lost.
     this.#follow();
     return undefined;
   }
@@ -54,7 +54,7 @@ export class Acceptance {
       desired.save();
       this.#reported.clear();
     } catch (error) {
-      log({ error: messageOf(error) }, 'the set cannot be saved');
+      log({ error: messageOf(error) }, 'cannot save the assignments');
       this.#report(`the agent cannot save what this node shall run: ${messageOf(error)}`);
       this.#retry = setTimeout(() => this.#follow(), retryMs);
     }
@@ -82,7 +82,7 @@ export class Acceptance {
   }
 }
 
-/** `saved` without what `next` stops or does not have. */
+/** `saved`, with only the stops and removals of `next` applied. */
 function stopsOf(saved: readonly Assigned[], next: readonly Assigned[]): Assigned[] {
   const wanted = new Map(next.map(({ assignmentId, desired }) => [assignmentId, desired]));
   return saved.flatMap((one) => {

@@ -15,7 +15,7 @@ export class Departure {
     this.#session = session;
   }
 
-  /** Resolves when a leader knows it, or none has answered in time. */
+  /** Resolves when a leader has acknowledged the shutdown, or on timeout. */
   begin(): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, agentLimits.agentShutdownMs); // P2
@@ -24,21 +24,21 @@ export class Departure {
         resolve();
       };
       this.#isLeaving = true;
-      this.#tell();
+      this.#announce();
     });
   }
 
   /** P1. */
   onWelcome(): void {
-    if (this.#isLeaving) this.#tell();
+    if (this.#isLeaving) this.#announce();
   }
 
-  onAnswer(): undefined {
+  onAcknowledged(): undefined {
     this.#settle();
   }
 
   /** A peer of an earlier version would not understand it. */
-  #tell(): void {
+  #announce(): void {
     if (this.#session.capabilities.has('shutdown')) this.#session.send({ type: 'shutdown' });
     else this.#settle();
   }

@@ -14,13 +14,13 @@ import { placed } from '../sources/versions.ts';
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 
 export class DesiredSet {
-  /** The agent's. */
+  /** The agent's directory. */
   readonly #directory: string;
   readonly #path: string;
-  /** A cluster that this agent may move to, whatever it belonged to. */
+  /** A cluster that this agent may switch to, even if it belongs to another. */
   readonly #acceptCluster: string | undefined;
   #desired: Desired | undefined;
-  /** Accepted after it, and not durable yet. */
+  /** Accepted after `#desired`, but not durable yet. */
   #unsaved: Desired | undefined;
 
   /** Throws CONFIG_INVALID when the file is damaged. */
@@ -31,17 +31,17 @@ export class DesiredSet {
     this.#desired = readWhole(this.#path, desiredSchema);
   }
 
-  /** Undefined: no leader has ever said anything. */
+  /** Undefined until a leader has sent a set. */
   get set(): readonly Assigned[] | undefined {
     return this.#desired?.set.map((assigned) => placed(this.#directory, assigned)); // A4
   }
 
-  /** Accepted, and not saved: it takes the place of `set` then. */
+  /** Accepted but not saved yet. It replaces `set` once it is saved. */
   get unsaved(): readonly Assigned[] | undefined {
     return this.#unsaved?.set.map((assigned) => placed(this.#directory, assigned)); // A4
   }
 
-  /** The one that this agent belongs to; undefined before the first. */
+  /** This agent's cluster. Undefined until it has joined one. */
   get clusterId(): string | undefined {
     return this.#desired?.clusterId;
   }
@@ -50,17 +50,17 @@ export class DesiredSet {
     return this.#desired?.version;
   }
 
-  /** Why a cluster is not to be listened to, or undefined. */
+  /** Returns the reason to refuse a cluster, if any. */
   refuseCluster(clusterId: string): string | undefined {
     const mine = this.#desired?.clusterId;
     if (mine === undefined || mine === clusterId || this.#acceptCluster === clusterId) return undefined;
     return (
       `cluster ${clusterId} is not ${mine}, which this agent belongs to; ` +
-      `if it is meant to move, start it once with --accept-cluster ${clusterId}`
+      `to move the agent, start it once with --accept-cluster ${clusterId}`
     );
   }
 
-  /** Why this sender is not to be followed, or not from here, so that another session is needed; or undefined. */
+  /** Returns a reason to open a new session if the sender is foreign or stale, or its changes do not apply. */
   accept(message: Assignments): string | undefined {
     const foreign = this.refuseCluster(message.clusterId);
     if (foreign !== undefined) return foreign;
@@ -68,15 +68,15 @@ export class DesiredSet {
     const last = this.#unsaved ?? this.#desired;
     const current = last?.clusterId === clusterId ? last : undefined;
     if (current !== undefined && compare(message, current.version) < 0) {
-      return 'the set is older than one that was accepted before';
+      return 'the assignments are older than those already accepted';
     }
     const set = message.complete ? (message.set ?? []) : changed(current, message);
-    if (set === undefined) return 'the changes are for another set than this one';
+    if (set === undefined) return 'the changes apply to another set of assignments';
     this.#unsaved = { format: 1, clusterId, version: { epoch, term, version }, set };
     return undefined;
   }
 
-  /** Makes what was accepted durable. Throws what the disk has to say; it may be tried again. */
+  /** Makes the accepted set durable. Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.#unsaved === undefined) return;
     writeWhole(this.#path, this.#unsaved); // A1

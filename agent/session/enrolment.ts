@@ -13,7 +13,7 @@ export interface EnrolmentOptions {
   readonly nodeId: string;
   readonly credentials: CredentialFile;
   readonly send: (message: AgentUp) => void;
-  /** From now on the agent speaks TLS alone. */
+  /** From then on, the agent uses only TLS. */
   readonly onEnrolled: () => void;
   readonly log: Log;
 }
@@ -34,7 +34,7 @@ export class Enrolment {
       if (message.type === 'credentials.ask') this.#offer(message.nonce);
       else this.#take(message);
     } catch (error) {
-      log({ error: messageOf(error) }, 'this agent cannot take credentials');
+      log({ error: messageOf(error) }, 'cannot obtain credentials');
     }
   }
 
@@ -54,7 +54,7 @@ export class Enrolment {
     }
     credentials.replace(newCredentials(keys, message.certificate, message));
     this.#keys.forget();
-    log({}, 'this agent has credentials, and speaks TLS from now on');
+    log({}, 'credentials received; using TLS from now on');
     onEnrolled();
   }
 }

@@ -31,12 +31,12 @@ export interface PeerBookOptions {
   readonly log: Log;
 }
 
-/** So a node whose peers all moved is back before it counts as down, however many peers there are. */
+/** Low enough that a node whose peers have all moved reconnects before it counts as down, whatever their number. */
 const lostAfterDials = 2;
 
 interface Dialled {
   readonly url: string;
-  /** The peer shall connect the agent with the leader. */
+  /** Asks the peer to relay to the leader. */
   readonly relay: boolean;
 }
 
@@ -50,23 +50,23 @@ export class PeerBook {
   /** B5, the newest first. */
   #found: readonly string[] = [];
   #isLost = false;
-  /** By URL: in which turn it was tried last. */
+  /** The turn in which each URL was last tried. */
   readonly #turns = new Map<string, number>();
   #named: Dialled | undefined;
   #taken: Dialled = { url: '', relay: false };
-  /** Those that did not answer since the last session (B3). */
+  /** Peers that have not responded since the last session (B3). */
   readonly #unreachable = new Set<string>();
   #redirects = 0;
   /** Since the last wait. */
   #tried = 0;
   #answered = false;
   #refused = false;
-  /** The last one taken leads, and has not served yet. */
+  /** The last peer taken is the leader, but the session has not lasted yet. */
   #isWelcome = false;
-  /** Rounds in a row in which no peer answered, or all did in vain. */
+  /** Consecutive rounds that found no leader. */
   #rounds = 0;
 
-  /** Throws USAGE for a URL that is none, FORBIDDEN for one on another machine (B4). */
+  /** Throws USAGE for an invalid URL, and FORBIDDEN for one on another machine (B4). */
   constructor(options: PeerBookOptions) {
     this.#path = join(options.directory, 'peers.json');
     this.#mayLeaveMachine = options.mayLeaveMachine;
@@ -75,17 +75,17 @@ export class PeerBook {
     for (const url of options.configured) this.#check(url);
     this.#configured = options.configured.map(normalise);
     if (this.#configured.length === 0)
-      throw new OrionError('USAGE', 'an agent needs the URL of a peer; give --peers');
+      throw new OrionError('USAGE', 'an agent needs the URL of a peer; pass --peers');
     const remembered = readWhole(this.#path, rememberedPeersSchema)?.peers ?? [];
     this.#urls = this.#known(remembered);
   }
 
-  /** Those that it knows now, the last one that served first. */
+  /** The known peers, starting with the last one that held a session. */
   get urls(): readonly string[] {
     return [...new Set([this.#taken.url, ...this.#urls])].filter((url) => url !== '');
   }
 
-  /** The same from any of them on: for what each peer can answer, agents do not all ask the same one. */
+  /** The same, from a random peer on, to spread requests that any peer can serve. */
   get anyFirst(): readonly string[] {
     const { urls } = this;
     const at = Math.floor(this.#prng.fraction() * urls.length);
@@ -106,12 +106,12 @@ export class PeerBook {
     return this.#taken;
   }
 
-  /** Several peers in a row did not answer, or all of them. */
+  /** Several peers in a row, or all of them, did not respond. */
   get isLost(): boolean {
     return this.#isLost;
   }
 
-  /** A peer may be at that URL. */
+  /** Adds a discovered URL. */
   found(url: string): void {
     if (!this.#isLost || !this.#isAllowed(url)) return;
     const [known, origin] = [this.#inOrder, normalise(url)];
@@ -133,7 +133,7 @@ export class PeerBook {
     return { url, relay: false };
   }
 
-  /** A peer said who leads, or that nobody does. Answers the wait before the next `take`, in milliseconds. */
+  /** A peer named the leader, or reported that there is none. Returns the delay before the next `take`, in milliseconds. */
   redirected(leader: string | null, peers: readonly string[]): number {
     this.#answered = true;
     this.#isLost = false;
@@ -144,26 +144,26 @@ export class PeerBook {
     }
     const { url, relay } = this.#taken;
     const isUnreachable = this.#unreachable.has(normalise(leader));
-    if (isUnreachable && relay) return this.#wait(); // nor can that peer reach it
+    if (isUnreachable && relay) return this.#wait(); // That peer cannot reach it either.
     this.#redirects += 1;
     this.#named = isUnreachable ? { url, relay: true } : { url: normalise(leader), relay: false }; // B3, B1
     return 0;
   }
 
-  /** The last one taken did not serve, or does not any more. The wait as above. */
+  /** The connection to the last peer failed or was lost. Returns the delay, like `redirected`. */
   failed(): number {
     const { url, relay } = this.#taken;
     if (!relay && !this.#isWelcome) this.#unreachable.add(url);
     return this.#isWelcome ? this.refused() : this.#wait();
   }
 
-  /** The last one taken leads, but not this agent. The wait as above; nobody's word leads back to it before. */
+  /** The leader refused this agent. Returns the delay; no redirect leads back to it earlier. */
   refused(): number {
     this.#refused = true;
     return this.#wait();
   }
 
-  /** The last one taken leads, and says where its successor may be. */
+  /** The last peer taken is the leader, and has listed its peers. */
   welcomed(peers: readonly string[]): void {
     this.#isLost = false;
     this.#found = [];
@@ -179,11 +179,11 @@ export class PeerBook {
     try {
       writeWhole(this.#path, { format: 1, peers: urls });
     } catch (error) {
-      this.#log({ error: messageOf(error) }, 'peers cannot be remembered');
+      this.#log({ error: messageOf(error) }, 'cannot save the list of peers');
     }
   }
 
-  /** The session lasts: when it ends, the search begins with the shortest waits. */
+  /** The session has lasted, so the next search starts with the shortest delays. */
   served(): void {
     this.#unreachable.clear();
     this.#isWelcome = false;
@@ -235,7 +235,7 @@ export class PeerBook {
     if (this.#mayLeaveMachine() || isLoopback(addressOfUrl(url).host)) return;
     throw new OrionError(
       'FORBIDDEN',
-      `${url} is on another machine, and this agent has no credentials: let it join a locked cluster with \`orion cluster join\`, or allow plain text with --insecure`,
+      `${url} is on another machine, and this agent has no credentials: join a secure cluster with \`orion cluster join\`, or allow plain text with --insecure`,
     );
   }
 }

@@ -4,9 +4,9 @@ import type { StreamResponse } from '../../src/lib/http.ts';
 import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
 import { agentLimits } from '../limits.ts';
 
-/** Reads the answer to its end, or to its bound. It never rejects. */
+/** Reads the response body up to a limit. Never rejects. */
 export async function describeRefusal({ status: code, body }: StreamResponse): Promise<string> {
-  const status = `answered ${code}`;
+  const status = `responded with status ${code}`;
   try {
     const decoder = new TextDecoder();
     let text = '';
@@ -17,6 +17,6 @@ export async function describeRefusal({ status: code, body }: StreamResponse): P
     const { detail, help } = problemSchema.parse(JSON.parse(text));
     return `${status}: ${detail} ${help}`;
   } catch {
-    return status; // No problem of ours: a proxy, or another program.
+    return status; // Not an orion problem document: a proxy or another program responded.
   }
 }

@@ -39,26 +39,26 @@ import {
 import type { PeerBook } from './peers.ts';
 import { describeRefusal } from './refusal.ts';
 
-/** Until the end of a session for the same reason is told again, in milliseconds. */
+/** Interval before a session that ends for the same reason is logged again. */
 const logAgainMs = 60_000;
 
 type Welcome = Extract<AgentDown, { type: 'welcome' }>;
 
-const beforeWelcome = 'a message before the welcome';
+const beforeWelcome = 'received a message before the welcome';
 
 export interface SessionOptions {
   readonly peers: PeerBook;
-  /** Finds the addresses of peers, without a thread that files need. */
+  /** Resolves peer names without the thread pool, which file I/O needs. */
   readonly lookup: LookupFunction;
-  /** How this agent and a peer prove who they are; undefined without credentials. */
+  /** Credentials for mutual TLS, if the agent has any. */
   readonly security: () => Security | undefined;
   /** `localAddress`: of this end of the connection. */
   readonly hello: (localAddress: string | undefined) => AgentUp;
   readonly heartbeat: () => AgentUp;
-  /** The leader listens from now on. Answers why it is not to be followed, or undefined. */
+  /** The session is open. Returns a reason to refuse this leader, if any. */
   readonly onWelcome: (welcome: Welcome) => string | undefined;
   readonly handlers: MessageHandlers;
-  /** The leader has what was sent at this time, in seconds since boot. */
+  /** The leader has received the message sent at this time, in seconds since boot. */
   readonly onHeard: (sentSeconds: number) => void;
   readonly onClosed: () => void;
   readonly log: Log;
@@ -89,12 +89,12 @@ export class Session {
   #heardMs = 0;
   #beatMs = 0;
   #greetedSeconds = 0;
-  /** By URL, the last end of a session that was told. */
-  readonly #told = new Map<string, { readonly reason: string; readonly atMs: number }>();
+  /** The last logged end of a session, by URL. */
+  readonly #logged = new Map<string, { readonly reason: string; readonly atMs: number }>();
   readonly #handlers: Handlers<SessionMessageType> = {
     welcome: (welcome) => this.#onWelcome(welcome),
     redirect: ({ leader, peers }) =>
-      this.#leave('this peer does not lead', this.#options.peers.redirected(leader, peers)),
+      this.#leave('this peer is not the leader', this.#options.peers.redirected(leader, peers)),
     peers: ({ peers }) => (this.#state.kind === 'live' ? this.#options.peers.learn(peers) : beforeWelcome),
     refused: ({ reason }) => this.#leave(`refused: ${reason}`, this.#options.peers.refused()),
   };
@@ -107,36 +107,36 @@ export class Session {
     this.#connect();
   }
 
-  /** False: there is no leader to tell (E4). */
+  /** False if there is no session (E4). */
   send(message: AgentUp): boolean {
     if (this.#state.kind !== 'live') return false;
     const { socket } = this.#state;
     if (socket.bufferedAmount > limits.agentQueueBytesMax) {
-      this.#leave('the leader does not take what is sent', 0);
+      this.#leave('the leader is not reading; the send buffer is full', 0);
       return false;
     }
     socket.send(JSON.stringify(message));
     return true;
   }
 
-  /** Of the peer at the other end: what is new goes only to one that named it. */
+  /** The capabilities that the peer announced. Newer messages are sent only if it supports them. */
   get capabilities(): ReadonlySet<Capability> {
     return this.#capabilities;
   }
 
-  /** False while what was sent last is still on its way out. */
+  /** False while the send buffer is full. */
   get hasRoom(): boolean {
     return this.#state.kind === 'live' && this.#state.socket.bufferedAmount < limits.agentMessageBytesMax;
   }
 
-  /** Begins anew with the same peer: with other credentials, or another hello. */
+  /** Reconnects to the same peer, with new credentials or a new hello. */
   reopen(reason: string): void {
     const { peers } = this.#options;
     if (this.#state.kind !== 'live') return;
     this.#leave(reason, peers.redirected(this.#state.url, peers.urls));
   }
 
-  /** Says goodbye; resolves when the connection is closed, or after a moment. */
+  /** Sends a goodbye. Resolves when the connection has closed, or on timeout. */
   async stop(): Promise<void> {
     const state = this.#state;
     this.send({ type: 'goodbye' });
@@ -197,7 +197,7 @@ export class Session {
     { url, localAddress }: { readonly url: string; readonly localAddress: string | undefined },
   ): void {
     const timer = setTimeout(
-      () => this.#leave('no welcome in time', this.#options.peers.failed()),
+      () => this.#leave('timed out waiting for the welcome', this.#options.peers.failed()),
       agentLimits.agentWelcomeMs,
     );
     this.#enter({ kind: 'greeting', socket, url, timer });
@@ -208,12 +208,12 @@ export class Session {
   #onData(data: RawData): void {
     this.#heardMs = performance.now();
     const message = parse(data);
-    if (message === 'unknown') return; // of a later version
-    const reason = message === undefined ? 'a message that is not understood' : this.#onMessage(message); // E2
+    if (message === 'unknown') return; // From a newer version.
+    const reason = message === undefined ? 'received an invalid message' : this.#onMessage(message); // E2
     if (reason !== undefined) this.#leave(reason, this.#options.peers.failed());
   }
 
-  /** Why this connection must end, or undefined. */
+  /** Returns a reason to close the connection, if any. */
   #onMessage(message: AgentDown): string | undefined {
     if (isHandledBy<SessionMessageType>(this.#handlers, message))
       return dispatch(this.#handlers, message.type, message);
@@ -222,7 +222,7 @@ export class Session {
   }
 
   #onWelcome(welcome: Welcome): string | undefined {
-    if (this.#state.kind !== 'greeting') return 'a welcome out of turn';
+    if (this.#state.kind !== 'greeting') return 'received an unexpected welcome';
     const { socket, url } = this.#state;
     const timer = setInterval(() => this.#beat(socket), welcome.heartbeatMs);
     this.#beatMs = performance.now();
@@ -244,32 +244,32 @@ export class Session {
     if (nowMs - this.#beatMs > limits.agentHeartbeatMs * 2) this.#heardMs = nowMs;
     this.#beatMs = nowMs;
     if (nowMs - this.#heardMs > agentLimits.agentSilenceMs) {
-      return this.#leave('the leader is silent', this.#options.peers.failed());
+      return this.#leave('the leader stopped responding', this.#options.peers.failed());
     }
     this.#options.peers.served();
-    this.#told.clear();
+    this.#logged.clear();
     const sentSeconds = bootSeconds();
     this.send(this.#options.heartbeat());
-    socket.ping(String(sentSeconds)); // Answered after the heartbeat was taken.
+    socket.ping(String(sentSeconds)); // The pong proves that the heartbeat was received.
   }
 
-  /** Ends this connection and begins the next one after `delayMs`. */
+  /** Closes this connection, and opens the next after `delayMs`. */
   #leave(reason: string, delayMs: number): void {
     const state = this.#state;
     if (state.kind === 'stopped' || state.kind === 'waiting') return;
     this.#enter({ kind: 'waiting', timer: setTimeout(() => this.#connect(), delayMs) });
     state.socket.terminate();
-    this.#tell(state.url, reason, delayMs);
+    this.#logEnd(state.url, reason, delayMs);
     this.#options.onClosed();
   }
 
   // E5
-  #tell(url: string, reason: string, delayMs: number): void {
+  #logEnd(url: string, reason: string, delayMs: number): void {
     const nowMs = performance.now();
-    const told = this.#told.get(url);
-    if (told?.reason === reason && nowMs - told.atMs < logAgainMs) return;
-    if (this.#told.size >= agentLimits.agentPeersMax) this.#told.clear();
-    this.#told.set(url, { reason, atMs: nowMs });
+    const logged = this.#logged.get(url);
+    if (logged?.reason === reason && nowMs - logged.atMs < logAgainMs) return;
+    if (this.#logged.size >= agentLimits.agentPeersMax) this.#logged.clear();
+    this.#logged.set(url, { reason, atMs: nowMs });
     this.#options.log({ url, reason, delayMs }, 'session ended');
   }
 

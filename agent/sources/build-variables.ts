@@ -17,7 +17,7 @@ const ofOneReplica = new Set([
 /** Whether the build of a revision from level 3 on gets this variable. */
 export const isShared = (name: string): boolean => !ofOneReplica.has(name);
 
-/** Those that the cluster decides, sorted by name. The others are the same for all builds on a node. */
+/** The variables that the cluster sets, sorted by name. The others are the same for all builds on a node. */
 export function buildVariablesOf({
   service,
   workload,

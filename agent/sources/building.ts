@@ -27,7 +27,7 @@ export interface BuildOptions {
   /** The command for the shell. */
   readonly build: string;
   readonly key: string;
-  readonly folder: string;
+  readonly versionDirectory: string;
   readonly logFile: string;
   readonly signal: AbortSignal;
 }
@@ -39,16 +39,16 @@ export interface BuildOptions {
 const lowPriorityScript = `{ echo 10 > /proc/self/autogroup; renice -n 10 -p $$; ionice -c 2 -n 7 -p $$; } > /dev/null 2>&1
 exec "$@"`;
 
-/** Why it has failed, with the last lines that it wrote; undefined if it has not. */
+/** Returns why the build failed, with its last output, or undefined if it succeeded. */
 export async function runBuild(options: BuildOptions): Promise<string | undefined> {
-  const { agentId, machine, build, key, folder, logFile, signal } = options;
+  const { agentId, machine, build, key, versionDirectory, logFile, signal } = options;
   const { workload } = options.assigned;
   if (workload.runtimeVersion !== undefined && machine.interpreters.directoryFor(workload) === undefined) {
     return `this node has no ${runtimeText(workload)}: ${installText(workload)}`;
   }
   const limit = AbortSignal.timeout(sourceLimits.buildMs);
   const { prefix, cwd, environment } = invocationAs(machine.user, {
-    cwd: folder,
+    cwd: versionDirectory,
     environment: variablesOf(options),
   });
   const { hasPassed, words, output } = await runCommand(
@@ -80,7 +80,7 @@ function variablesOf({
     nodeId,
     machine,
   });
-  // Modules are built for the Node that runs them, and its npm is beside it.
+  // Modules are built for the Node that runs them, with the npm next to it.
   const isOwnNode = workload.runtime === 'node' && workload.runtimeVersion === undefined;
   const path = [...(isOwnNode ? [dirname(process.execPath)] : []), environment['PATH'] ?? '/usr/bin:/bin'];
   const variables = Object.entries(environment).filter(

@@ -5,30 +5,30 @@ import { OrionError } from '../../src/lib/errors.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { sourceLimits } from './limits.ts';
 
-/** Bytes that may be used; below 0 once the reserve is touched. */
+/** Negative once the reserve is in use. */
 export async function freeBytesIn(directory: string): Promise<number> {
   const { bavail, blocks, bsize } = await statfs(directory);
   return bavail * bsize - Math.min(sourceLimits.reserveBytes, (blocks * bsize) / 10);
 }
 
-/** `bytes`: what they need at least. */
+/** `bytes` is the minimum needed. */
 export const diskFull = (directory: string, bytes: number): OrionError =>
   new OrionError(
     'DISK_FULL',
     `there is no room for them: they need more than ${mebibytes(bytes)} in ${directory}, beside what stays free; free some disk space`,
   );
 
-/** Ends `work` as soon as the reserve is touched, whoever fills the disk, and rejects with `problem`. */
+/** Aborts `work` and rejects with `problem` as soon as the reserve is in use, by any process. */
 export async function withinFreeSpace<T>(
   { directory, signal, problem }: { directory: string; signal: AbortSignal; problem: Error },
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const full = new AbortController();
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const bytes = await freeBytesIn(directory).catch(() => 0);
     if (bytes < 0) full.abort(problem);
   };
-  const timer = setInterval(() => void look(), sourceLimits.roomLookMs);
+  const timer = setInterval(() => void poll(), sourceLimits.freeSpacePollMs);
   try {
     return await work(AbortSignal.any([signal, full.signal]));
   } finally {

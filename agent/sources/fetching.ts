@@ -11,7 +11,7 @@ import type { Source } from '../../src/model/services/source-schema.ts';
 
 const readBytes = 256 * 1024;
 
-/** Resolves when `file` has the archive. Rejects with why it has not, also when `signal` ends the fetch. */
+/** Resolves when `file` contains the archive. Rejects on failure, and when `signal` aborts. */
 export async function fetchArchive(
   { digest, bytes }: Source,
   file: string,

@@ -3,20 +3,20 @@
 import { MiB } from '../../src/lib/limits.ts';
 
 export const sourceLimits = {
-  /** Files and folders of one archive that an agent unpacks. */
+  /** Files and directories in one archive. */
   entriesMax: 500_000,
   /** Versions that are fetched, unpacked or built at the same time; others wait. */
   preparedMax: 4,
-  /** For one build, in milliseconds. */
+  /** Timeout of one build. */
   buildMs: 1_800_000,
-  /** Versions that no replica of the node uses; the one that was used longest ago goes first. */
+  /** Unused versions that are kept. The least recently used is removed first. */
   keptMax: 20,
-  /** All of them together. */
+  /** Total size of the unused versions. */
   keptBytesMax: 2 * 1024 * MiB,
-  /** Between two looks for versions to remove, in milliseconds. */
+  /** Interval between checks for versions to remove. */
   pruneMs: 600_000,
   /** Left free on the disk for everything else, or a tenth of a smaller disk. */
   reserveBytes: 128 * MiB,
-  /** Between two looks how much is free while files are prepared, in milliseconds. */
-  roomLookMs: 500,
+  /** Interval between checks of the free space while files are prepared. */
+  freeSpacePollMs: 500,
 } as const;

@@ -30,7 +30,7 @@ export interface SourcesOptions {
   readonly agentId: string;
   readonly nodeId: string;
   readonly machine: Machine;
-  /** Asks the peers that the agent knows. */
+  /** Downloads from the known peers. */
   readonly archives: Pick<ArchiveClient, 'read'>;
   readonly logs: Pick<Logs, 'note' | 'pathOf'>;
   /** Replicas of this node that run, or may run again. */
@@ -40,15 +40,15 @@ export interface SourcesOptions {
 
 interface Job {
   readonly version: Version;
-  /** Why the version could not be made, or undefined. */
+  /** Resolves with the reason of a failure, or undefined. */
   readonly end: Promise<string | undefined>;
   readonly unwanted: AbortController;
-  /** Replicas that wait for it, each by its listener for progress. */
+  /** The progress listeners of the waiting replicas. */
   readonly waiting: Set<() => void>;
 }
 
-/** Between two looks whether a replica is still wanted, and whether it is the turn of a job, in milliseconds. */
-const lookMs = 100;
+/** Interval for checking whether a replica is still wanted, and whether a queued job may start. */
+const pollMs = 100;
 
 export class Sources {
   readonly #options: SourcesOptions;
@@ -68,7 +68,7 @@ export class Sources {
     endLeft(options.agentId, `${buildVariable}=`);
   }
 
-  /** `assigned` is known by now. */
+  /** Call once `assigned` returns the adopted replicas. */
   start(): void {
     this.#versions.settleAll();
     void this.#prune();
@@ -82,8 +82,8 @@ export class Sources {
   }
 
   /**
-   * Resolves when the files of a replica are there, or it is not wanted any more; else with why they are not.
-   * `onProgress` is called when bytes arrive, or the build writes output.
+   * Resolves with undefined when the replica's files are ready or it is no longer wanted, otherwise with the reason of the
+   * failure. `onProgress` is called when bytes arrive, or the build writes output.
    */
   async prepare(
     assigned: Assigned,
@@ -103,7 +103,7 @@ export class Sources {
         continue;
       }
       if (known !== undefined) {
-        this.#options.logs.note(assigned.assignmentId, 'waits for the files that another replica prepares'); // S1
+        this.#options.logs.note(assigned.assignmentId, 'waiting for another replica to prepare the files'); // S1
       }
       return this.#waitFor(known ?? this.#begin(version, assigned), isWanted, onProgress);
     }
@@ -112,14 +112,14 @@ export class Sources {
 
   async #waitFor(job: Job, isWanted: () => boolean, onProgress: () => void): Promise<string | undefined> {
     job.waiting.add(onProgress);
-    let look: NodeJS.Timeout | undefined;
+    let poll: NodeJS.Timeout | undefined;
     const unwanted = new Promise<undefined>((resolve) => {
-      look = setInterval(() => void (isWanted() || resolve(undefined)), lookMs);
+      poll = setInterval(() => void (isWanted() || resolve(undefined)), pollMs);
     });
     try {
       return await Promise.race([job.end, unwanted]);
     } finally {
-      clearInterval(look);
+      clearInterval(poll);
       job.waiting.delete(onProgress);
       if (job.waiting.size === 0) job.unwanted.abort();
     }
@@ -138,7 +138,7 @@ export class Sources {
     const { directory } = this.#versions;
     const archive = this.#versions.archiveOf(version);
     try {
-      while (this.#working.size >= sourceLimits.preparedMax) await pause(lookMs, undefined, { signal });
+      while (this.#working.size >= sourceLimits.preparedMax) await pause(pollMs, undefined, { signal });
     } catch {
       return undefined;
     }
@@ -147,7 +147,7 @@ export class Sources {
     const endWatch = watchGrowth(files, () => this.#reportProgress(version));
     try {
       await this.#versions.remove(version);
-      const bytes = version.source.bytes * 2; // the archive, and what is in it
+      const bytes = version.source.bytes * 2; // The archive and its content.
       await this.#freeUpSpace(bytes);
       const within = { directory, signal, problem: diskFull(directory, bytes) };
       const problem = await withinFreeSpace(within, (ending) => this.#fill(version, assigned, ending));
@@ -177,26 +177,26 @@ export class Sources {
     }
   }
 
-  /** Answers why the build has failed, or undefined. Rejects with everything else. */
+  /** Returns why the build failed, or undefined. Other errors reject. */
   async #fill(version: Version, assigned: Assigned, signal: AbortSignal): Promise<string | undefined> {
     const { archives, logs } = this.#options;
     const { source, build, key } = version;
     const archive = this.#versions.archiveOf(version);
-    const folder = this.#versions.directoryOf(version);
+    const versionDirectory = this.#versions.directoryOf(version);
     const note = (text: string): void => logs.note(assigned.assignmentId, text);
-    note(`fetches its files (${Math.ceil(source.bytes / 1024)}Ki)`);
+    note(`fetching its files (${Math.ceil(source.bytes / 1024)}Ki)`);
     await fetchArchive(source, archive, { archives, signal });
     const { user } = this.#options.machine;
-    if (user === undefined) mkdirSync(folder, { mode: 0o755 });
-    else giveDirectory(folder, user, 0o755);
+    if (user === undefined) mkdirSync(versionDirectory, { mode: 0o755 });
+    else giveDirectory(versionDirectory, user, 0o755);
     const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
     await resultAs(
       user,
-      { kind: 'unpack', directory: folder, limits },
+      { kind: 'unpack', directory: versionDirectory, limits },
       createReadStream(archive, { signal }),
     );
     if (build === undefined) return undefined;
-    note(`builds: ${build}`);
+    note(`building: ${build}`);
     const startMs = performance.now();
     const logFile = logs.pathOf(assigned.assignmentId);
     const problem = await runBuild({
@@ -204,7 +204,7 @@ export class Sources {
       assigned,
       build,
       key,
-      folder,
+      versionDirectory,
       logFile,
       signal,
     });
@@ -224,13 +224,13 @@ export class Sources {
     }
   }
 
-  /** Versions of replicas that are here, or wait for them. */
+  /** Versions that replicas use or wait for. */
   get #needed(): readonly Version[] {
     const ofReplicas = this.#options.assigned().flatMap((assigned) => this.#versions.of(assigned) ?? []);
     return [...ofReplicas, ...[...this.#jobs.values()].map(({ version }) => version)];
   }
 
-  /** Those that may go, the one that was used last first. */
+  /** Removable versions, most recently used first. */
   get #unused(): Versions['kept'] {
     const needed = new Set(this.#needed.map(({ key }) => key));
     return this.#versions.kept.filter(({ key }) => !needed.has(key)).toSorted((a, b) => b.usedMs - a.usedMs);
@@ -245,7 +245,7 @@ export class Sources {
         await this.#versions.remove(surplus);
       }
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'files of services cannot be cleared away');
+      this.#options.log({ error: messageOf(error) }, 'cannot remove unused service files');
     }
   }
 

@@ -26,7 +26,7 @@ import { bootId } from '../runtimes/process/process-table.ts';
 import { commandAs } from '../users/users.ts';
 import { buildVariablesOf } from './build-variables.ts';
 
-/** What a folder is made from. */
+/** The inputs of a version's directory. */
 export interface Version {
   readonly key: string;
   readonly source: Source;
@@ -36,7 +36,7 @@ export interface Version {
 /** Revisions from before level 3 keep their key, so that an upgrade neither rebuilds nor moves their files. */
 function keyOf(assigned: Assigned, source: Source): string {
   const { build, runtimeVersion, level, files = [], usedSecrets } = assigned.workload;
-  // Files that are not built are the same for each version of a runtime.
+  // Without a build, the files do not depend on the runtime's version.
   const inputs: unknown[] = build === undefined ? [] : [build, runtimeVersion ?? null];
   if (level !== undefined && build !== undefined) {
     inputs.push(assigned.workload.runtime === 'node', buildVariablesOf(assigned));
@@ -61,7 +61,7 @@ const run = promisify(execFile);
 const recordSuffix = '.json';
 const archiveSuffix = '.tar';
 
-/** A complete one. */
+/** A complete version. */
 interface Kept {
   readonly key: string;
   readonly bytes: number;
@@ -69,7 +69,7 @@ interface Kept {
 }
 
 export class Versions {
-  /** Where all of them are. */
+  /** Contains all versions. */
   readonly directory: string;
   readonly #log: Log;
   readonly #remove: (path: string) => Promise<void>;
@@ -103,7 +103,7 @@ export class Versions {
     return record !== undefined && isValid(record) && fs.existsSync(this.directoryOf({ key }));
   }
 
-  /** The folder of `version` is ready. Throws what the disk has to say. */
+  /** Marks the directory of `version` as complete. Throws on I/O errors. */
   complete(version: Version): void {
     const { key, source, build } = version;
     const made = { digest: source.digest, ...(build !== undefined && { build }) };
@@ -118,7 +118,7 @@ export class Versions {
     void this.#settle(key);
   }
 
-  /** Now, in the order in which versions are removed. */
+  /** Marks the version as just used, for the order of eviction. */
   use({ key }: Pick<Version, 'key'>): void {
     const now = new Date();
     try {
@@ -128,7 +128,7 @@ export class Versions {
     }
   }
 
-  /** Complete ones. */
+  /** The complete versions. */
   get kept(): readonly Kept[] {
     return fs.readdirSync(this.directory).flatMap((name) => {
       const key = name.endsWith(recordSuffix) ? name.slice(0, -recordSuffix.length) : '';
@@ -140,12 +140,12 @@ export class Versions {
     });
   }
 
-  /** Removes its folder, whether or not it is complete. It is out of the way when this returns, and its room is free when it resolves. */
+  /** Removes the directory, complete or not. Its path is free when this returns, and its disk space when the promise resolves. */
   async remove({ key }: Pick<Version, 'key'>): Promise<void> {
     await this.#discard([`${key}${recordSuffix}`, key]); // D1: the record first
   }
 
-  /** Removes what no version needs: leftovers of earlier agents, and archives that nobody waits for. `needed`: versions of assignments. */
+  /** Removes leftovers of earlier agents, and archives that no replica waits for. `needed` are the versions of assignments. */
   async clear(needed: readonly Version[]): Promise<void> {
     const wanted = new Set(needed.flatMap((version) => [this.directoryOf(version), this.archiveOf(version)]));
     const kept = new Set(this.kept.flatMap(({ key }) => [key, `${key}${recordSuffix}`]));
@@ -164,12 +164,12 @@ export class Versions {
     for (const path of gone) await this.#remove(path);
   }
 
-  /** D2: those that the last agent had not synced. */
+  /** D2: syncs the versions that the previous agent had not synced. */
   settleAll(): void {
     for (const { key } of this.kept) if (this.#read(key)?.isSynced === false) void this.#settle(key);
   }
 
-  /** D2. Also finds out how much room the version takes. */
+  /** D2. Also measures the version's size. */
   async #settle(key: string): Promise<void> {
     const directory = this.directoryOf({ key });
     try {
@@ -181,7 +181,7 @@ export class Versions {
       writeWhole(this.#recordOf(key), { ...record, bytes, isSynced: true });
     } catch (error) {
       if (!this.isComplete({ key })) return; // It was removed meanwhile.
-      this.#log({ key, error: messageOf(error) }, 'files of a service may be lost with the power');
+      this.#log({ key, error: messageOf(error) }, 'cannot sync service files; a power cut may lose them');
     }
   }
 

@@ -270,7 +270,9 @@ test('an agent says in the words of a peer why that does not take it, and not ag
   onTestFinished(() => agent.stop());
   await until('a third try', () => asked >= 3);
   expect(reasons).toEqual([
-    expect.objectContaining({ reason: 'answered 403: Not by that Host. Call it by another.' }),
+    expect.objectContaining({
+      reason: expect.stringContaining('403: Not by that Host. Call it by another.') as unknown,
+    }),
   ]);
 });
 
