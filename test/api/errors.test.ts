@@ -37,11 +37,11 @@ describe('errors', () => {
   test('a write that is 503 hears that nothing was applied, a read only what it can do', async () => {
     const helpOf = (answer: { json: () => { help: string } }): string => answer.json().help;
     peer.failures.push('NO_LEADER');
-    expect(helpOf(await put('motd', { data: 'x' }))).toBe('Nothing was applied. Send it again, to any peer.');
+    expect(helpOf(await put('motd', { data: 'x' }))).toMatch(/^Nothing was applied\. Retry/);
     peer.barrierFailure = 'NO_LEADER';
     const read = await app.inject({ url: '/api/settings', headers: { host: 'localhost' } });
     expect(read.statusCode).toBe(503);
-    expect(helpOf(read)).toBe('Send it again, to any peer.');
+    expect(helpOf(read)).toMatch(/^Retry/);
   });
 
   test('a bug of ours is 500, logged, and tells the caller nothing of its inside', async () => {
@@ -58,7 +58,7 @@ describe('errors', () => {
     const large = await put('motd', 'x'.repeat(limits.bodyBytesMax + 1));
     expect(problemIn(large)).toEqual([413, 'TOO_LARGE']);
     expect(large.json()).toMatchObject({
-      detail: `A body has at most ${limits.bodyBytesMax} bytes, and this one has ${limits.bodyBytesMax + 1} bytes.`,
+      detail: expect.stringMatching(`${limits.bodyBytesMax} bytes.* ${limits.bodyBytesMax + 1} bytes`),
     });
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'nonsense', 'application/jsonp']) {
       const answer = await put('motd', '{"data":"x"}', { 'content-type': type });

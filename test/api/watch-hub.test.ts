@@ -162,7 +162,7 @@ test('one that does not read is cut off with the reason', () => {
   clock.advance(2 * servingLimits.watchStatsMs);
   expect(reader.told.at(-1)).toBe('error SLOW_WATCHER');
   expect([reader.isEnded, other.isEnded]).toEqual([true, false]);
-  expect(logged).toEqual(['a watcher that does not read is cut off']);
+  expect(logged).toEqual([expect.stringContaining('slow watcher')]);
 });
 
 test('while too much waits for all of them together, only who has read everything is told more', () => {

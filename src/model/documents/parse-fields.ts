@@ -11,5 +11,5 @@ export function parseFields<T extends z.ZodType>(schema: T, fields: object): z.i
     const nested = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined;
     return { path: issue.path.join('.'), message: nested ?? issue.message };
   });
-  throw new OrionError('INVALID', 'The request is not valid: mend what is listed.', { issues });
+  throw new OrionError('INVALID', 'The request is invalid.', { issues });
 }

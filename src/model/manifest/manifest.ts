@@ -107,7 +107,7 @@ export function readManifests(
     });
   }
   if (issues.length > 0) {
-    throw new OrionError('INVALID', 'The manifest is not valid: mend what is listed and apply it again.', {
+    throw new OrionError('INVALID', 'The manifest is not valid: fix the listed errors and apply it again.', {
       issues: issues.slice(0, limits.issuesMax),
     });
   }

@@ -14,15 +14,15 @@ export interface ErrorMeaning {
   readonly retryAfter?: number;
 }
 
-const broken: Omit<ErrorMeaning, 'title'> = { status: 500, help: 'Look into the log of this peer.' };
+const broken: Omit<ErrorMeaning, 'title'> = { status: 500, help: 'Check the log of this peer.' };
 
 export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
-  MALFORMED: { status: 400, title: 'Malformed request', help: 'Mend the syntax of what was sent.' },
+  MALFORMED: { status: 400, title: 'Malformed request', help: 'Fix the syntax of the request.' },
   USAGE: { status: 400, title: 'Wrong usage', help: 'GET /api/docs describes every request.' },
   UNAUTHENTICATED: {
     status: 401,
     title: 'Not authenticated',
-    help: 'Send a valid token, or to a webhook its secret. `orion login` keeps a token for the command line.',
+    help: 'Send a valid token, or the secret of the webhook. `orion login` stores a token for the CLI.',
   },
   FORBIDDEN: {
     status: 403,
@@ -32,21 +32,25 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   LOCKED: {
     status: 403,
     title: 'Locked cluster',
-    help: 'People call it by https://, after `orion login https://HOST:PORT`; machines join it with `orion cluster join`.',
+    help: 'Use https:// after `orion login https://HOST:PORT`. Machines join with `orion cluster join`.',
   },
-  NOT_FOUND: { status: 404, title: 'Not found', help: 'List what is there first.' },
+  NOT_FOUND: { status: 404, title: 'Not found', help: 'Check the name, or list the existing objects.' },
   METHOD_NOT_ALLOWED: {
     status: 405,
     title: 'Method not allowed',
     help: 'Use one of the methods in the Allow header.',
   },
-  TIMEOUT: { status: 408, title: 'Too slow', help: 'Send the whole request at once.' },
-  CONFLICT: { status: 409, title: 'Conflict', help: 'Clear what is in the way, and send it again.' },
-  STALE: { status: 409, title: 'Overtaken', help: 'Read the object again, and decide anew.' },
+  TIMEOUT: { status: 408, title: 'Request timeout', help: 'Send the whole request at once.' },
+  CONFLICT: { status: 409, title: 'Conflict', help: 'Resolve the conflict and retry.' },
+  STALE: {
+    status: 409,
+    title: 'Object has changed',
+    help: 'Read the object again, and retry if the change is still needed.',
+  },
   LEVEL_TOO_LOW: {
     status: 409,
     title: 'Some peers are too old',
-    help: 'Upgrade orion on the peers that are named, then send it again.',
+    help: 'Upgrade orion on the listed peers, then retry.',
   },
   MISSING_ARCHIVE: {
     status: 409,
@@ -55,18 +59,18 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   },
   STORE_FULL: {
     status: 507,
-    title: 'No room for files',
-    help: 'Delete services or make room on the disks of the peers, then send it again.',
+    title: 'No space for files',
+    help: 'Delete services or free disk space on the peers, then retry.',
   },
   CHANGE_IN_PROGRESS: {
     status: 409,
-    title: 'Members are changing',
-    help: 'Look at the cluster again, and decide anew.',
+    title: 'Membership change in progress',
+    help: 'Check the members of the cluster, and retry if the change is still needed.',
   },
-  ALREADY_MEMBER: { status: 409, title: 'A member already', help: 'Choose another id, or replace the disk.' },
+  ALREADY_MEMBER: { status: 409, title: 'Already a member', help: 'Choose another id, or replace the disk.' },
   REMOVED: {
     status: 409,
-    title: 'Removed for good',
+    title: 'Permanently removed',
     help: 'Start the peer with an empty data directory, and add it.',
   },
   LAGGING: { status: 409, title: 'Lagging', help: 'Wait until it has caught up.' },
@@ -74,51 +78,51 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   QUORUM_AT_RISK: {
     status: 409,
     title: 'Quorum at risk',
-    help: 'Bring a majority of the voters that would remain back first.',
+    help: 'First bring a majority of the remaining voters back online.',
   },
   IDEMPOTENCY_EXPIRED: {
     status: 409,
     title: 'Idempotency key expired',
-    help: 'Read the object again, and decide anew under a new key.',
+    help: 'Read the object again, and retry with a new key if the change is still needed.',
   },
   EXPIRED: {
     status: 410,
-    title: 'Too old',
-    help: 'Read everything anew, and go on from its resourceVersion.',
+    title: 'Version expired',
+    help: 'List the objects again, and continue from the resourceVersion of that list.',
   },
   PRECONDITION_FAILED: {
     status: 412,
     title: 'Precondition failed',
-    help: 'Read the object again, and decide anew.',
+    help: 'Read the object again, and retry if the change is still needed.',
   },
-  TOO_LARGE: { status: 413, title: 'Too large', help: 'Send less at once.' },
+  TOO_LARGE: { status: 413, title: 'Too large', help: 'Send a smaller request.' },
   UNSUPPORTED_MEDIA_TYPE: {
     status: 415,
     title: 'Unsupported media type',
     help: 'Send application/json or application/yaml.',
   },
-  INVALID: { status: 422, title: 'Not valid', help: 'Mend every problem in errors.' },
+  INVALID: { status: 422, title: 'Validation failed', help: 'Fix the listed errors.' },
   IDEMPOTENCY_MISMATCH: {
     status: 422,
-    title: 'Another request had this idempotency key',
-    help: 'Give each request a key of its own; repeat a request as it was.',
+    title: 'Idempotency key reused',
+    help: 'Use a new key for each request, and do not change a request when you retry it.',
   },
   RATE_LIMITED: {
     status: 429,
-    title: 'Too much from one client',
-    help: 'Send it again, less often.',
+    title: 'Too many requests',
+    help: 'Retry later, at a lower rate.',
     retryAfter: 1,
   },
   SLOW_WATCHER: {
     status: 429,
-    title: 'Too slow a watcher',
-    help: 'Go on from the last id, and read faster, or watch less.',
+    title: 'Watcher too slow',
+    help: 'Resume from the last id, and read faster or watch fewer objects.',
   },
   HEADERS_TOO_LARGE: { status: 431, title: 'Headers too large', help: 'Send fewer or shorter headers.' },
   NO_LEADER: {
     status: 503,
     title: 'No leader',
-    help: 'Send it again, to any peer.',
+    help: 'Retry on any peer.',
     retryAfter: 1,
   },
   NO_QUORUM: {
@@ -130,13 +134,13 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   BUSY: {
     status: 503,
     title: 'Busy',
-    help: 'Send it again, less often.',
+    help: 'Retry later, at a lower rate.',
     retryAfter: 1,
   },
   OUTCOME_UNKNOWN: {
     status: 504,
     title: 'Outcome unknown',
-    help: 'It may have been applied: ask for the operation, or read, before you send it again.',
+    help: 'The change may have been applied. Look up the operation or read the object before you retry.',
   },
   UNREACHABLE: { ...broken, title: 'Unreachable' },
   DIRECTORY_LOCKED: { ...broken, title: 'Directory locked' },
@@ -146,6 +150,6 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   DISK_FAILED: { ...broken, title: 'Disk failed' },
   DISK_FULL: { ...broken, title: 'Disk full' },
   WRONG_CLUSTER: { ...broken, title: 'Wrong cluster' },
-  CONFIG_INVALID: { ...broken, title: 'Configuration not valid' },
+  CONFIG_INVALID: { ...broken, title: 'Invalid configuration' },
   INTERNAL: { ...broken, title: 'Internal error' },
 };

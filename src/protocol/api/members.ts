@@ -35,5 +35,5 @@ export function parseAddRequest({ value, lineOf }: SourceDocument): MemberReques
       ? issue.keys.map((key) => issueOf([key], 'unknown key'))
       : [issueOf(issue.path, issue.message)],
   );
-  throw new OrionError('INVALID', 'The request is not valid: mend what is listed.', { issues });
+  throw new OrionError('INVALID', 'The request is invalid.', { issues });
 }

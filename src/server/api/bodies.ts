@@ -1,15 +1,15 @@
-// Bodies into values. A large one is read on a thread of its own: a megabyte of hostile YAML takes most of a second, and
-// Raft lives on the thread that would be held up: for that long a leader is as good as dead, and may be voted out.
+// Parses request bodies. Large ones go to a worker thread: a megabyte of hostile YAML takes most of a second, and a
+// leader whose main thread is blocked for that long may lose its leadership.
 //
-// B1. The same body gives the same value or error on either thread.
-// B2. One body is read there at a time; at most `limits.bodiesMax` wait, and the next is BUSY.
-// B3. One that is not read in the time of its request, less `limits.commitReserveMs`, ends with its thread: BUSY, as nothing was
-//     applied. Lines are found in what is left of that time at the end.
-// B4. The thread starts for itself, also anew after it was ended: on a small board that takes about as long as a request has, and if
-//     each body had to wait for it, each would end the thread that it had begun, and none would ever be read.
-// B5. A body that is with a thread when another one ends it is read by the next thread.
-// B6. JSON of few parts is read at once, however long its texts are: that takes less than handing it to the thread. Most writes of
-//     large settings are so.
+// B1. A body gives the same value or error on either thread.
+// B2. The worker parses one body at a time. At most `apiLimits.bodiesMax` wait; the next fails with BUSY.
+// B3. If parsing exceeds the request's deadline minus `limits.commitReserveMs`, the worker is terminated and the
+//     request fails with BUSY, since nothing was applied. Line numbers are looked up last, in the time that remains.
+// B4. The worker starts, and restarts, independently of any request. On a small board, starting takes about as long as
+//     a request may: if it counted against each body, each would terminate the worker that it had started.
+// B5. A body whose worker is terminated because of another body is parsed by the next worker.
+// B6. JSON with few tokens is parsed inline, however long its strings are, which is faster than passing it to the
+//     worker. This covers most writes of large settings.
 
 import { Tinypool } from 'tinypool';
 import { unreachable } from '../../lib/assert.ts';
@@ -192,14 +192,16 @@ class BodyThread {
 }
 
 const busy = (): OrionError =>
-  new OrionError('BUSY', 'too many large bodies wait to be read: send it again, less often, or in parts');
+  new OrionError('BUSY', 'too many large requests; retry later or split the request');
 
 /** What it means that the thread gave no answer; a bug of ours stays what it is. */
 function asRefusal(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   if (error.name === 'AbortError' || isInterruption(error)) return busy(); // B3
   const isTooMuch = 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY';
-  return isTooMuch ? new OrionError('TOO_LARGE', 'the body takes too much memory: split it') : error;
+  return isTooMuch
+    ? new OrionError('TOO_LARGE', 'parsing the body needs too much memory; split the request')
+    : error;
 }
 
 /** The thread was ended, and not by this body. Tinypool gives its errors no code. */

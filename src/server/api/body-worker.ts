@@ -1,4 +1,4 @@
-// The thread on which large bodies are read (bodies.ts). It holds nothing and knows nobody.
+// The stateless worker thread that parses large bodies (bodies.ts).
 
 import { outcomeOf, type BodyOutcome, type BodyTask } from './bodies.ts';
 

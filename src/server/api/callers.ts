@@ -1,11 +1,11 @@
-// Callers: each is identified before its route is served.
+// Authenticates and authorises each caller before its route is served.
 //
-// L1. In an open cluster, and while it is being locked, everyone is anonymous and may do everything.
-// L2. In a locked cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
-// L3. A peer that passes a user's request on names the user. The next peer believes this of peers alone.
-// L4. An address from which invalid tokens come again and again gets its answers later and later. Callers with a valid token never wait.
-// L5. A connection ends with the token that was used over it, so that no watch outlives a revocation.
-// L6. A session of the dashboard counts as its token, until either of them ends.
+// L1. In an insecure cluster, and while it is being locked, every caller is anonymous and has full access.
+// L2. In a secure cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
+// L3. A peer that forwards a user's request names the user. The receiver trusts that name only from peers.
+// L4. Repeated invalid tokens from one address get increasingly delayed responses. Valid tokens are never delayed.
+// L5. A connection is closed when its token becomes invalid, so that no watch outlives a revocation.
+// L6. A dashboard session acts as its token until either expires or is revoked.
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -200,7 +200,7 @@ export class Callers {
     const waitMs = Math.min(mostMs, this.#waitMs(socket.remoteAddress ?? ''));
     if (waitMs === 0) throw error;
     if (this.#waiting >= apiLimits.refusedWaitingMax) {
-      throw new OrionError('RATE_LIMITED', 'Too many callers without a valid token: wait a moment.');
+      throw new OrionError('RATE_LIMITED', 'Too many requests without a valid token; retry later.');
     }
     this.#waiting += 1;
     await new Promise<void>((resolve) => {
@@ -244,7 +244,7 @@ function unauthenticated({ headers }: IncomingMessage): OrionError {
   const why =
     headers.authorization === undefined
       ? 'This cluster is locked, and the request has no token'
-      : 'The token is not valid: it is of another cluster, has expired, or was revoked';
+      : 'The token is not valid: it belongs to another cluster, has expired, or was revoked';
   return new OrionError('UNAUTHENTICATED', `${why}. \`orion login URL\` uses another one.`);
 }
 
@@ -252,7 +252,7 @@ export const invalidSession = (form: CredentialForm): OrionError =>
   new OrionError(
     'UNAUTHENTICATED',
     form === 'link'
-      ? 'This link was used already, or has expired. `orion ui` makes another one.'
+      ? 'This link was used already, or has expired. Run `orion ui` for a new one.'
       : 'This session has ended: log in again.',
   );
 

@@ -1,12 +1,11 @@
-// Clients: how much one of them, and all of them together, may have of this peer at once.
-// Owns: who is connected from where, and the bounds of that. Does not own: what is asked (routes).
+// Limits on connections, requests and streams, per client and per peer.
 //
-// L1. A connection too many is still taken, and its first request answered with why, then closed: 429 when its client has
-//     too many, 503 when all have. Far beyond that connections are dropped.
-// L2. Requests of one client are counted by a bucket that refills steadily; an empty one answers 429.
-// L3. Streams are answers without an end. One too many is refused as connections are. A reader that takes nothing for
-//     `responseStallMs` is cut off; one to whom nothing is sent stays.
-// L4. When the peer stops, each stream is told once.
+// L1. A connection over the limit is accepted, gets an error for its first request, and is closed: 429 for the client's
+//     limit, 503 for the peer's. Far above the limit, connections are dropped.
+// L2. A token bucket limits the request rate of each client; an empty bucket gives 429.
+// L3. Streams (open-ended responses) are limited like connections. A client that leaves data unread for
+//     `responseStallMs` is disconnected; an idle stream stays open.
+// L4. When the peer stops, each stream is notified once.
 
 import { OrionError } from '../../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
@@ -69,7 +68,7 @@ export class Clients {
     const client = this.#client(socket.remoteAddress);
     this.#refill(client);
     if (client.tokens < 1) {
-      const message = `one client may ask ${requestsPerSecond} times a second, and ${requestsBurst} times at once`;
+      const message = `a client is limited to ${requestsPerSecond} requests per second, with bursts of ${requestsBurst}`;
       throw new OrionError('RATE_LIMITED', message);
     }
     client.tokens -= 1;
@@ -141,5 +140,5 @@ function tooMany(what: string, max: number): OrionError {
 }
 
 function peerFull(what: string, max: number): OrionError {
-  return new OrionError('BUSY', `this peer has ${max} ${what} open: ask another one`);
+  return new OrionError('BUSY', `this peer has ${max} ${what} open; try another peer`);
 }

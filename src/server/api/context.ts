@@ -1,4 +1,4 @@
-// What every resource of the API is given, and how it answers.
+// The dependencies of route handlers, and helpers that send their responses.
 
 import type { FastifyReply } from 'fastify';
 import type { Security } from '../../lib/endpoint.ts';

@@ -1,8 +1,8 @@
-// Cuts: how connections are closed whose clients take nothing any more.
-// Node gives up what waits for a client write by write: for one client that takes milliseconds, for hundreds that stop reading at the same
-// moment it takes seconds, in which this peer would hear no heartbeat.
+// Closes the connections of clients that have stopped reading.
+// Node discards buffered writes one by one. That takes milliseconds for one client, but seconds for hundreds that stall
+// at once, during which this peer would miss heartbeats.
 //
-// K1. One connection is cut in each round of the event loop; everything else has its turn between two.
+// K1. At most one connection is closed per event loop iteration.
 
 import { Turns } from './turns.ts';
 

@@ -1,7 +1,8 @@
-// Drain: a peer that stops answers what it was asked, and takes nothing new.
+// Graceful shutdown: a stopping peer finishes requests in flight and rejects new ones.
 //
-// D1. From `begin` on each new request is refused with 503 NO_LEADER, and its connection closed: any other peer serves it.
-// D2. Requests that came before are answered; `begin` resolves when all are, at the latest after `servingLimits.drainMs`.
+// D1. After `begin`, each new request gets 503 NO_LEADER and its connection is closed, so the client tries another
+//     peer.
+// D2. `begin` resolves when all earlier requests have finished, or after `servingLimits.drainMs`.
 
 import type { OrionError } from '../../lib/errors.ts';
 import { servingLimits } from '../../lib/limits.ts';

@@ -1,4 +1,4 @@
-// Entity tags of what is read: a client that has it already is told so, and gets no body (RFC 9110 §13.1.2).
+// Conditional reads: a client whose ETag still matches gets 304 without a body (RFC 9110 §13.1.2).
 
 import type { FastifyReply } from 'fastify';
 

@@ -1,4 +1,4 @@
-// Any error as the problem that its caller is told (src/protocol/api/error-meanings.ts says what a code means).
+// Converts errors to problem documents. src/protocol/api/error-meanings.ts maps codes to statuses.
 
 import { OrionError, type ErrorCode } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -34,10 +34,10 @@ const codeByStatus: Readonly<Record<number, ErrorCode>> = {
 
 /** `contentLength`: as the request named it; one in chunks names none, and is not read to its end. */
 function bodyTooLarge(contentLength: string | undefined): OrionError {
-  const size = contentLength === undefined ? 'more bytes than that' : `${contentLength} bytes`;
+  const size = contentLength === undefined ? 'more' : `${contentLength} bytes`;
   return new OrionError(
     'TOO_LARGE',
-    `A body has at most ${limits.bodyBytesMax} bytes, and this one has ${size}.`,
+    `The request body is limited to ${limits.bodyBytesMax} bytes, but has ${size}.`,
   );
 }
 
@@ -55,5 +55,5 @@ export function asOrionError(error: unknown, contentLength?: string): OrionError
 export const unknownHere = (): OrionError =>
   new OrionError(
     'FORBIDDEN',
-    'This peer does not know that Host or Origin: call it as cluster.toml names it, or by a loopback address.',
+    'Host or Origin not allowed: use the address of this peer from cluster.toml, or a loopback address.',
   );

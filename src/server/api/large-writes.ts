@@ -1,10 +1,11 @@
-// Large writes: how many of them are on their way to the log at once.
-// Why: what is in the log is applied, however late. Where more comes than the disks and the network take in the time of a request, each
-// write would be late, and no client would hear what became of its own.
+// Admission control for large writes.
+// An entry in the log is applied however late it commits. If more data arrived than disks and network can handle within
+// a request's deadline, every write would time out and no client would learn its outcome.
 //
-// L1. At most `servingLimits.largeWritesBytesMax` bytes of them at once, or a single one; the others wait in the order in which they came.
-// L2. One that has too little time left for its commit, going by how long the last ones took, is BUSY: nothing was applied, and it may be
-//     sent again. One that has just come always has enough.
+// L1. At most `servingLimits.largeWritesBytesMax` bytes, or a single write, are in flight. The others wait in arrival
+//     order.
+// L2. A write with too little time left to commit, judging by recent commits, fails with BUSY and can be retried
+//     safely. A write that has just arrived always has enough time.
 
 import { OrionError } from '../../lib/errors.ts';
 import { limits, servingLimits } from '../../lib/limits.ts';
@@ -42,7 +43,7 @@ export class LargeWrites {
     });
     if (!hasBegun) {
       this.#letIn();
-      throw new OrionError('BUSY', 'too many large writes wait for their commit: send it again, less often');
+      throw new OrionError('BUSY', 'too many large writes in flight; retry later');
     }
     const startMs = performance.now();
     try {

@@ -1,4 +1,4 @@
-// Bounds of the HTTP API, each named with its unit.
+// Limits of the HTTP API, each named with its unit.
 
 import { KiB } from '../../lib/limits.ts';
 

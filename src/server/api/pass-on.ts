@@ -1,4 +1,5 @@
-// Requests that the leader alone can answer, since the agents hold their sessions to it: any other peer passes them on, once.
+// Forwards requests that need the agents to the leader, which holds their sessions. A request is forwarded at most
+// once.
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
@@ -20,7 +21,7 @@ export async function passOn(
 ): Promise<FastifyReply> {
   const leader = controlPlane.leaderApi();
   if (leader === undefined || request.headers[forwardedHeader] !== undefined) {
-    throw new OrionError('NO_LEADER', 'No leader is known that has the agents: ask again.');
+    throw new OrionError('NO_LEADER', 'No leader is available to reach the agents; retry.');
   }
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
@@ -28,8 +29,8 @@ export async function passOn(
   stream.start(answer.status, passedHeaders(answer), () => gone.abort());
   copyBody(answer, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
-    log({ error: messageOf(error) }, 'a log stream from the leader broke off');
-    stream.end(new OrionError('NO_LEADER', 'The leader went away.', { cause: error }));
+    log({ error: messageOf(error) }, 'log stream from the leader failed');
+    stream.end(new OrionError('NO_LEADER', 'Lost the connection to the leader.', { cause: error }));
   });
   return reply;
 }
@@ -48,7 +49,7 @@ async function leaderResponse(
   try {
     return await nodeHttp.stream(leader, { path: request.url, headers, signal: gone.signal });
   } catch (error) {
-    throw new OrionError('NO_LEADER', 'The leader did not answer: ask again.', { cause: error });
+    throw new OrionError('NO_LEADER', 'The leader did not respond; retry.', { cause: error });
   } finally {
     clearTimeout(timer);
   }

@@ -1,4 +1,4 @@
-// Answers that are streamed: to a reader that takes them at its own pace.
+// Streamed responses, with backpressure.
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { OrionError } from '../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// What a request says: its query, its preconditions, its body. Nothing is ignored: what is not understood is refused.
+// Parses the query, preconditions and body of a request. Unknown input is rejected, never ignored.
 
 import type { FastifyInstance, RawRequestDefaultExpression, FastifyRequest } from 'fastify';
 import { type Issue, OrionError } from '../../lib/errors.ts';
@@ -22,8 +22,8 @@ export function queryOf<Key extends string>(
     const equals = pair.indexOf('=');
     const name = decoded(equals < 0 ? pair : pair.slice(0, equals));
     const key = keys.find((known) => known === name);
-    if (key === undefined) throw new OrionError('MALFORMED', `The query knows no "${name}".`);
-    if (query[key] !== undefined) throw new OrionError('MALFORMED', `The query gives "${name}" twice.`);
+    if (key === undefined) throw new OrionError('MALFORMED', `Unknown query parameter "${name}".`);
+    if (query[key] !== undefined) throw new OrionError('MALFORMED', `Duplicate query parameter "${name}".`);
     query[key] = equals < 0 ? '' : decoded(pair.slice(equals + 1));
   }
   return query;
@@ -48,7 +48,7 @@ export function flag(query: Query<string>, key: string): boolean {
   const value = query[key];
   if (value === undefined || value === 'false') return false;
   if (value === 'true') return true;
-  throw new OrionError('MALFORMED', `"${key}" is true or false.`);
+  throw new OrionError('MALFORMED', `"${key}" must be true or false.`);
 }
 
 /** A whole number in `[min, max]`. */
@@ -62,7 +62,7 @@ export function count<Absent>(
   const value = query[key];
   if (value === undefined) return absent;
   if (/^\d{1,9}$/.test(value) && Number(value) >= min && Number(value) <= max) return Number(value);
-  throw new OrionError('MALFORMED', `"${key}" is a whole number from ${min} to ${max}.`);
+  throw new OrionError('MALFORMED', `"${key}" must be a whole number from ${min} to ${max}.`);
 }
 
 // ── Preconditions ────────────────────────────────────────────────────────────────────────────────────────
@@ -83,7 +83,10 @@ export function preconditionsOf(
   if (match !== undefined && !taken.match) throw notTaken('If-Match');
   if (none !== undefined && !taken.create) throw notTaken('If-None-Match');
   if (none !== undefined && none !== anyVersion) {
-    throw new OrionError('MALFORMED', 'If-None-Match takes * alone: the object must not exist.');
+    throw new OrionError(
+      'MALFORMED',
+      'If-None-Match must be *, which requires that the object does not exist.',
+    );
   }
   return {
     ...(match === undefined ? {} : { ifMatch: versionOf(match) }),
@@ -92,13 +95,13 @@ export function preconditionsOf(
 }
 
 const notTaken = (header: string): OrionError =>
-  new OrionError('MALFORMED', `This request takes no ${header}: leave it out.`);
+  new OrionError('MALFORMED', `This request does not support ${header}.`);
 
 /** Weak tags are well formed, and equal nothing by the strong comparison that If-Match asks for (RFC 9110 §8.8.3.2). */
 function versionOf(match: string): string {
   if (match === anyVersion) return match;
   const tag = /^(W\/)?"([\x21\x23-\x7e]*)"$/.exec(match.trim());
-  if (tag === null) throw new OrionError('MALFORMED', 'If-Match takes one ETag as the object gave it, or *.');
+  if (tag === null) throw new OrionError('MALFORMED', 'If-Match must be a single ETag of the object, or *.');
   return tag[1] === undefined && tag[2] !== anyVersion ? (tag[2] ?? '') : match;
 }
 
@@ -181,7 +184,7 @@ export function optionalBodyOf(request: FastifyRequest): BodyText {
 /** Throws MALFORMED when there is no body. */
 export function bodyTextOf(request: FastifyRequest): BodyText {
   const body = request.body as BodyText | undefined | null;
-  if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A body is needed.');
+  if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A request body is required.');
   return body;
 }
 
@@ -215,5 +218,5 @@ export function fieldsOf(
 }
 
 export function invalid(issues: readonly Issue[]): OrionError {
-  return new OrionError('INVALID', 'The request is not valid: mend what is listed.', { issues });
+  return new OrionError('INVALID', 'The request is invalid.', { issues });
 }

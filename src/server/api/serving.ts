@@ -1,11 +1,10 @@
-// How the server of the API deals with connections: how long a request may take to come, how large its head may be, and
-// what a client hears that breaks off or takes too long.
+// Connection handling of the API server: timeouts, header limits, and responses to broken requests.
 //
-// V1. A client that is slow is closed: 408 while it sends, without a word while it should read.
-// V2. Nothing of a request is passed over: headers too many are refused (431), not dropped, and so are those that come twice
-//     and can only count once (400), and an encoding or an expectation that nobody here knows.
-// V3. What Node would answer by itself, or not at all, is answered as everything else is.
-// V4. What comes behind a request and is none does not stand in the way of its answer: that may be that it was applied.
+// V1. A slow client is disconnected: with 408 while it sends, silently while it should read.
+// V2. No part of a request is ignored. Too many headers give 431, a duplicate of a single-valued header 400, and
+//     unknown encodings and expectations are rejected.
+// V3. Errors that Node would handle by itself get a problem document like all others.
+// V4. Garbage after a complete request does not suppress that request's response, which may report an applied write.
 
 import type { FastifyHttpOptions, RawServerDefault } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
@@ -97,13 +96,16 @@ export function boundServer(server: Server, clients: Clients, bounds: ServingLim
   server.on('request', (request, response) => exchanges.set(request.socket, { request, response }));
   server.on('timeout', cut); // V1
   server.on('connect', (_request, socket) => {
-    endWith(socket, new OrionError('METHOD_NOT_ALLOWED', 'This is no proxy: it takes no CONNECT.')); // V3
+    endWith(
+      socket,
+      new OrionError('METHOD_NOT_ALLOWED', 'CONNECT is not supported: the API is not a proxy.'),
+    ); // V3
   });
   server.on('checkContinue', (request, response) => {
     server.emit('request', request, response); // it is told to go on when its body is wanted (request.ts)
   });
   server.on('checkExpectation', ({ socket }) => {
-    endWith(socket, new OrionError('MALFORMED', 'Expect is 100-continue, or left out.')); // V3
+    endWith(socket, new OrionError('MALFORMED', 'Expect must be 100-continue or omitted.')); // V3
   });
 }
 
@@ -124,7 +126,10 @@ export function assertHeaders(
   { mayCompress }: { readonly mayCompress: boolean } = { mayCompress: false },
 ): void {
   if (raw.length / 2 > servingLimits.headersMax) {
-    throw new OrionError('HEADERS_TOO_LARGE', `A request has at most ${servingLimits.headersMax} headers.`);
+    throw new OrionError(
+      'HEADERS_TOO_LARGE',
+      `A request may have at most ${servingLimits.headersMax} headers.`,
+    );
   }
   const counts = onceAlone.map(() => 0);
   for (let at = 0; at < raw.length; at += 2) {
@@ -132,7 +137,7 @@ export function assertHeaders(
     const value = raw[at + 1] ?? '';
     const alone = onceAlone.indexOf(name);
     if (alone >= 0 && (counts[alone] = (counts[alone] ?? 0) + 1) > 1) {
-      throw new OrionError('MALFORMED', `A request has one ${name}: leave the other out.`);
+      throw new OrionError('MALFORMED', `Duplicate ${name} header.`);
     }
     if (mayCompress && name === 'content-encoding' && value === 'gzip') continue;
     if (method !== 'GET' && method !== 'HEAD') assertPlain(name, value);
@@ -142,13 +147,13 @@ export function assertHeaders(
 /** Of a header of a request with a body. */
 function assertPlain(name: string, value: string): void {
   if (name === 'content-encoding' && value.trim().toLowerCase() !== 'identity') {
-    throw new OrionError('UNSUPPORTED_MEDIA_TYPE', 'A body comes as it is: leave Content-Encoding out.');
-  }
-  if (name === 'content-type' && /;\s*charset\s*=\s*(?!"?utf-?8\b)/i.test(value)) {
     throw new OrionError(
       'UNSUPPORTED_MEDIA_TYPE',
-      'A body is text in UTF-8: write it so, and say no other charset.',
+      'Content-Encoding is not supported: send the body uncompressed.',
     );
+  }
+  if (name === 'content-type' && /;\s*charset\s*=\s*(?!"?utf-?8\b)/i.test(value)) {
+    throw new OrionError('UNSUPPORTED_MEDIA_TYPE', 'Unsupported charset: the body must be UTF-8.');
   }
 }
 
@@ -156,14 +161,14 @@ function assertPlain(name: string, value: string): void {
 function refusalOf(code: string | undefined): OrionError {
   switch (code) {
     case 'ERR_HTTP_REQUEST_TIMEOUT':
-      return new OrionError('TIMEOUT', 'The request did not come in time.');
+      return new OrionError('TIMEOUT', 'Timed out reading the request.');
     case 'HPE_HEADER_OVERFLOW':
       return new OrionError(
         'HEADERS_TOO_LARGE',
-        `The head of a request has at most ${servingLimits.headerBytesMax} bytes.`,
+        `The request line and headers are limited to ${servingLimits.headerBytesMax} bytes.`,
       );
     default:
-      return new OrionError('MALFORMED', 'This is not HTTP.');
+      return new OrionError('MALFORMED', 'Invalid HTTP request.');
   }
 }
 

@@ -1,9 +1,9 @@
-// The one way from a user's request to a command: whose write it is, and which one, so that it is applied once however
-// often it comes, and found again afterwards (src/model/records.ts, OperationRow).
+// Turns a user's request into a command with an actor and an operation id, so that it is applied once and can be looked
+// up later (src/model/records.ts, OperationRow).
 //
-// O1. Without an `Idempotency-Key` each request is an operation of its own, with a random id.
-// O2. With one, the id follows from actor, method, path and key, on whichever peer it comes in; and what else the request
-//     says goes along as a digest, so that the same key with another request is found out.
+// O1. Without an `Idempotency-Key`, each request is a separate operation with a random id.
+// O2. With one, every peer derives the same id from actor, method, path and key. A digest of the rest of the request
+//     detects reuse of the key for a different request.
 
 import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
@@ -77,13 +77,13 @@ function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
   const key = headers['idempotency-key'];
   if (key === undefined) return undefined;
   if (typeof key === 'string' && /^[\x21-\x7e]{1,128}$/.test(key)) return key;
-  throw new OrionError('MALFORMED', 'An Idempotency-Key has 1 to 128 visible characters of ASCII.');
+  throw new OrionError('MALFORMED', 'Idempotency-Key must be 1 to 128 visible ASCII characters.');
 }
 
 /** Of what is no command, and so would be done again: it takes no key. Throws MALFORMED. */
 export function keylessOrigin(request: FastifyRequest): Origin {
   if (request.headers['idempotency-key'] !== undefined) {
-    throw new OrionError('MALFORMED', 'This request takes no Idempotency-Key: leave it out.');
+    throw new OrionError('MALFORMED', 'This request does not support Idempotency-Key.');
   }
   return originOf(request);
 }

@@ -1,4 +1,4 @@
-// Connections of callers with a token. They end with the token, and so do the watches and logs that they carry.
+// Tracks connections by token, and closes them, with their watches and log streams, when the token becomes invalid.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Session } from '../../model/security/sessions.ts';

@@ -1,8 +1,7 @@
-// Turns: whoever has much to work out for one client does it in pieces, and takes a turn for each. Raft lives on the same
-// thread: what holds it up for long makes a leader look dead.
+// Cooperative scheduling: long work for one client runs in pieces, one per turn. Raft shares the thread, and blocking
+// it would make a leader look dead.
 //
-// T1. One turn is given in each round of the event loop, in the order in which they were asked for, however many ask. Who
-//     asks alone has his at once.
+// T1. One turn is granted per event loop iteration, in request order. Without contention, a turn is granted at once.
 
 export class Turns {
   readonly #waiting: (() => void)[] = [];

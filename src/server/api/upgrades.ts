@@ -1,7 +1,8 @@
-// Requests that become WebSockets: one router for all of them, beside that of the API.
+// Routes WebSocket upgrades, which bypass Fastify's router.
 //
-// G1. Whoever is refused hears it as HTTP, and holds no socket, whether or not he closes his side.
-// G2. Nothing but a WebSocket of version 13 comes out of an upgrade; a client that offers HTTP/2 beside is told to leave that out.
+// G1. A rejected client gets an HTTP error, and its socket is released whether or not it closes its side.
+// G2. Only WebSocket version 13 is accepted. A client that offers an upgrade to HTTP/2 gets an error that asks it not
+//     to.
 
 import type { WebSocketServer } from 'ws';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -35,12 +36,12 @@ function assertWebSocket({ method, headers }: Arguments[0]): void {
       `This speaks HTTP/1.1, and WebSocket: leave "Upgrade: ${protocol}" out.`,
     );
   }
-  if (method !== 'GET') throw new OrionError('MALFORMED', 'A WebSocket begins with GET.');
+  if (method !== 'GET') throw new OrionError('MALFORMED', 'A WebSocket upgrade must use GET.');
   if (headers['sec-websocket-version'] !== '13') {
     throw new OrionError('MALFORMED', 'Sec-WebSocket-Version is 13.');
   }
   if (!/^[+/0-9A-Za-z]{22}==$/.test(headers['sec-websocket-key'] ?? '')) {
-    throw new OrionError('MALFORMED', 'Sec-WebSocket-Key is 16 bytes in base64.');
+    throw new OrionError('MALFORMED', 'Sec-WebSocket-Key must be 16 bytes in base64.');
   }
 }
 
@@ -78,7 +79,8 @@ export function routeUpgrades(
     admit(request);
     assertWebSocket(request); // G2
     const route = routeOf(routes, request.url);
-    if (route === undefined) throw new OrionError('NOT_FOUND', 'Nothing here becomes a WebSocket.');
+    if (route === undefined)
+      throw new OrionError('NOT_FOUND', 'There is no WebSocket endpoint at this path.');
     if (callers.isLocked) await callers.admit(request, route.access);
     if (!socket.destroyed) await route.upgrade(request, socket, head);
   };

@@ -1,8 +1,8 @@
-// The API of a peer that could not open its disk yet because there is no room on it: it says so, and knows nothing else.
-// Owns: its routes. Does not own: the server's lifetime; the real API takes its place at the same address.
+// The minimal API of a peer that cannot open its storage because the disk is full. The real API later replaces it at
+// the same address.
 //
-// A1. Who asks for the health of this peer, for its cluster or for anything else hears that it waits for room: a client goes on
-//     to another peer, `orion cluster status` shows the alarm.
+// A1. Every response reports that the peer is waiting for disk space: clients try another peer, and `orion cluster
+//     status` shows the alarm.
 
 import Fastify, { type FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
@@ -50,10 +50,7 @@ export function buildWaitingApi(options: WaitingApiOptions): FastifyInstance {
   const view = viewOf(options);
   app.get('/api/cluster', async (_request, reply) => sendJson(reply, 200, view));
   app.setNotFoundHandler((request, reply) =>
-    sendJson(
-      reply,
-      ...refused(new OrionError('NO_LEADER', `${reason} Ask another peer meanwhile.`), request.method),
-    ),
+    sendJson(reply, ...refused(new OrionError('NO_LEADER', `${reason} Try another peer.`), request.method)),
   );
   return app;
 }

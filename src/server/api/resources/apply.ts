@@ -1,4 +1,4 @@
-// `POST /api/apply`: manifests become services, all or nothing.
+// `POST /api/apply`: applies manifests atomically.
 
 import type { FastifyInstance } from 'fastify';
 import { assert } from '../../../lib/assert.ts';

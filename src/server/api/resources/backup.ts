@@ -1,7 +1,7 @@
-// `GET /api/backup`: the whole state at one index with the files of services, as one file. Any peer serves it, while it goes on with its work.
+// `GET /api/backup`: the state at one index and the files of services, as one file. Any peer serves it without pausing.
 //
-// A1. One at a time on a peer; the next is BUSY.
-// A2. Whoever goes away early ends it: nothing is read for nobody. So does one that takes nothing for `responseStallMs`.
+// A1. A peer writes one backup at a time; the next request fails with BUSY.
+// A2. The backup is aborted if the client disconnects, or reads nothing for `responseStallMs`.
 
 import type { FastifyInstance } from 'fastify';
 import { Readable } from 'node:stream';
@@ -24,7 +24,10 @@ export function backupRoutes(
       return reply.header('content-type', 'application/octet-stream').send();
     }
     if (isTaken) {
-      throw new OrionError('BUSY', 'this peer writes another backup: wait for its end, or ask another peer');
+      throw new OrionError(
+        'BUSY',
+        'this peer is already writing a backup; wait for it to finish, or try another peer',
+      );
     }
     isTaken = true;
     try {

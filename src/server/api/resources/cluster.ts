@@ -1,5 +1,4 @@
-// What this peer knows of its cluster and of itself, answered without asking anyone; and who the members are to be,
-// which the leader decides, whoever is asked.
+// Cluster status and health, served from local state; and membership changes, which any peer forwards to the leader.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -85,5 +84,5 @@ async function assertAdminRemains({ controlPlane }: ApiContext, id: string): Pro
 async function targetOf(request: FastifyRequest, bodies: Bodies): Promise<string | undefined> {
   const { to } = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['to'] });
   if (to === undefined || (typeof to === 'string' && to !== '')) return to;
-  throw invalid([{ path: 'to', message: 'the id of a peer' }]);
+  throw invalid([{ path: 'to', message: 'must be the id of a peer' }]);
 }

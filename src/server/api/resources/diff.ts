@@ -1,7 +1,8 @@
-// The difference that a request would make, value by value: what a person reads before it is made.
+// The field-by-field diff that a dry run shows.
 //
-// T1. Told is what users ask for: labels, owner and spec. What follows from it (status, versions) is not.
-// T2. A list counts as one value: positions in it say little. The order of keys says nothing: rows keep another one than requests.
+// T1. It covers what users specify: labels, owner and spec. Derived fields (status, versions) are left out.
+// T2. A list counts as one value, since positions mean little. Key order is ignored: it differs between rows and
+//     requests.
 
 import type { Job, Route, Service } from '../../../model/objects.ts';
 import type { ObjectDiff } from '../../../protocol/api/dry-run.ts';

@@ -1,6 +1,6 @@
-// What a list asks for: which objects, of which version, from where on and how many.
+// Parses the parameters of a list request: selectors, version and paging.
 //
-// `continue` is opaque to clients: the version that the first page was of, what was selected, and the last name that was given.
+// `continue` is opaque to clients. It encodes the version of the first page, the selection, and the last name returned.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { hash128 } from '../../../lib/hash.ts';
@@ -42,7 +42,10 @@ export function listRequestOf(
   const selection = hash128(JSON.stringify([collection, labels, fields])).slice(0, 8);
   const page = query.continue === undefined ? undefined : pageOf(query.continue, selection);
   if (page !== undefined && query.at !== undefined) {
-    throw new OrionError('MALFORMED', '"continue" says of which version it is: leave "at" out.');
+    throw new OrionError(
+      'MALFORMED',
+      '"at" cannot be combined with "continue", which already fixes the version.',
+    );
   }
   return {
     at: page?.index ?? versionOf(query.at),
@@ -58,14 +61,14 @@ export function listRequestOf(
 export function versionOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new OrionError('MALFORMED', '"at" is a resourceVersion: digits.');
+  throw new OrionError('MALFORMED', '"at" must be a resourceVersion (digits only).');
 }
 
 /** Throws what says why `index` cannot be read; `isStale`: this peer may be behind the others. */
 export function assertKnown(view: View, index: number, isStale: boolean): void {
   if (index < view.windowStart) throw fellBehind(view.windowStart, 'EXPIRED');
   if (index <= view.appliedIndex) return;
-  const message = `Version ${index} is still to come: this peer has applied ${view.appliedIndex}.`;
+  const message = `Version ${index} does not exist yet: this peer has applied ${view.appliedIndex}.`;
   throw new OrionError(isStale ? 'BUSY' : 'MALFORMED', message);
 }
 
@@ -73,15 +76,18 @@ function limitOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const max = servingLimits.listLimitMax;
   if (/^[1-9]\d{0,3}$/.test(text) && Number(text) <= max) return Number(text);
-  throw new OrionError('MALFORMED', `"limit" is a whole number from 1 to ${max}.`);
+  throw new OrionError('MALFORMED', `"limit" must be a whole number from 1 to ${max}.`);
 }
 
 function pageOf(token: string, selection: string): { readonly index: number; readonly after: string } {
   const match = /^(\d{1,15}) ([0-9a-f]{8}) ([^\s]+)$/.exec(Buffer.from(token, 'base64url').toString());
   if (match === null)
-    throw new OrionError('MALFORMED', '"continue" is what the page before answered as that.');
+    throw new OrionError('MALFORMED', '"continue" must be the value returned with the previous page.');
   if (match[2] !== selection) {
-    throw new OrionError('MALFORMED', '"continue" goes with the kind and the selectors of the page before.');
+    throw new OrionError(
+      'MALFORMED',
+      '"continue" requires the same kind and selectors as the previous page.',
+    );
   }
   return { index: Number(match[1]), after: match[3] ?? '' };
 }

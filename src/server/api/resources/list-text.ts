@@ -1,4 +1,4 @@
-// A list as text, in pieces: whoever shares the event loop has a turn between two, however many objects there are.
+// Serialises a list in chunks and yields to the event loop between them, so that a long list does not block the peer.
 
 import type { FastifyReply } from 'fastify';
 import { Readable } from 'node:stream';

@@ -1,4 +1,4 @@
-// How an open cluster is locked (security/locking.ts).
+// Routes that lock an insecure cluster (security/locking.ts).
 
 import type { FastifyInstance } from 'fastify';
 import type { Origin } from '../../../model/command.ts';

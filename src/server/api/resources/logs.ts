@@ -1,5 +1,5 @@
-// `GET /api/{services,jobs,runs}/:name/logs`: lines as they come from the agents, no faster than the reader takes them.
-// Agents hold their sessions to the leader, so any other peer passes the request on (pass-on.ts).
+// `GET /api/{services,jobs,runs}/:name/logs`: streams lines from the agents, with backpressure.
+// Agents are connected to the leader, so other peers forward the request (pass-on.ts).
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -66,18 +66,18 @@ function logRequestOf(request: FastifyRequest, service: string): LogRequest {
   const query = queryOf(request, ['follow', 'tail', 'replica', ...ofServices, ...selecting]);
   const previous = flag(query, 'previous');
   if (previous && flag(query, 'follow')) {
-    throw new OrionError('MALFORMED', '"previous" logs do not go on: leave "follow" out.');
+    throw new OrionError('MALFORMED', '"previous" cannot be combined with "follow".');
   }
   const access = flag(query, 'access');
   if (access && (previous || query.replica !== undefined)) {
     throw new OrionError(
       'MALFORMED',
-      '"access" logs are those of all replicas: leave "previous" and "replica" out.',
+      '"access" logs cover all replicas, and cannot be combined with "previous" or "replica".',
     );
   }
   const select = selecting.some((key) => query[key] !== undefined) ? selectionOf(query) : undefined;
   if (select?.until !== undefined && flag(query, 'follow')) {
-    throw new OrionError('MALFORMED', 'Lines "until" a time do not go on: leave "follow" out.');
+    throw new OrionError('MALFORMED', '"until" cannot be combined with "follow".');
   }
   const tail = select === undefined ? limits.logTailLines : limits.logTailLinesMax;
   return {
@@ -102,10 +102,10 @@ function selectionOf(query: Query<(typeof selecting)[number]>): LogSelection {
     ...(level !== undefined && { level: levelNamed(level) }),
   };
   if (grep === undefined && 'ignoreCase' in selection) {
-    throw new OrionError('MALFORMED', '"ignoreCase" needs a text: give "grep".');
+    throw new OrionError('MALFORMED', '"ignoreCase" requires "grep".');
   }
   if (grep === '' || (grep?.length ?? 0) > limits.logGrepChars) {
-    throw new OrionError('MALFORMED', `"grep" is a text of 1 to ${limits.logGrepChars} characters.`);
+    throw new OrionError('MALFORMED', `"grep" must be 1 to ${limits.logGrepChars} characters.`);
   }
   lineTestOf(selection); // Throws for an expression that is none.
   return selection;
@@ -114,7 +114,7 @@ function selectionOf(query: Query<(typeof selecting)[number]>): LogSelection {
 function levelNamed(text: string): LogLevel {
   const level = logLevels.find((one) => one === text);
   if (level !== undefined) return level;
-  throw new OrionError('MALFORMED', `"level" is one of ${logLevels.join(', ')}, not "${text}".`);
+  throw new OrionError('MALFORMED', `"level" must be one of ${logLevels.join(', ')}, not "${text}".`);
 }
 
 /** A replica exists while its service wants it, and for as long as anything of it is left. */

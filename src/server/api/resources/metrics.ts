@@ -1,4 +1,4 @@
-// `GET /metrics`: what this peer measures of itself, for Prometheus; and the part of it that the API sees.
+// `GET /metrics` for Prometheus, and the hook that counts API requests.
 
 import type { FastifyInstance } from 'fastify';
 import type { ApiContext } from '../context.ts';

@@ -1,5 +1,4 @@
-// Nodes: what agents registered. They are maintained here, and forgotten once they are down; of any, the API tells what its loss would
-// mean.
+// Node maintenance: cordon, drain, labels, and the plan for the loss of a node.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';

@@ -1,5 +1,5 @@
-// What became of users' writes: one of them after a 504 (`GET /api/operations/:id`), all of them as an audit
-// (`GET /api/audit`), newest first.
+// Outcomes of users' writes: one write, as after a 504 (`GET /api/operations/:id`), or all, newest first (`GET
+// /api/audit`).
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -18,7 +18,10 @@ export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: A
     const row = view.operation(request.params.id);
     if (row === undefined) {
       const known = `the last ${limits.operationsMax} writes are remembered`;
-      throw new OrionError('NOT_FOUND', `No operation of this id was applied or refused so far: ${known}.`);
+      throw new OrionError(
+        'NOT_FOUND',
+        `No operation with this id has been applied or rejected yet: ${known}.`,
+      );
     }
     return sendJson(reply, 200, operationView(row));
   });
@@ -46,5 +49,5 @@ function operationView({ kind: _kind, ...row }: OperationRow): OperationView {
 /** What a page before has answered as `continue`. Operations are never written in between: the log index is enough. */
 function indexOf(token: string): number {
   if (/^\d{1,15}$/.test(token)) return Number(token);
-  throw new OrionError('MALFORMED', '"continue" is what the page before answered as that.');
+  throw new OrionError('MALFORMED', '"continue" must be the value returned with the previous page.');
 }

@@ -24,14 +24,13 @@ export function pauseRoutes(app: FastifyInstance, { controlPlane, bodies, log }:
       seconds < 1 ||
       seconds > limits.pauseSecondsMax
     ) {
-      throw invalid([{ path: 'seconds', message: `a whole number from 1 to ${limits.pauseSecondsMax}` }]);
+      throw invalid([
+        { path: 'seconds', message: `must be a whole number from 1 to ${limits.pauseSecondsMax}` },
+      ]);
     }
     const view = controlPlane.cluster();
     if (isPausing || controlPlane.controlTerm() === undefined) {
-      throw new OrionError(
-        'NO_LEADER',
-        `Only the leader pauses, and ${view.self} does not lead: ask the leader.`,
-      );
+      throw new OrionError('NO_LEADER', `Only the leader can be paused, and ${view.self} is not the leader.`);
     }
     requireSpareVoter(view);
     log({ seconds, actor, from }, 'pausing for a rehearsal');

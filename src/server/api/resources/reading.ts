@@ -1,4 +1,4 @@
-// Reads: linearizable unless the reader asks for what this peer has at once, and always saying how fresh they are.
+// Reads are linearizable unless the client asks for a stale one. Response headers always report their freshness.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -68,7 +68,8 @@ export async function viewAs(
   controlPlane: ControlPlane,
 ): Promise<View> {
   if (consistency === undefined) await controlPlane.readBarrier();
-  else if (consistency !== 'stale') throw new OrionError('MALFORMED', 'consistency is "stale" or left out.');
+  else if (consistency !== 'stale')
+    throw new OrionError('MALFORMED', '"consistency" must be "stale" or omitted.');
   controlPlane.assertReadable();
   const { index, leader, lastContactMs } = controlPlane.freshness();
   reply.header('x-orion-index', index);

@@ -1,4 +1,4 @@
-// Replicas that move so that nodes become even: the plan, and one move at a time.
+// Rebalancing: plans moves of replicas that even out the nodes, and performs one move at a time.
 
 import type { FastifyInstance } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';

@@ -1,4 +1,4 @@
-// Secrets of services: set and deleted here. What they say is in no answer: it does not stand in their objects.
+// Routes for secrets. Their values are not part of their objects, so no response contains them.
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -39,7 +39,7 @@ function sealedIn(
   registrar: Pick<Registrar, 'sealSecret'>,
 ): SealedSecret {
   if ((data === undefined) === (sealed === undefined)) {
-    throw invalid([{ path: '', message: 'exactly one of data and sealed is needed' }]);
+    throw invalid([{ path: '', message: 'exactly one of data and sealed is required' }]);
   }
   if (sealed !== undefined) return { name, ...sealed };
   const secret = Buffer.from(data ?? '');

@@ -1,4 +1,4 @@
-// How the cluster is protected: who may join, which certificates there are, and the replacement of the authority.
+// Routes for joining machines, listing and renewing certificates, and rotating the CA.
 
 import type { FastifyInstance } from 'fastify';
 import { limits } from '../../../lib/limits.ts';

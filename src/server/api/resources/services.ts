@@ -57,7 +57,7 @@ function revisionRoutes(app: FastifyInstance, context: ApiContext): void {
       required: [],
       optional: ['pull'],
     });
-    if (typeof pull !== 'boolean') throw invalid([{ path: 'pull', message: 'true or false' }]);
+    if (typeof pull !== 'boolean') throw invalid([{ path: 'pull', message: 'must be true or false' }]);
     const preconditions = preconditionsOf(request, { match: true, create: false });
     return sendWritten(
       reply,
@@ -123,12 +123,12 @@ function revisionView(row: RevisionRow): RevisionView {
 function revisionOf(value: unknown): { readonly revision?: number } {
   if (value === undefined) return {};
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 1) return { revision: value };
-  throw invalid([{ path: 'revision', message: 'a whole number from 1' }]);
+  throw invalid([{ path: 'revision', message: 'must be a whole number from 1' }]);
 }
 
 function replicasOf(value: unknown): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= limits.replicasMax) {
     return value;
   }
-  throw invalid([{ path: 'replicas', message: `a whole number from 0 to ${limits.replicasMax}` }]);
+  throw invalid([{ path: 'replicas', message: `must be a whole number from 0 to ${limits.replicasMax}` }]);
 }

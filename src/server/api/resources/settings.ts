@@ -1,4 +1,4 @@
-// Settings: one text each. `PUT` is the busiest write of the API, hence hand-written checks and no schema.
+// `PUT /api/settings/:name`. It is the busiest write of the API, so it validates by hand instead of with a schema.
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -28,8 +28,8 @@ export function settingRoutes(app: FastifyInstance, context: ApiContext): void {
 const halfPair = /\p{Surrogate}/u;
 
 function dataOf(value: unknown): string {
-  if (typeof value !== 'string') throw invalid([{ path: 'data', message: 'a text is needed' }]);
-  if (halfPair.test(value)) throw invalid([{ path: 'data', message: 'it holds half of a surrogate pair' }]);
+  if (typeof value !== 'string') throw invalid([{ path: 'data', message: 'must be a string' }]);
+  if (halfPair.test(value)) throw invalid([{ path: 'data', message: 'contains an unpaired surrogate' }]);
   const bytes = Buffer.byteLength(value);
   if (bytes > limits.settingBytesMax) {
     throw new OrionError(

@@ -1,4 +1,4 @@
-// Access tokens: made and revoked here, listed like every other kind. A token is answered once, and never stored.
+// Routes for access tokens. The token itself is returned once, and never stored.
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -28,7 +28,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
     const sign = context.access.tokenSigner();
     if (sign === undefined && context.controlPlane.view.security.cluster !== undefined) {
-      throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');
+      throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
     }
     if (sign === undefined) {
       const remedy = 'Lock it first: orion cluster lock.';
@@ -63,6 +63,7 @@ function askedToken({ name, role, ttlSeconds }: Readonly<Record<string, unknown>
   if (ttlSeconds === undefined) return { name, role: known };
   const isTime =
     Number.isSafeInteger(ttlSeconds) && Number(ttlSeconds) >= 1 && Number(ttlSeconds) <= ttlSecondsMax;
-  if (!isTime) throw invalid([{ path: 'ttlSeconds', message: `a whole number from 1 to ${ttlSecondsMax}` }]);
+  if (!isTime)
+    throw invalid([{ path: 'ttlSeconds', message: `must be a whole number from 1 to ${ttlSecondsMax}` }]);
   return { name, role: known, ttlSeconds: Number(ttlSeconds) };
 }

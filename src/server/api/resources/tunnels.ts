@@ -1,5 +1,6 @@
-// `GET /api/services/:name/tunnel`, a WebSocket: a connection to a replica, for `orion exec`, `cp` and `forward` (src/protocol/agent/tunnel.ts).
-// Agents hold their sessions to the leader, so any other peer passes the connection on, once, as pass-on.ts does with requests.
+// `GET /api/services/:name/tunnel`: a WebSocket to a replica, for `orion exec`, `cp` and `forward`
+// (src/protocol/agent/tunnel.ts). Agents are connected to the leader, so other peers forward the connection, at most
+// once.
 
 import type { FastifyInstance } from 'fastify';
 import { type WebSocket, WebSocketServer } from 'ws';
@@ -29,7 +30,7 @@ export interface TunnelSource {
 /** For requests that are no WebSocket. */
 export function tunnelRoute(app: FastifyInstance): void {
   app.get('/api/services/:name/tunnel', () => {
-    throw new OrionError('MALFORMED', 'This is a WebSocket: ask for one with "Upgrade: websocket".');
+    throw new OrionError('MALFORMED', 'This is a WebSocket endpoint: send "Upgrade: websocket".');
   });
 }
 
@@ -98,7 +99,7 @@ async function openAtLeader(
 ): Promise<WebSocket> {
   const target = controlPlane.leaderApi();
   if (target === undefined || request.headers[forwardedHeader] !== undefined) {
-    throw new OrionError('NO_LEADER', 'No leader is known that has the agents: ask again.');
+    throw new OrionError('NO_LEADER', 'No leader is available to reach the agents; retry.');
   }
   const leader = openWebSocket({ target, security: securityToPeers?.() }, request.url ?? '', {
     handshakeTimeout: limits.requestMs,
@@ -112,7 +113,7 @@ async function openAtLeader(
       resolve(leader);
     });
     leader.on('error', (cause) => {
-      reject(new OrionError('NO_LEADER', 'The leader did not answer: ask again.', { cause }));
+      reject(new OrionError('NO_LEADER', 'The leader did not respond; retry.', { cause }));
     });
     leader.once('unexpected-response', (_request, response) => {
       textOf(response)

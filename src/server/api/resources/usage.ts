@@ -1,4 +1,4 @@
-// What replicas and nodes use: told by the leader, to which the agents hold their sessions.
+// Resource usage of replicas and nodes, served by the leader, to which the agents report.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
@@ -40,7 +40,7 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
       if (view.nodes.get(name) === undefined) throw absent('nodes', name);
       const history = await usage.ofNode(name);
       if (history !== undefined) return history;
-      const message = `Node ${name} tells no history: it is not connected, or its agent is of an earlier version.`;
+      const message = `Node ${name} has no usage history: it is not connected, or its agent is too old.`;
       throw new OrionError('NOT_FOUND', message);
     }),
   );

@@ -1,7 +1,7 @@
-// What a caller sees of objects: the role `readonly` sees no values of settings, wherever they stand, no inputs of runs, and no
-// secrets; tokens are for admins.
+// Redacts objects by role. `readonly` sees no values of settings (in any object), no inputs of runs and no secrets.
+// Only admins see tokens.
 //
-// V1. Selectors judge what their caller sees, so that nobody finds a value out by asking for it.
+// V1. Selectors match the redacted object, so a caller cannot discover a hidden value by filtering on it.
 
 import type { IncomingMessage } from 'node:http';
 import type { Assignment, OrionObject, Run } from '../../../model/objects.ts';

@@ -23,7 +23,7 @@ export function deletion(
   words: Words,
   {
     access = 'developer',
-    answer = 'it is deleted',
+    answer = 'the object was deleted',
   }: { readonly access?: Route['access']; answer?: string } = {},
 ): Route {
   return {
@@ -48,8 +48,8 @@ export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, wor
   headers: [ifMatch, ifNoneMatch, idempotencyKey],
   body: { schema: body, required: true },
   responses: {
-    200: objectResponse(kind, 'it was there, and is another one now'),
-    201: objectResponse(kind, 'it is new'),
+    200: objectResponse(kind, 'the object was updated'),
+    201: objectResponse(kind, 'the object was created'),
   },
   errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
 });

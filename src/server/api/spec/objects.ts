@@ -31,7 +31,7 @@ import {
 
 export const logResponses: Route['responses'] = {
   200: {
-    description: 'lines, as they come',
+    description: 'a stream of lines',
     content: { type: 'text/plain', schema: { type: 'string' } },
   },
 };
@@ -39,19 +39,19 @@ export const logResponses: Route['responses'] = {
 export const selectingLines: readonly Parameter[] = [
   {
     name: 'since',
-    description: 'lines from then on: how long ago, as 10m, or a time (RFC 3339)',
+    description: 'only lines since this time: a duration such as 10m, or a timestamp (RFC 3339)',
     schema: { type: 'string' },
   },
-  { name: 'until', description: 'lines up to then; not with "follow"', schema: { type: 'string' } },
+  { name: 'until', description: 'only lines up to this time; not with "follow"', schema: { type: 'string' } },
   {
     name: 'grep',
     description: 'lines with this text, or that match an expression between slashes',
     schema: { type: 'string', minLength: 1, maxLength: limits.logGrepChars },
   },
-  flagParameter('ignoreCase', 'with "grep": upper and lower case are the same'),
+  flagParameter('ignoreCase', 'with "grep": ignore case'),
   {
     name: 'level',
-    description: 'JSON lines at least as serious, and lines that name no level',
+    description: 'only JSON lines of at least this severity, and lines without a level',
     schema: { type: 'string', enum: logLevels },
   },
 ];
@@ -74,7 +74,7 @@ function reads(kind: ObjectKind): readonly Route[] {
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
       headers: [knownTag],
       responses: {
-        200: fresh(listResponse(list, `${collection} in the order of their names, as of one index`)),
+        200: fresh(listResponse(list, `${collection} sorted by name, at one log index`)),
         304: fresh(unchangedResponse),
       },
       errors: ['EXPIRED', ...unavailable],
@@ -109,7 +109,7 @@ const services: readonly Route[] = [
     summary: 'Set the number of replicas',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'ScaleBody', required: true },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -129,7 +129,7 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/unbind',
     access: 'developer',
     tag: 'services',
-    summary: 'Let a service leave the node that has its data',
+    summary: 'Unbind a service from the node that has its data',
     description: 'No data is copied or deleted.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
@@ -144,7 +144,7 @@ const services: readonly Route[] = [
     summary: 'List the revisions of a service',
     description: `The last ${limits.revisionsMax}, newest first.`,
     query: [consistency],
-    responses: { 200: fresh(jsonResponse('RevisionList', 'what each asked for, and what became of it')) },
+    responses: { 200: fresh(jsonResponse('RevisionList', 'the spec and the outcome of each revision')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -152,11 +152,11 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/undo',
     access: 'developer',
     tag: 'services',
-    summary: 'Go back to an earlier revision',
-    description: 'It is run again as a new revision; how many replicas there are stays as it is.',
+    summary: 'Roll back to an earlier revision',
+    description: 'Its spec is rolled out as a new revision. The replica count is unchanged.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'UndoBody', required: false },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -164,11 +164,11 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/restart',
     access: 'developer',
     tag: 'services',
-    summary: 'Replace every replica by a new one',
-    description: 'The same spec as a new revision, rolled out as any other.',
+    summary: 'Restart every replica',
+    description: 'Rolls out the same spec as a new revision.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RestartBody', required: false },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -177,10 +177,11 @@ const services: readonly Route[] = [
     access: 'developer',
     tag: 'services',
     summary: 'Stop every replica',
-    description: 'How many there are stays as it is, also through an apply, until the service is started.',
+    description:
+      'The replica count is kept. The service stays stopped, even after an apply, until it is started.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StopBody', required: false },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -188,10 +189,10 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/start',
     access: 'developer',
     tag: 'services',
-    summary: 'Run the replicas of a stopped service again',
+    summary: 'Start a stopped service',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'StartBody', required: false },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -200,10 +201,10 @@ const services: readonly Route[] = [
     access: 'developer',
     tag: 'services',
     summary: 'Promote, abort, pause or resume a rollout',
-    description: 'Refused with CONFLICT while no rollout is under way.',
+    description: 'Fails with CONFLICT if no rollout is in progress.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'RolloutBody', required: true },
-    responses: { 200: objectResponse('Service', 'the service, as it is now wanted') },
+    responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
   {
@@ -211,22 +212,22 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/logs',
     access: 'readonly',
     tag: 'services',
-    summary: 'Read what the replicas write',
+    summary: 'Read the logs of a service',
     description:
-      'Lines INDEX TIME LINE, or a JSON object a line for Accept: application/x-ndjson. A line of orion itself begins with [orion]; its object has "skipped" (a number of lines) or "missing" {node, since, isReplaced}.',
+      'Lines INDEX TIME LINE, or one JSON object per line with Accept: application/x-ndjson. A line of orion itself begins with [orion]; its object has "skipped" (a number of lines) or "missing" {node, since, isReplaced}.',
     query: [
-      flagParameter('follow', 'go on with new lines'),
+      flagParameter('follow', 'stream new lines'),
       flagParameter(
         'previous',
-        'what earlier runs and replaced replicas wrote, also of a service that was deleted, as far as nodes keep it',
+        'logs of earlier runs, replaced replicas and deleted services, as far as nodes retain them',
       ),
-      flagParameter('access', 'what proxies answered for the service, in place of its output'),
+      flagParameter('access', 'the proxies’ access log for the service, instead of its output'),
       countParameter(
         'tail',
-        `lines before the end to begin with, of each replica; absent: ${limits.logTailLines}, or ${limits.logTailLinesMax} if lines are selected`,
+        `number of most recent lines to start with, per replica; default: ${limits.logTailLines}, or ${limits.logTailLinesMax} if lines are selected`,
         limits.logTailLinesMax,
       ),
-      countParameter('replica', 'only the replica of that index', limits.replicasMax),
+      countParameter('replica', 'only the replica with this index', limits.replicasMax),
       ...selectingLines,
     ],
     responses: logResponses,
@@ -237,19 +238,19 @@ const services: readonly Route[] = [
     path: '/api/services/{name}/tunnel',
     access: 'developer',
     tag: 'tunnels',
-    summary: 'Run a program in a replica, copy its files, or connect with its ports',
+    summary: 'Run a program in a replica, copy its files, or connect to its ports',
     description: [
       'A WebSocket. Its first message is text: {kind: "exec", command, terminal?: {columns, rows, term}}, {kind: "forward", port},',
-      '{kind: "read", path} or {kind: "write", path}. All others are binary; their first byte says what follows. To the node: 0 input',
-      '(empty: its end), 3 the new size of the terminal, 4 a signal. From there: 1 output, 2 standard error, and last 5 the exit code or',
-      '6 why there is none. docs/reference/http-api.md says more.',
+      '{kind: "read", path} or {kind: "write", path}. All others are binary; their first byte gives the type. To the node: 0 input',
+      '(empty: end of input), 3 the new size of the terminal, 4 a signal. From the node: 1 output, 2 standard error, and last 5 the exit code or',
+      '6 why there is none. See docs/reference/http-api.md.',
     ].join(' '),
     query: [
-      countParameter('replica', 'the replica of that index; absent: any that is ready', limits.replicasMax),
+      countParameter('replica', 'the index of the replica; default: any ready replica', limits.replicasMax),
     ],
     responses: {
       200: {
-        description: 'never: the answer is 101, and the WebSocket is open',
+        description: 'never sent: a successful upgrade returns 101',
         content: { type: 'text/plain', schema: { type: 'string' } },
       },
     },
@@ -277,7 +278,11 @@ const settings: readonly Route[] = [
 ];
 
 const nodes: readonly Route[] = [
-  deletion('Node', { summary: 'Forget a node that is down' }, { access: 'admin', answer: 'it is forgotten' }),
+  deletion(
+    'Node',
+    { summary: 'Delete a node that is down' },
+    { access: 'admin', answer: 'the node was deleted' },
+  ),
   {
     method: 'get',
     path: '/api/nodes/{name}/loss',
@@ -296,30 +301,32 @@ const nodes: readonly Route[] = [
     path: '/api/rebalance',
     access: 'readonly',
     tag: 'nodes',
-    summary: 'Plan moves of replicas that make nodes even',
-    description: 'Nothing is changed. Make the first move, wait for its end, and plan anew.',
+    summary: 'Plan moves of replicas that balance the nodes',
+    description: 'Nothing is changed. Make the first move, wait for it to finish, and plan again.',
     query: [consistency],
     responses: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
   },
   maintaining('cordon', {
-    summary: 'Place no new replicas on a node',
-    description: 'Those that it has stay.',
+    summary: 'Cordon a node',
+    description: 'No new replicas are placed on it. Its current replicas stay.',
     body: { schema: 'CordonBody', required: false },
   }),
   maintaining('uncordon', {
-    summary: 'Use a node again',
-    description: 'It takes new replicas, and a drain ends.',
+    summary: 'Uncordon a node',
+    description: 'It accepts new replicas again, and any drain stops.',
     body: { schema: 'CordonBody', required: false },
   }),
   maintaining('drain', {
     summary: 'Move the replicas of a node to other nodes',
-    description: 'It takes no new ones until it is uncordoned. Its condition Drained tells how far it is.',
+    description:
+      'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress.',
     body: { schema: 'DrainBody', required: false },
   }),
   maintaining('labels', {
     summary: 'Set and remove labels of a node',
-    description: 'They stay when its agent registers again, and take precedence over the labels of that.',
+    description:
+      'They stay when its agent registers again, and take precedence over the labels of the agent.',
     body: { schema: 'LabelsBody', required: true },
   }),
 ];
@@ -332,7 +339,7 @@ function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' 
     tag: 'nodes',
     ...about,
     headers: [ifMatch, idempotencyKey],
-    responses: { 200: objectResponse('Node', 'the node, as it is now wanted') },
+    responses: { 200: objectResponse('Node', 'the updated node') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   };
 }
@@ -343,18 +350,18 @@ const manifests: readonly Route[] = [
     path: '/api/apply',
     access: 'developer',
     tag: 'manifests',
-    summary: 'Have the cluster want what manifests say',
+    summary: 'Apply manifests',
     description:
-      'All or nothing, in JSON or YAML. If-Match and If-None-Match go with one service, and without prune.',
+      'All or nothing, in JSON or YAML. If-Match and If-None-Match require a single service, and cannot be combined with prune.',
     query: [
-      flagParameter('dryRun', 'judge it, and write nothing'),
-      flagParameter('prune', 'delete what their owners applied before and do not list any more'),
+      flagParameter('dryRun', 'validate and plan without writing'),
+      flagParameter('prune', 'delete objects that the same owners applied earlier and no longer list'),
     ],
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
     body: { schema: 'Manifests', required: true },
     responses: {
-      200: jsonResponse('ApplyAnswer', 'what it would do (dryRun)'),
-      202: jsonResponse('ApplyAnswer', 'it is committed; what runs follows'),
+      200: jsonResponse('ApplyAnswer', 'the planned changes (dryRun)'),
+      202: jsonResponse('ApplyAnswer', 'committed; replicas are updated asynchronously'),
     },
     errors: ['INVALID', 'PRECONDITION_FAILED', 'MISSING_ARCHIVE', ...submitting],
   },
@@ -366,10 +373,10 @@ const operations: readonly Route[] = [
     path: '/api/operations/{id}',
     access: 'readonly',
     tag: 'operations',
-    summary: 'Ask how a write ended',
-    description: 'After a 504 of it; the last 100,000 writes are remembered.',
+    summary: 'Get the outcome of a write',
+    description: 'Use it after a 504. The outcomes of the last 100,000 writes are remembered.',
     query: [consistency],
-    responses: { 200: fresh(jsonResponse('Operation', 'it was applied, or refused')) },
+    responses: { 200: fresh(jsonResponse('Operation', 'the write was applied or rejected')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
   {
@@ -377,18 +384,18 @@ const operations: readonly Route[] = [
     path: '/api/audit',
     access: 'developer',
     tag: 'operations',
-    summary: 'List the last writes of users',
+    summary: 'List recent writes by users',
     description: 'Applied and refused, newest first.',
     query: [
       consistency,
-      countParameter('limit', `how many at once; absent: ${apiLimits.auditPage}`, apiLimits.auditPageMax),
+      countParameter('limit', `page size; default: ${apiLimits.auditPage}`, apiLimits.auditPageMax),
       {
         name: 'continue',
-        description: 'what the page before answered as that',
+        description: 'the continue value of the previous page',
         schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
       },
     ],
-    responses: { 200: fresh(jsonResponse('AuditAnswer', 'a page of them')) },
+    responses: { 200: fresh(jsonResponse('AuditAnswer', 'one page of operations')) },
     errors: unavailable,
   },
 ];

@@ -47,10 +47,10 @@ interface Response {
 type Content = Readonly<Record<string, { readonly schema: JsonSchema }>>;
 
 const description = [
-  'Every peer answers every request. Reads are linearizable unless they ask for less; reads and writes end within 2 s.',
-  'Errors are application/problem+json: 503 says that nothing was applied, 504 that it may have been.',
-  'A path that does not exist is 404 NOT_FOUND, another method on one that does 405 METHOD_NOT_ALLOWED, with Allow;',
-  'every GET also answers HEAD. What this version answers has exactly the fields shown; later versions may add some.',
+  'Any peer serves any request. Reads are linearizable by default; reads and writes complete within 2 s.',
+  'Errors are application/problem+json: 503 means that nothing was applied, 504 that it may have been.',
+  'An unknown path returns 404 NOT_FOUND, and an unsupported method 405 METHOD_NOT_ALLOWED with an Allow header.',
+  'Every GET route also accepts HEAD. Responses of this version have exactly the fields shown; later versions may add some.',
 ].join(' ');
 
 export function openApiDocument(): OpenApiDocument {
@@ -106,7 +106,13 @@ function operationOf(route: Route): Operation {
 function pathParameters(path: string): Operation['parameters'] {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => name);
   const schema = { type: 'string' };
-  return names.map((name) => ({ name, description: 'of the object', schema, in: 'path', required: true }));
+  return names.map((name) => ({
+    name,
+    description: 'identifies the object',
+    schema,
+    in: 'path',
+    required: true,
+  }));
 }
 
 const optional = (

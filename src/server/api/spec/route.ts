@@ -74,12 +74,14 @@ export const objectResponse = (schema: SchemaName, description: string): Answer 
 
 export const listResponse = (schema: SchemaName, description: string): Answer => ({
   ...jsonResponse(schema, description),
-  headers: [{ name: 'ETag', description: 'weak: of the objects on this page', schema: { type: 'string' } }],
+  headers: [
+    { name: 'ETag', description: 'a weak ETag of the objects on this page', schema: { type: 'string' } },
+  ],
 });
 
 /** To a read whose If-None-Match names what there is. */
 export const unchangedResponse: Answer = {
-  description: 'it is still what the ETag in If-None-Match stands for',
+  description: 'not modified: the ETag in If-None-Match still matches',
   headers: [{ name: 'ETag', description: 'the same', schema: { type: 'string' } }],
 };
 
@@ -92,7 +94,7 @@ export const fresh = (answer: Answer): Answer => ({
     ...(answer.headers ?? []),
     {
       name: 'X-Orion-Index',
-      description: 'the log index up to which this peer had applied',
+      description: 'the last log index that this peer had applied',
       schema: { type: 'integer' },
     },
     {
@@ -102,7 +104,7 @@ export const fresh = (answer: Answer): Answer => ({
     },
     {
       name: 'X-Orion-Last-Contact-Ms',
-      description: 'milliseconds since this peer heard of a leader; 0 on the leader, absent if never',
+      description: 'milliseconds since this peer last heard from a leader; 0 on the leader, absent if never',
       schema: { type: 'integer' },
     },
   ],
@@ -112,7 +114,7 @@ export const fresh = (answer: Answer): Answer => ({
 
 export const flagParameter = (name: string, description: string): Parameter => ({
   name,
-  description: `${description}; absent: false`,
+  description: `${description}; default: false`,
   schema: { type: 'boolean' },
 });
 
@@ -125,66 +127,65 @@ export const countParameter = (name: string, description: string, maximum: numbe
 export const consistency: Parameter = {
   name: 'consistency',
   description:
-    'stale: what this peer has, at once; absent: everything that was acknowledged before the request (linearizable)',
+    'stale: read this peer’s local state without waiting; default: linearizable, including every write acknowledged before the request',
   schema: { type: 'string', enum: ['stale'] },
 };
 
 export const at: Parameter = {
   name: 'at',
-  description: 'a resourceVersion: what was there then; 410 when it is not kept any more',
+  description: 'read the state at this resourceVersion; 410 if it is no longer available',
   schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
 };
 
 export const paging: readonly Parameter[] = [
   {
     name: 'limit',
-    description: 'how many at most; absent: all',
+    description: 'maximum number of items; default: all',
     schema: { type: 'integer', minimum: 1, maximum: servingLimits.listLimitMax },
   },
   {
     name: 'continue',
-    description: 'what the page before answered as that: the next page, of the same version',
+    description: 'the continue value of the previous page; returns the next page at the same version',
     schema: { type: 'string' },
   },
 ];
 
 export const labelSelector: Parameter = {
   name: 'labelSelector',
-  description: 'terms that all hold: a=b, a!=b, a in (b,c), a notin (b,c), a, !a, with commas between',
+  description: 'comma-separated terms that must all match: a=b, a!=b, a in (b,c), a notin (b,c), a, !a',
   schema: { type: 'string' },
 };
 
 export const fieldSelector: Parameter = {
   name: 'fieldSelector',
   description:
-    'terms that all hold: spec.node=x, status.state!=x, any path of the object, with commas between',
+    'comma-separated terms that must all match: spec.node=x, status.state!=x, with any path of the object',
   schema: { type: 'string' },
 };
 
 export const ifMatch: Parameter = {
   name: 'If-Match',
-  description: 'the ETag that the object must have, or * for any: else 412',
+  description: 'the ETag that the object must have, or * for any; otherwise 412',
   schema: { type: 'string', pattern: '^(\\*|(W/)?"[!#-~]*")$' },
 };
 
 export const ifNoneMatch: Parameter = {
   name: 'If-None-Match',
-  description: '*: the object must not exist, else 412',
+  description: '*: the object must not exist; otherwise 412',
   schema: { type: 'string', enum: ['*'] },
 };
 
 /** Of reads. */
 export const knownTag: Parameter = {
   name: 'If-None-Match',
-  description:
-    'the ETag of an earlier answer, several with commas between, or *: 304 while it is still the same',
+  description: 'comma-separated ETags of earlier responses, or *; 304 if one still matches',
   schema: { type: 'string' },
 };
 
 export const idempotencyKey: Parameter = {
   name: 'Idempotency-Key',
   description:
-    'names this request, for as long as the last 100,000 writes: a repeat is answered as the first was, and done once',
+    'identifies this request among the last 100,000 writes: a retry gets the original response, and is not applied again',
   schema: { type: 'string', pattern: '^[!-~]{1,128}$' },
 };
 

@@ -6,7 +6,7 @@ import type { Route } from './route.ts';
 export const routesOfSecrets: readonly Route[] = [
   sealedWrite('Secret', 'SecretBody', {
     summary: 'Set a secret',
-    description: 'Nobody can read it again. The replicas of services that use it are replaced.',
+    description: 'The value cannot be read back. The replicas of services that use it are replaced.',
   }),
   deletion('Secret', { summary: 'Delete a secret that no service uses' }),
   sealedWrite('Certificate', 'CertificateBody', {

@@ -11,7 +11,7 @@ export const routesOfSessions: readonly Route[] = [
     path: '/api/session',
     summary: 'Start or renew a session of the dashboard',
     description:
-      'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The answer sets the cookie.',
+      'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The response sets the cookie.',
     responses: { 200: jsonResponse('SessionAnswer', 'the session') },
     errors: writing,
   },

@@ -1,4 +1,4 @@
-// What the watchers of one selection are told of the changes: each change is put into text once for all of them.
+// The changes for all watchers of one selection. Each change is serialised once for all of them.
 //
 // Why not in a worker thread: cloning an object for it takes the main thread longer than serialising the object.
 

@@ -1,13 +1,13 @@
-// The hub: everybody who watches this peer, and when each has its turn.
-// Owns: the watchers, their feeds and timers. Does not own: what one of them is told (Watcher), connections.
+// Schedules all watchers of this peer.
+// Owns: the watchers, their feeds and timers. Does not own: what each one is sent (Watcher), connections.
 //
-// H1. Watchers of one selection share its texts; without watchers nothing is done, asked or kept.
-// H2. Who has something to hear has a turn, one after the other; after `watchTurnMs` everything else goes first.
-// H3. While this peer's state may not be read nobody watches it: all are ended.
-// H4. The leader's statistics are asked for once a second, one question at a time, and told at once; while no answer comes
-//     the last one is told again each second, with its age.
-// H5. While more than `watchWaitingBytesMax` wait for all watchers together, only he is told something for whom nothing waits:
-//     who reads goes on, who does not stalls, and is ended for it.
+// H1. Watchers of one selection share its serialised events. Without watchers, the hub does no work and keeps nothing.
+// H2. Watchers with pending events are served in turn. After `watchTurnMs`, the hub yields to the event loop.
+// H3. While this peer's state is not readable, all watches are closed.
+// H4. The leader's statistics are requested once a second, one request at a time, and sent at once. While the leader
+//     does not respond, the last statistics are repeated every second with their age.
+// H5. While more than `watchWaitingBytesMax` are queued in total, only watchers with an empty queue get events. Clients
+//     that read make progress; the others stall and are disconnected.
 
 import type { Clock } from '../../../lib/clock.ts';
 import { isOrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// What a watch asks for: kinds, selectors, from where. The same over server-sent events and over a WebSocket.
+// Parses the kinds, selectors and start version of a watch, for both server-sent events and WebSockets.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { firstKinds, isKind, objectKinds } from '../../../model/kinds.ts';
@@ -43,7 +43,7 @@ export function watchRequestOf(
 function versionOf(text: string | undefined, name: string): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new OrionError('MALFORMED', `"${name}" is a resourceVersion: digits.`);
+  throw new OrionError('MALFORMED', `"${name}" must be a resourceVersion (digits only).`);
 }
 
 function foreign(cluster: string, { clusterId }: View): OrionError {

@@ -1,10 +1,10 @@
-// The connections of watchers: an HTTP answer without an end, or a WebSocket.
+// The connection of a watcher: a streamed HTTP response or a WebSocket.
 //
-// C1. A connection that was ended is cut after `watchCloseMs`, whether or not its reader has taken the rest.
-// C2. Events that come while others wait for the reader are joined: each write costs time again when it is given up.
+// C1. A closing connection is destroyed after `watchCloseMs`, even if the client has not read everything.
+// C2. Events that queue up behind a slow client are joined, because discarding each buffered write costs time.
 //
-// Why not frame chunks once and write to the socket itself: the system call is 70 % of a write to a watcher, Node's HTTP layer
-// under a tenth. Only fewer writes would help, and those would delay events.
+// Why not frame chunks once and write to the socket itself: the system call is 70 % of a write to a watcher, Node's
+// HTTP layer under a tenth. Only fewer writes would help, and those would delay events.
 
 import type { FastifyReply } from 'fastify';
 import type { Writable } from 'node:stream';
@@ -95,7 +95,7 @@ export class SocketSink implements WatchSink {
 
   end(bytes: Uint8Array): void {
     this.send([bytes]);
-    this.#socket.close(1000, 'the last message says why');
+    this.#socket.close(1000, 'see the last message for the reason');
     const connection = { destroy: () => this.#socket.terminate() };
     const timer = setTimeout(() => cut(connection), servingLimits.watchCloseMs); // C1
     this.#socket.once('close', () => clearTimeout(timer));

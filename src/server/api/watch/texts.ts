@@ -1,8 +1,10 @@
-// The texts of changes, kept while several watchers of one selection are being told of them.
+// Caches serialised changes while several watchers of one selection are being sent them.
 //
-// X1. At most `watchTextsBytesMax` are kept for all selections together. Beyond that all are dropped, and made again where needed.
+// X1. The cache holds at most `watchTextsBytesMax` for all selections. Beyond that it is cleared, and refilled on
+//     demand.
 //
-// Why no bound on their number: watchers take turns, so with fewer texts than one turn tells, each watcher makes all of them again.
+// Why no limit on the number of entries: watchers take turns, so with fewer entries than one turn sends, each watcher
+// would serialise all of them again.
 
 import type { ServingLimits } from '../../../lib/limits.ts';
 import type { WatchText } from './feed.ts';

@@ -1,5 +1,5 @@
-// `GET /api/watch`: everything that changes, as server-sent events, or over a WebSocket on the same route.
-// Owns: who may begin to watch. Does not own: what is said (WatchHub), the connections (watch-sinks.ts).
+// `GET /api/watch`: streams changes as server-sent events, or over a WebSocket on the same route.
+// Owns: admission of watchers. Does not own: the events (hub.ts), the connections (sinks.ts).
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { WebSocketServer } from 'ws';
@@ -64,7 +64,7 @@ export function watchUpgrade(app: FastifyInstance, context: ApiContext, hub: Wat
     server.handleUpgrade(request, socket, head, (webSocket) => {
       const opened = hub.open(watch, new SocketSink(webSocket, socket, () => hub.wake(opened)));
       watcher = opened;
-      webSocket.on('message', () => webSocket.close(1008, 'a watcher has nothing to say'));
+      webSocket.on('message', () => webSocket.close(1008, 'a watch does not accept messages'));
       webSocket.on('error', () => webSocket.terminate());
       webSocket.on('close', () => hub.close(opened));
     });

@@ -1,10 +1,10 @@
-// One watcher: how far it was told of the changes, and what it is told next.
+// One watcher: its position in the window of changes, and the events that it is sent next.
 // Owns: its position. Does not own: the changes (the window of the state), the connection (its sink).
 //
-// N1. It is told every change behind its position that it selected, once, in order; its position never goes back.
-// N2. Nothing is queued for it but what its connection holds, at most `watchQueueBytesMax` and one turn. What is not
-//     told yet stays in the window; a watcher that falls out of it is ended: EXPIRED, or SLOW_WATCHER when it did not read.
-// N3. It is told why it ends, and nothing behind that.
+// N1. Every selected change after its position is sent once, in order. The position never moves back.
+// N2. Its only queue is the connection's buffer: at most `watchQueueBytesMax` plus one turn. Unsent changes stay in the
+//     window. A watcher that falls out of it is closed with EXPIRED, or SLOW_WATCHER if it was not reading.
+// N3. The last message gives the reason for closing.
 
 import { OrionError } from '../../../lib/errors.ts';
 import type { ServingLimits } from '../../../lib/limits.ts';
@@ -122,8 +122,7 @@ export class Watcher {
   end(error: OrionError): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    if (error.code === 'SLOW_WATCHER')
-      this.#log({ position: this.#position }, 'a watcher that does not read is cut off');
+    if (error.code === 'SLOW_WATCHER') this.#log({ position: this.#position }, 'disconnected a slow watcher');
     this.#sink.end(new WatchText({ event: 'error', data: problemOf(error, 'GET') }).bytes(this.#sink.form));
   }
 
@@ -146,7 +145,7 @@ export class Watcher {
       this.end(
         new OrionError(
           'SLOW_WATCHER',
-          `${waiting} bytes wait to be read, and nothing could be added for ${watchStallMs} ms.`,
+          `${waiting} bytes are unread, and the queue has been full for ${watchStallMs} ms.`,
         ),
       );
     }
@@ -155,5 +154,5 @@ export class Watcher {
 }
 
 export function fellBehind(start: number, code: 'EXPIRED' | 'SLOW_WATCHER'): OrionError {
-  return new OrionError(code, `The changes up to version ${start} are not kept any more.`);
+  return new OrionError(code, `The changes up to version ${start} are no longer available.`);
 }
