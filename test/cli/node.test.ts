@@ -21,7 +21,7 @@ test.each([
     ['drain', 'pi-1', '--deadline', '10m'],
     'drain',
     { deadlineSeconds: 600 },
-    'node/pi-1 is drained from now on. Follow it: orion node drain pi-1 --wait\n',
+    'node/pi-1 is being drained. Follow it: orion node drain pi-1 --wait\n',
   ],
   [
     ['label', 'pi-1', 'disk=ssd', 'a-b=c-', 'zone-'],

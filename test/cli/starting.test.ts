@@ -109,7 +109,7 @@ test('an unrelated service is replaced only if --name names it', async () => {
 
 test.each([
   [['wbe'], {}, 'no node runs containers, and there is no service or file "wbe"'],
-  [['./wbe'], {}, 'there is no service, file or folder "./wbe"'],
+  [['./wbe'], {}, 'there is no service, file or directory "./wbe"'],
   [['me/web', '--port', '99999'], {}, '--port "99999" is no port'],
   [
     ['web', '--replicas', '3'],

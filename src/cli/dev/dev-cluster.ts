@@ -90,14 +90,14 @@ export class DevCluster {
     let last = '';
     while (!this.#stopping) {
       const ended = [...this.peers, ...this.agents].find((child) => !child.running);
-      if (ended !== undefined) throw failure(`${ended.id} ended at its start`, ended);
+      if (ended !== undefined) throw failure(`${ended.id} exited during startup`, ended);
       try {
         if (await probe()) return;
       } catch (error) {
         last = messageOf(error);
       }
       if (performance.now() > deadline) {
-        throw new OrionError('INTERNAL', `waited ${readyMs / 1_000} s in vain until ${what}: ${last}`);
+        throw new OrionError('INTERNAL', `waited ${readyMs / 1_000} s, but timed out before ${what}: ${last}`);
       }
       await sleep(pollMs);
     }

@@ -59,7 +59,7 @@ export abstract class InstalledCommand extends MachineCommand {
     if (!this.isAboutServices && (await isPeerHere(box, directory))) {
       throw new OrionError(
         'CONFLICT',
-        `${box.name} in cluster ${box.cluster} runs already: \`orion doctor\` looks at it`,
+        `${box.name} in cluster ${box.cluster} runs already: check it with \`orion doctor\``,
       );
     }
     const site = { directory, runner: this.runner(directory) };

@@ -76,7 +76,7 @@ export class UninstallCommand extends MachineCommand {
       `orion node remove ${box.name}`,
     ];
     this.say(
-      `The cluster still waits for this machine. If it does not return, type on another one:\n  ${orders.join('\n  ')}`,
+      `The cluster still waits for this machine. If it will not return, run on another machine:\n  ${orders.join('\n  ')}`,
     );
   }
 }

@@ -54,7 +54,7 @@ export class CertCaCommand extends OutputCommand {
     if (localAuthorities.length === 0) {
       throw new OrionError(
         'NOT_FOUND',
-        'there is none yet: a locked cluster makes it for the first route with `tls: auto` and a local host, such as nas.lan',
+        'there is no local CA yet: a secure cluster creates one for the first route with `tls: auto` and a local host, such as nas.lan',
       );
     }
     await this.show(format, localAuthorities, { table: (all) => all.join(''), names: (all) => all });

@@ -50,9 +50,9 @@ export class ClusterAddCommand extends MembersCommand {
     category: 'Cluster',
     description: 'Add a peer that was started with --join, or replace its lost disk.',
     examples: [
-      ['A fourth peer', '$0 cluster add pi-4 --api http://10.0.0.4:6060 --raft 10.0.0.4:7060'],
+      ['Add a fourth peer', '$0 cluster add pi-4 --api http://10.0.0.4:6060 --raft 10.0.0.4:7060'],
       [
-        'A peer whose disk was lost',
+        'Replace the lost disk of a peer',
         '$0 cluster add pi-3 --api http://10.0.0.3:6060 --raft 10.0.0.3:7060 --replace',
       ],
     ] as [string, string][],

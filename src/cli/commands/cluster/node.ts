@@ -28,7 +28,7 @@ export class NodeCordonCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Place no new replicas on a node.',
     details: 'Existing replicas keep running. Undo it with `node uncordon`.',
-    examples: [['Before you change something on pi-2', '$0 node cordon pi-2']] as [string, string][],
+    examples: [['Cordon a node before maintenance', '$0 node cordon pi-2']] as [string, string][],
   };
 
   protected override async run(): Promise<void> {
@@ -79,7 +79,7 @@ export class NodeDrainCommand extends NodeCommand {
     const client = this.client();
     const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
     const services = this.wait ? [] : (await client.listAll('services')).items;
-    await this.tell(client.drain(this.name, { deadlineSeconds }), `is drained from now on${more}`);
+    await this.tell(client.drain(this.name, { deadlineSeconds }), `is being drained${more}`);
     if (!this.wait) return this.#listBound(services);
     const say = (text: string): void => this.say(text);
     const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
@@ -87,7 +87,7 @@ export class NodeDrainCommand extends NodeCommand {
     this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
     this.say(
       end === 'stopped'
-        ? `detached; the drain goes on. Follow it: orion node drain ${this.name} --wait`
+        ? `detached; the drain continues. Follow it: orion node drain ${this.name} --wait`
         : `error: the drain of ${objectName('node', this.name)} was cancelled: it takes replicas again`,
     );
   }
@@ -109,8 +109,8 @@ export class NodeLabelCommand extends NodeCommand {
     details:
       'The labels stay when the agent restarts, and take precedence over its --label options. Replicas whose placement no longer permits the node move.',
     examples: [
-      ['Set two', '$0 node label pi-2 disk=ssd zone=attic'],
-      ['Remove one', '$0 node label pi-2 zone-'],
+      ['Set two labels', '$0 node label pi-2 disk=ssd zone=attic'],
+      ['Remove a label', '$0 node label pi-2 zone-'],
     ] as [string, string][],
   };
 

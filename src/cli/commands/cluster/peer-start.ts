@@ -11,7 +11,7 @@ import { describeError } from '../../output/report.ts';
 import { stopRequested } from './stop-request.ts';
 
 const neverEnded =
-  `this peer was told to stop, and has not within ${limits.stopMs} ms: its disk hangs, or is too slow. It kills itself; ` +
+  `this peer did not stop within ${limits.stopMs} ms: its disk is hanging or too slow. It kills itself; ` +
   'nothing that was acknowledged is lost. Check the disk before you start it again';
 
 export class PeerStartCommand extends OrionCommand {

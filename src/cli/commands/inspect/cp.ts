@@ -51,7 +51,7 @@ export class CpCommand extends ClientCommand {
     const directory = isInto ? target : dirname(target);
     if (!(await isFolder(directory))) {
       tunnel.close();
-      throw new OrionError('USAGE', `the folder ${directory} does not exist`);
+      throw new OrionError('USAGE', `the directory ${directory} does not exist`);
     }
     const bounds = { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax };
     const as = isInto ? undefined : basename(target);
@@ -80,7 +80,7 @@ export class CpCommand extends ClientCommand {
       return pipeline(this.context.stdin, tunnel.input);
     }
     if (!isInto && !source.isFolder && path.endsWith('/')) {
-      throw new OrionError('USAGE', `the folder ${path} does not exist there`);
+      throw new OrionError('USAGE', `the directory ${path} does not exist in the replica`);
     }
     const packed = await packDirectory(dirname(source.path), {
       only: { name: basename(source.path), as: isInto ? basename(source.path) : posix.basename(path) },

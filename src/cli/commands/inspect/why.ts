@@ -113,12 +113,12 @@ function renderWhyJob(
   const head = `${name}: ${style.paint(printable(summary), isHealthy ? undefined : 'bad')}\n`;
   const text = head + details.map((line) => `  ${printable(line)}\n`).join('');
   if (nodes.length === 0) return text;
-  return `${text}\nA run would find:\n${renderTable(verdictColumns(nodes, style.isWide), nodes, style)}${remedies(nodes)}`;
+  return `${text}\nPlacement of a run:\n${renderTable(verdictColumns(nodes, style.isWide), nodes, style)}${remedies(nodes)}`;
 }
 
 function renderWhyUrl({ answer, service, problems }: WhyUrl): string {
-  const lines = problems.length === 0 ? ['nothing is wrong with it, as far as the cluster knows'] : problems;
-  const more = service === undefined ? '' : `\norion why ${service} says more about the service.\n`;
+  const lines = problems.length === 0 ? ['the cluster knows of no problem with it'] : problems;
+  const more = service === undefined ? '' : `\norion why ${service} shows more about the service.\n`;
   return `answered by ${answer}\n${lines.map((line) => `  ${printable(line)}\n`).join('')}${more}`;
 }
 
@@ -132,7 +132,7 @@ function nameIn(text: string): string {
 
 function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
   const placing =
-    why.kind === 'Service' ? 'One more replica would find:' : 'If scheduled again, this replica would find:';
+    why.kind === 'Service' ? 'Placement of one more replica:' : 'Placement of this replica if it were scheduled again:';
   const sections = [
     `${headline(why)}\n${why.bindings.map((line) => `  ${printable(line)}\n`).join('')}`,
     why.conditions.length === 0

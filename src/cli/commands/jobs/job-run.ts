@@ -54,7 +54,7 @@ export class RunCommand extends OutputCommand {
       ]).finally(() => stop.abort()),
     );
     if (ended === undefined) {
-      this.say(`${run} goes on: orion cancel ${run} stops it`);
+      this.say(`${run} is still running: orion cancel ${run} stops it`);
       this.exitCode = exitInterrupted;
       return;
     }

@@ -12,7 +12,7 @@ export class DeleteCommand extends OutputCommand {
     description: 'Delete a service, a job, a route, a setting, or a node that is down.',
     examples: [
       ['Stop and delete a service', '$0 delete service hello'],
-      ['The same', '$0 delete service/hello'],
+      ['The same, as KIND/NAME', '$0 delete service/hello'],
     ] as [string, string][],
   };
 

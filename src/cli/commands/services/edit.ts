@@ -98,7 +98,7 @@ export class EditCommand extends FollowCommand {
     const editor = env['VISUAL'] || env['EDITOR'] || defaultEditor;
     const split = splitShellWords(editor);
     const [program, ...args] = split.kind === 'words' ? split.words : [];
-    if (program === undefined) throw new OrionError('USAGE', `the editor "${editor}" is no command`);
+    if (program === undefined) throw new OrionError('USAGE', `the editor "${editor}" is not a valid command`);
     process.on('SIGINT', leaveToEditor);
     const child = spawn(program, [...args, file], { stdio: 'inherit' });
     const [code] = await once(child, 'exit')

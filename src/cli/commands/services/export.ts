@@ -21,7 +21,7 @@ export class ExportCommand extends ClientCommand {
       'The manifest includes the routes to the services and omits default values. Files stored in the cluster are referenced by digest.',
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
-      ['Several in one file', '$0 export web db job/backup > orion.yaml'],
+      ['Export several services and jobs to one file', '$0 export web db job/backup > orion.yaml'],
     ] as [string, string][],
   };
 
@@ -97,7 +97,7 @@ function remarksOf({ kind, metadata: { name }, spec }: Workload, index: number):
   }
   if (spec.source !== undefined) {
     const { git } = spec.source;
-    const origin = git === undefined ? 'the folder with its files' : `${git.url}#${git.commit}`;
+    const origin = git === undefined ? 'the directory with its files' : `${git.url}#${git.commit}`;
     remarks.push({
       path: [...path, 'source'],
       text: `These files are in the cluster. To send others, write ${origin} here.`,

@@ -10,7 +10,7 @@ export class ScaleCommand extends FollowCommand {
   static override usage = {
     category: 'Services',
     description: 'Set the number of replicas of a service.',
-    examples: [['Five replicas of hello', '$0 scale hello 5']] as [string, string][],
+    examples: [['Scale to five replicas', '$0 scale hello 5']] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });

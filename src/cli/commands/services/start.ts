@@ -184,7 +184,7 @@ export class StartCommand extends FollowCommand {
     if (program === undefined) {
       throw new OrionError(
         'USAGE',
-        `there is no service, file or folder "${given}": orion get services lists services`,
+        `there is no service, file or directory "${given}": orion get services lists services`,
       );
     }
     return program;

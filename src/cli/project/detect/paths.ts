@@ -67,7 +67,7 @@ function commandProgram(command: string, directory: string, { build }: Wanted): 
   if (split.kind === 'unterminated' || split.words.length === 0) {
     throw new OrionError(
       'USAGE',
-      `--command "${command}" is no command: write it as --command 'python3 app.py'`,
+      `--command "${command}" is not a valid command: write it as --command 'python3 app.py'`,
     );
   }
   return {

@@ -68,7 +68,7 @@ function portsOf(
   if (inner === undefined) {
     const notes = isContainer
       ? [
-          'the program in the image must listen on PORT; if it has a port of its own, add that: --port 8080:80',
+          'the program in the image must listen on PORT; if it uses a fixed port, specify it: --port 8080:80',
         ]
       : [];
     return { ports: [{ name, ...outer }], notes };

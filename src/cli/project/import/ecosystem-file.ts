@@ -47,7 +47,7 @@ export async function readEcosystem(file: string): Promise<unknown> {
   try {
     return JSON.parse(output);
   } catch (error) {
-    throw new OrionError('USAGE', `${file} exports nothing that can be read: ${messageOf(error)}`, {
+    throw new OrionError('USAGE', `${file} has no readable exports: ${messageOf(error)}`, {
       cause: error,
     });
   }

@@ -109,7 +109,7 @@ export class Rehearsal {
     }
     const effects = await this.#write()
       .then(effectsUntil)
-      .catch((error: unknown) => [`the cluster did not answer afterwards: ${messageOf(error)}`]);
+      .catch((error: unknown) => [`the cluster did not respond afterwards: ${messageOf(error)}`]);
     this.reports.push({ fault, probes, effects });
   }
 
