@@ -22,7 +22,7 @@ interface Candidate {
 }
 
 /** Timeout for fetching names. */
-const patienceMs = 700;
+const timeoutMs = 700;
 /** The most names to offer. */
 const namesMax = 500;
 
@@ -129,7 +129,7 @@ export class CompleteCommand extends OrionCommand {
       context: line.context,
       env: this.context.env,
     });
-    const client = openClient(peers, { ...credentials, timeoutMs: patienceMs, deadlineMs: patienceMs });
+    const client = openClient(peers, { ...credentials, timeoutMs: timeoutMs, deadlineMs: timeoutMs });
     if (kind === 'Queue') return (await client.queues()).map(({ name }) => name);
     if (kind === 'Peer') return (await client.cluster()).peers.map(({ id }) => id);
     const list = await client.list(collectionOf(kind), { limit: namesMax, consistency: 'stale' });

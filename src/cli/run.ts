@@ -42,9 +42,9 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
   try {
     parsed = cli.process(typed, context);
   } catch (error) {
-    const { wrongLine } = await import('./wrong-line.ts');
+    const { usageError } = await import('./usage-error.ts');
     const words = typed.slice(entry.path.split(' ').length);
-    return refuse(context, wrongLine(cli, { words, message: readable(messageOf(error)).trim() }));
+    return refuse(context, usageError(cli, { words, message: readable(messageOf(error)).trim() }));
   }
   return cli.run(parsed, context);
 }
@@ -57,11 +57,11 @@ async function misplacedOption(
   { entry, words }: { readonly entry: CommandEntry; readonly words: readonly string[] },
 ): Promise<string> {
   const { OrionCli } = await import('./orion-cli.ts');
-  const { strangeOption } = await import('./wrong-line.ts');
+  const { invalidOption } = await import('./usage-error.ts');
   const cli = new OrionCli();
   cli.register(await entry.load());
-  const strange = strangeOption(words, cli.options());
-  if (strange !== undefined) return `${strange}\n\n${cli.usageLine}`;
+  const invalid = invalidOption(words, cli.options());
+  if (invalid !== undefined) return `${invalid}\n\n${cli.usageLine}`;
   const place = first.startsWith('-')
     ? `the first argument must be a command, not "${first}".`
     : `"${second}" stands where orion ${first} needs a command.`;

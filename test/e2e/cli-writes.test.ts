@@ -99,7 +99,7 @@ test('a rollout that takes longer than --timeout fails the command, and goes on'
   const { stderr, exitCode } = await shell.run('apply', '-f', file, '--wait', '--timeout', '300ms');
   expect(exitCode).toBe(1);
   expect(stderr).toContain(
-    'error: not done within 300ms; the rollout goes on. Follow it: orion rollout status huge',
+    'error: not done within 300ms; the rollout continues. Follow it: orion rollout status huge',
   );
 });
 
@@ -193,6 +193,6 @@ test('Ctrl-C ends the watching with 130, says how to go on, and leaves the rollo
   });
   const [code] = (await once(child, 'close')) as [number];
   expect(code).toBe(130);
-  expect(stderr).toContain('detached; the rollout goes on. Follow it: orion rollout status slowly\n');
+  expect(stderr).toContain('detached; the rollout continues. Follow it: orion rollout status slowly\n');
   expect((await shell.json<Service>('get', 'service', 'slowly')).spec.replicas).toBe(1);
 });

@@ -71,7 +71,9 @@ test.skipIf(!canTrace)(
     const tracer = await breakSyncs(victim.pid, 'hangs');
     tracers.push(tracer);
     process.kill(victim.pid, 'SIGTERM');
-    await cluster.until('it says why it ends', () => /^error: .*was told to stop/mu.test(victim.logTail()));
+    await cluster.until('it says why it ends', () =>
+      /^error: .*did not stop within/mu.test(victim.logTail()),
+    );
     await endTracer(tracer);
     expect(await victim.exited).toBe('SIGKILL');
     victim.start();

@@ -27,7 +27,7 @@ export async function until<T>(
     }
     const waitedMs = performance.now() - startedMs;
     if (waitedMs >= timeoutMs) {
-      throw new Error(`waited ${timeoutMs} ms, but timed out before ${what}; last seen: ${last}`);
+      throw new Error(`waited ${timeoutMs} ms in vain until ${what}; last seen: ${last}`);
     }
     await sleep(pollMs(waitedMs));
   }

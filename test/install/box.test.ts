@@ -21,7 +21,7 @@ import { loadCluster } from '../../src/platform/config/cluster.ts';
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
-const box: InstalledMachine = {
+const machine: InstalledMachine = {
   role: 'member',
   name: 'pi-2',
   cluster: 'home',
@@ -33,10 +33,10 @@ test('a box is found again once it is finished, with a configuration that loads'
   const directory = join(await tempDirectory(), 'orion');
   expect(readMachine(directory)).toBeUndefined();
   beginMachine(directory);
-  writeMachine(box, place, directory);
+  writeMachine(machine, place, directory);
   expect([readMachine(directory), isUnfinished(directory)]).toEqual([undefined, true]);
   finishMachine(directory);
-  expect(readMachine(directory)).toEqual(box);
+  expect(readMachine(directory)).toEqual(machine);
   const { name, peers } = loadCluster(clusterFile(directory), { isEncrypted: true });
   expect([name, peers]).toMatchObject([
     'home',

@@ -11,7 +11,7 @@ import type { System } from '../../src/cli/install/system.ts';
 import { testCluster } from '../security/test-cluster.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
-const box: InstalledMachine = {
+const machine: InstalledMachine = {
   role: 'founder',
   name: 'pi-1',
   cluster: 'home',
@@ -31,7 +31,7 @@ async function siteOf(changes: Partial<Examined>, run: System['run'] = () => '')
   mkdirSync(units, { recursive: true });
   writeFileSync(join(units, 'orion-agent.service'), `EnvironmentFile=${directory}/orion.env\n`);
   return {
-    box,
+    machine,
     directory,
     neighbours: [answers],
     system: { root: directory, isRoot: true, hasSystemd: true, run, asRoot: () => 1 },
@@ -78,5 +78,5 @@ test('services that have ended, silent peers, wrong clocks and open keys are fou
 test('a damaged list of peers does not keep the doctor from its work', async () => {
   const { directory } = await siteOf({});
   writeFileSync(join(directory, 'agent', 'peers.json'), '{"format":1,"pe');
-  expect(await askNeighbours({ ...box, peers: [] }, directory)).toEqual([]);
+  expect(await askNeighbours({ ...machine, peers: [] }, directory)).toEqual([]);
 });

@@ -14,7 +14,7 @@ import { agentUnit, daemonsOf, installedDaemons, peerUnit, unitsOf } from '../..
 import { mainFile, projectRoot } from '../e2e/program.ts';
 import { fakeSystem, put } from './fake-system.ts';
 
-const box: InstalledMachine = {
+const machine: InstalledMachine = {
   role: 'member',
   name: 'pi-2',
   cluster: 'home',
@@ -35,13 +35,13 @@ test.for(['/var/lib/orion', '/mnt/ssd/orion'])(
   'units start what a terminal would, with data in %s',
   async (directory, { skip }) => {
     const system = await fakeSystem();
-    const units = unitsOf(daemonsOf(box, directory), program);
+    const units = unitsOf(daemonsOf(machine, directory), program);
     for (const [name, text] of units) writeUnit(name, text, system);
     const { peer, agent } = installedDaemons(system);
     const filled = (args = ''): readonly string[] =>
-      args.replace('${ORION_ID}', box.name).replace('${ORION_PEERS}', box.peers.join(',')).split(' ');
-    expect(filled(peer?.args)).toEqual(peerArguments(box, directory));
-    expect(filled(agent?.args)).toEqual([...agentArguments(box, directory), ...users]);
+      args.replace('${ORION_ID}', machine.name).replace('${ORION_PEERS}', machine.peers.join(',')).split(' ');
+    expect(filled(peer?.args)).toEqual(peerArguments(machine, directory));
+    expect(filled(agent?.args)).toEqual([...agentArguments(machine, directory), ...users]);
     expect([valuesIn(system, peerUnit, 'User'), valuesIn(system, agentUnit, 'User')]).toEqual([
       ['orion-peer'],
       [],
@@ -62,9 +62,9 @@ test.for(['/var/lib/orion', '/mnt/ssd/orion'])(
 );
 
 test('a machine that only runs services has no peer, and data cannot be in a home directory', () => {
-  expect([...unitsOf(daemonsOf({ ...box, role: 'agent' }, '/var/lib/orion'), program).keys()]).not.toContain(
-    peerUnit,
-  );
+  expect([
+    ...unitsOf(daemonsOf({ ...machine, role: 'agent' }, '/var/lib/orion'), program).keys(),
+  ]).not.toContain(peerUnit);
   expect(() => assertUsable('/home/ann/orion')).toThrow(/\/home\/ann\/orion.*--data-dir/);
 });
 
@@ -156,7 +156,7 @@ test('a drop-in of an earlier installation does not start a root agent without -
     unitPath(`${agentUnit}.d/old.conf`, system),
     '[Service]\nExecStart=\nExecStart=/usr/bin/orion agent start\n',
   );
-  for (const [name, text] of unitsOf(daemonsOf(box, '/var/lib/orion'), program))
+  for (const [name, text] of unitsOf(daemonsOf(machine, '/var/lib/orion'), program))
     writeUnit(name, text, system);
   expect(valuesIn(system, agentUnit, 'ExecStart')).toEqual([expect.stringContaining('--run-as orion')]);
 });

@@ -59,13 +59,14 @@ export class ClusterAccess {
   /** Runs after the command (A1). Returns a warning if the update failed. */
   refresh(): string | undefined {
     const { context } = this.#found;
-    const told = this.client.clusterPeers;
-    if (context === undefined || told.length === 0) return undefined;
+    const reported = this.client.clusterPeers;
+    if (context === undefined || reported.length === 0) return undefined;
     try {
       const contexts = readContexts(this.#env);
       const known = contexts.peers.get(context);
-      if (known === undefined || known.toSorted().join(' ') === told.toSorted().join(' ')) return undefined;
-      writeContexts(this.#env, { ...contexts, peers: new Map([...contexts.peers, [context, told]]) });
+      if (known === undefined || known.toSorted().join(' ') === reported.toSorted().join(' '))
+        return undefined;
+      writeContexts(this.#env, { ...contexts, peers: new Map([...contexts.peers, [context, reported]]) });
       return undefined;
     } catch (error) {
       return `the peers of context ${context} could not be updated: ${messageOf(error)}`;

@@ -81,8 +81,8 @@ function readAll(env: Environment): ByContext {
   try {
     return JSON.parse(readFileSync(file, 'utf8')) as ByContext;
   } catch (error) {
-    const remedy = 'delete it, and log in again with `orion login URL`';
-    throw new OrionError('CONFIG_INVALID', `cannot read ${file}: ${messageOf(error)}; ${remedy}`, {
+    const hint = 'delete it, and log in again with `orion login URL`';
+    throw new OrionError('CONFIG_INVALID', `cannot read ${file}: ${messageOf(error)}; ${hint}`, {
       cause: error,
     });
   }

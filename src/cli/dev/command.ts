@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { OrionError } from '../../lib/errors.ts';
 import { parseCount } from '../arguments.ts';
 import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
-import { lookAtRollouts } from '../commands/services/rollout-follow.ts';
+import { checkRollouts } from '../commands/services/rollout-follow.ts';
 import { defaultDevDirectory } from '../connection/find-peers.ts';
 import { OrionCommand } from '../orion-command.ts';
 import { describeError } from '../output/report.ts';
@@ -70,7 +70,7 @@ export class DevCommand extends OrionCommand {
       directory: await openDevDirectory(this.directory, peerCount),
       agentCount,
       mainFile: this.context.programs.mainFile,
-      onLost: (child, how) => this.#tellLost(child, how),
+      onLost: (child, how) => this.#reportExit(child, how),
     });
     const interrupted = this.#interrupted(cluster);
     try {
@@ -105,9 +105,9 @@ export class DevCommand extends OrionCommand {
   }
 
   async #apply(cluster: DevCluster, files: ManifestFiles): Promise<void> {
-    const answer = await applyFiles(cluster.client, files, { dryRun: false, prune: false });
-    this.print(`${renderChanges(answer)}\n`);
-    for (const warning of warningsOf(answer, files)) this.say(`warning: ${warning}`);
+    const response = await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+    this.print(`${renderChanges(response)}\n`);
+    for (const warning of warningsOf(response, files)) this.say(`warning: ${warning}`);
   }
 
   /** Resolves once it is interrupted. */
@@ -119,16 +119,16 @@ export class DevCommand extends OrionCommand {
     void interrupted.then(() => stop.abort());
     let current = files;
     /** Cancels the check of the previous apply. */
-    let look = new AbortController();
+    let check = new AbortController();
     const apply = async (changed: string): Promise<void> => {
-      look.abort();
-      look = new AbortController();
-      const ended = Promise.race([interrupted, once(look.signal, 'abort')]);
+      check.abort();
+      check = new AbortController();
+      const ended = Promise.race([interrupted, once(check.signal, 'abort')]);
       this.say(`changed: ${changed}`);
       try {
         current = await current.again();
         await this.#apply(cluster, current);
-        void this.#tellRunning(cluster, current.serviceNames, ended);
+        void this.#reportRunning(cluster, current.serviceNames, ended);
       } catch (error) {
         if (!stop.signal.aborted) this.say(describeError(error));
       }
@@ -137,7 +137,11 @@ export class DevCommand extends OrionCommand {
   }
 
   /** Never rejects: the cluster may be stopped meanwhile. */
-  async #tellRunning(cluster: DevCluster, names: readonly string[], ended: Promise<unknown>): Promise<void> {
+  async #reportRunning(
+    cluster: DevCluster,
+    names: readonly string[],
+    ended: Promise<unknown>,
+  ): Promise<void> {
     try {
       if (await this.#untilServicesRun(cluster, names, ended)) this.say('everything runs as asked');
     } catch (error) {
@@ -155,7 +159,7 @@ export class DevCommand extends OrionCommand {
     void ended.then(() => {
       isOver = true;
     });
-    const { rollouts } = await lookAtRollouts(cluster.client, names, {
+    const { rollouts } = await checkRollouts(cluster.client, names, {
       forMs: replicasMs,
       ended,
       say: (text) => this.say(text),
@@ -188,7 +192,7 @@ export class DevCommand extends OrionCommand {
     });
   }
 
-  #tellLost(child: Child, how: string): void {
+  #reportExit(child: Child, how: string): void {
     this.print(`\n${child.id} (pid ${child.pid}) ended: ${how}. Start it again:\n  ${child.command()}\n`);
   }
 }

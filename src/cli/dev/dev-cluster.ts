@@ -97,7 +97,10 @@ export class DevCluster {
         last = messageOf(error);
       }
       if (performance.now() > deadline) {
-        throw new OrionError('INTERNAL', `waited ${readyMs / 1_000} s, but timed out before ${what}: ${last}`);
+        throw new OrionError(
+          'INTERNAL',
+          `waited ${readyMs / 1_000} s for "${what}", without success: ${last}`,
+        );
       }
       await sleep(pollMs);
     }

@@ -8,7 +8,7 @@
 import { relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const lookMs = 250;
+const pollMs = 250;
 /** The pause is at least this many times the duration of the previous scan. */
 const restFactor = 20;
 /** The most files that one message names. */
@@ -32,7 +32,7 @@ export async function redeploy({ versions, applied, apply, signal }: Redeploying
   while (!signal.aborted) {
     const startMs = performance.now();
     let now = await versions();
-    await pause(Math.max(lookMs, (performance.now() - startMs) * restFactor), signal);
+    await pause(Math.max(pollMs, (performance.now() - startMs) * restFactor), signal);
     const changed = changedFiles(known, now);
     if (changed.length === 0) continue;
     for (;;) {
@@ -40,7 +40,7 @@ export async function redeploy({ versions, applied, apply, signal }: Redeploying
       const isQuiet = changedFiles(now, next).length === 0;
       now = next;
       if (isQuiet || signal.aborted) break; // W2
-      await pause(lookMs, signal);
+      await pause(pollMs, signal);
     }
     const all = changedFiles(known, now);
     known = now;

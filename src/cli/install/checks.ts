@@ -21,18 +21,18 @@ const slowMs = 20;
 const tooSlowMs = 200;
 /** Peers and agents tolerate clock skew, but it affects token expiry and the comparison of logs. */
 const clockMs = 5_000;
-const roomBytes = 1024 ** 3;
+const freeBytesMin = 1024 ** 3;
 const dayMs = 86_400_000;
 
 const versions: Check<Examined> = () => good(`orion ${buildOf(version)}, node ${process.versions.node}`);
 
-const services: Check<Examined> = ({ box, directory, system }) => {
-  if (box === undefined)
+const services: Check<Examined> = ({ machine, directory, system }) => {
+  if (machine === undefined)
     return good('nothing is set up here yet: `orion cluster init` or `orion cluster join`');
   if (directoryOfServices(system) !== directory) {
-    return good(`${box.name} in cluster ${box.cluster} runs in a terminal, and not as a service`);
+    return good(`${machine.name} in cluster ${machine.cluster} runs in a terminal, and not as a service`);
   }
-  const units = startedUnits(daemonsOf(box, directory));
+  const units = startedUnits(daemonsOf(machine, directory));
   const ended = units.filter((unit) => {
     try {
       system.run('systemctl', 'is-active', unit);
@@ -41,14 +41,14 @@ const services: Check<Examined> = ({ box, directory, system }) => {
       return true;
     }
   });
-  if (ended.length === 0) return good(`${box.name} in cluster ${box.cluster}: ${units.join(', ')}`);
+  if (ended.length === 0) return good(`${machine.name} in cluster ${machine.cluster}: ${units.join(', ')}`);
   const remedy = `\`systemctl restart ${ended.join(' ')}\`; \`journalctl -u ${ended[0]}\` shows why it exited`;
   return { state: 'wrong', found: `not running: ${ended.join(', ')}`, remedy };
 };
 
 /** Before setup, the ports must be free; afterwards, the peers must respond. */
-const ports: Check<Examined> = async ({ box, neighbours }) => {
-  if (box === undefined) {
+const ports: Check<Examined> = async ({ machine, neighbours }) => {
+  if (machine === undefined) {
     try {
       const { api, raft } = await ownPlace(undefined);
       return good(`${api.port} and ${raft.port} at ${api.host} are free`);
@@ -79,7 +79,7 @@ const disk: Check<Examined> = ({ directory }) => {
   const free = `${((bavail * bsize) / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
   const ms = syncedWriteMs(place);
   const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
-  if (bavail * bsize < roomBytes)
+  if (bavail * bsize < freeBytesMin)
     return { state: 'warning', found, remedy: 'free up space: a full disk stops writes' };
   if (ms < slowMs) return good(found);
   const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';
@@ -106,10 +106,10 @@ function syncedWriteMs(directory: string): number {
 
 const existing = (path: string): string => (fs.existsSync(path) ? path : existing(dirname(path)));
 
-const permissions: Check<Examined> = ({ box, directory }) => {
-  if (box === undefined) return good('no keys and no data yet');
+const permissions: Check<Examined> = ({ machine, directory }) => {
+  if (machine === undefined) return good('no keys and no data yet');
   const directories =
-    box.role === 'agent'
+    machine.role === 'agent'
       ? [agentDirectory(directory)]
       : [peerDirectory(directory), agentDirectory(directory)];
   for (const own of directories) {
@@ -132,8 +132,8 @@ const permissions: Check<Examined> = ({ box, directory }) => {
   return good('only their owners can read the keys');
 };
 
-const certificates: Check<Examined> = ({ box, directory }) => {
-  if (box === undefined) return good('none yet');
+const certificates: Check<Examined> = ({ machine, directory }) => {
+  if (machine === undefined) return good('none yet');
   const { certificates: [own = ''] = [] } = new CredentialFile(agentDirectory(directory)).current ?? {};
   const endMs = Date.parse(new X509Certificate(own).validTo);
   const found = `the certificate of this machine expires on ${new Date(endMs).toISOString().slice(0, 10)}`;

@@ -19,21 +19,21 @@ export interface ClusterFacts {
 
 /** Undefined on a machine without a peer, or if the cluster does not respond, which other checks report. */
 export async function askCluster(
-  box: InstalledMachine,
+  machine: InstalledMachine,
   directory: string,
 ): Promise<ClusterFacts | undefined> {
-  if (box.role === 'agent') return undefined;
+  if (machine.role === 'agent') return undefined;
   try {
-    const client = clientOfPeer(box, directory);
+    const client = clientOfPeer(machine, directory);
     const [stats, { status }, services, jobs, settings] = await Promise.all([
       client.stats(),
-      client.get('nodes', box.name),
+      client.get('nodes', machine.name),
       client.listAll('services'),
       client.listAll('jobs'),
       client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
     ]);
-    const peer = stats.cluster.peers.find(({ id }) => id === box.name);
-    const node = stats.nodes[box.name];
+    const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
+    const node = stats.nodes[machine.name];
     return {
       builds: {
         ...(peer !== undefined && { peer: peer.version }),

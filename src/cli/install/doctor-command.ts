@@ -41,11 +41,11 @@ export class DoctorCommand extends MachineCommand {
     if (this.hasRunAsRoot()) return;
     const { directory } = this;
     const isByHand = isSetUpByHand(directory) && directoryOfServices(this.system) === directory;
-    const box = isByHand ? undefined : readMachine(directory);
-    const neighbours = box === undefined ? [] : await askNeighbours(box, directory);
+    const machine = isByHand ? undefined : readMachine(directory);
+    const neighbours = machine === undefined ? [] : await askNeighbours(machine, directory);
     const findings = [
-      ...(isByHand ? [] : await examine({ box, directory, neighbours, system: this.system })),
-      ...(await this.#examineUnits(box)),
+      ...(isByHand ? [] : await examine({ machine, directory, neighbours, system: this.system })),
+      ...(await this.#examineUnits(machine)),
     ];
     const views = {
       table: (all: readonly Finding[], style: TableStyle) => renderTable(columns, all, style) + hintsIn(all),
@@ -55,7 +55,7 @@ export class DoctorCommand extends MachineCommand {
     if (findings.some(({ state }) => state === 'wrong')) this.exitCode = exitFailed;
   }
 
-  async #examineUnits(box: InstalledMachine | undefined): Promise<readonly Finding[]> {
+  async #examineUnits(machine: InstalledMachine | undefined): Promise<readonly Finding[]> {
     const { directory, system } = this;
     if (!system.isRoot || directoryOfServices(system) !== directory) return [];
     const daemons = installedDaemons(system);
@@ -69,7 +69,7 @@ export class DoctorCommand extends MachineCommand {
         },
       ];
     }
-    const cluster = box && (await askCluster(box, directory));
+    const cluster = machine && (await askCluster(machine, directory));
     return examineInstallation({ system, daemons, program, agent, proxies: findProxies(), cluster });
   }
 }

@@ -19,7 +19,7 @@ export interface Finding extends Result {
 
 export interface Examined {
   /** Undefined: nothing is set up here yet. */
-  readonly box: InstalledMachine | undefined;
+  readonly machine: InstalledMachine | undefined;
   readonly directory: string;
   readonly neighbours: readonly Neighbour[];
   readonly system: System;

@@ -35,9 +35,9 @@ export class ClusterInitCommand extends InstalledCommand {
     await removeUnfinished(site);
     const place = await ownPlace(this.address);
     this.say(`starting cluster ${cluster} on this machine, ${name} (${place.api.host})`);
-    const { box, recoveryKey, invitation } = await bootstrapMachine(site, { cluster, name, place });
+    const { machine, recoveryKey, invitation } = await bootstrapMachine(site, { cluster, name, place });
     try {
-      await this.openAccess(site, box);
+      await this.openAccess(site, machine);
     } catch (error) {
       await discard(site);
       throw error;

@@ -45,45 +45,47 @@ export abstract class InstalledCommand extends MachineCommand {
 
   /** The error for a command that targets a different cluster than this machine's. */
   protected belongsTo({ cluster }: InstalledMachine): OrionError {
-    const remedy = '`orion uninstall --data` removes it from there';
-    return new OrionError('CONFLICT', `this machine belongs to cluster ${cluster} already: ${remedy}`);
+    const hint = '`orion uninstall --data` removes it from there';
+    return new OrionError('CONFLICT', `this machine belongs to cluster ${cluster} already: ${hint}`);
   }
 
   /** Resumes a repeated command. Throws CONFLICT if it targets a different cluster than this machine's. */
   protected async continueMachine(
-    box: InstalledMachine,
+    machine: InstalledMachine,
     directory: string,
-    cluster = box.cluster,
+    cluster = machine.cluster,
   ): Promise<void> {
-    if (cluster !== box.cluster) throw this.belongsTo(box);
-    if (!this.isAboutServices && (await isPeerHere(box, directory))) {
+    if (cluster !== machine.cluster) throw this.belongsTo(machine);
+    if (!this.isAboutServices && (await isPeerHere(machine, directory))) {
       throw new OrionError(
         'CONFLICT',
-        `${box.name} in cluster ${box.cluster} runs already: check it with \`orion doctor\``,
+        `${machine.name} in cluster ${machine.cluster} runs already: check it with \`orion doctor\``,
       );
     }
     const site = { directory, runner: this.runner(directory) };
-    this.say(`this machine belongs to cluster ${box.cluster} already, as ${box.name}: starting what it runs`);
-    await site.runner.start(box);
-    if (box.role !== 'agent') {
-      await untilReady(site, box);
-      await this.openAccess(site, box);
+    this.say(
+      `this machine belongs to cluster ${machine.cluster} already, as ${machine.name}: starting what it runs`,
+    );
+    await site.runner.start(machine);
+    if (machine.role !== 'agent') {
+      await untilReady(site, machine);
+      await this.openAccess(site, machine);
     }
     await this.stay();
   }
 
   /** Gives the caller a context with a token, unless it has a valid one. Throws what {@link firstToken} throws. */
-  protected async openAccess(site: Site, box: InstalledMachine): Promise<void> {
+  protected async openAccess(site: Site, machine: InstalledMachine): Promise<void> {
     const caller = callerOf(this.context.env, this.system);
     for (const known of tokensOf(caller, casOf(site.directory))) {
-      if (await isAccepted(site, box, known)) return;
+      if (await isAccepted(site, machine, known)) return;
     }
-    const token = await firstToken(site, box, caller.name);
+    const token = await firstToken(site, machine, caller.name);
     try {
-      const name = addContext(caller, { cluster: box.cluster, peers: box.peers, token });
+      const name = addContext(caller, { cluster: machine.cluster, peers: machine.peers, token });
       this.say(`commands of ${caller.name} on this machine use context ${name} from now on`);
     } catch (error) {
-      this.say(`warning: ${messageOf(error)}; \`orion login ${box.peers[0] ?? ''}\` gives you access`);
+      this.say(`warning: ${messageOf(error)}; \`orion login ${machine.peers[0] ?? ''}\` gives you access`);
     }
   }
 

@@ -42,9 +42,9 @@ export class ClusterJoinCommand extends InstalledCommand {
     const site = { directory, runner: this.runner(directory) };
     await removeUnfinished(site);
     const place = role === 'agent' ? undefined : await ownPlace(this.address);
-    const { box, invitation } = await joinMachine(site, { token: this.token, name, place });
-    this.say(`this machine joined cluster ${box.cluster} as ${name}`);
-    if (place !== undefined) await this.openAccess(site, box);
+    const { machine, invitation } = await joinMachine(site, { token: this.token, name, place });
+    this.say(`this machine joined cluster ${machine.cluster} as ${name}`);
+    if (place !== undefined) await this.openAccess(site, machine);
     if (invitation !== undefined) {
       this.print(`On the next machine, within 15 minutes:\n\n  orion cluster join ${invitation}\n\n`);
     }

@@ -112,8 +112,8 @@ export function beginMachine(directory: string): void {
 }
 
 /** `place`: the addresses of its peer. */
-export function writeMachine(box: InstalledMachine, place: Place | undefined, directory: string): void {
-  const { role, name, cluster, peers } = box;
+export function writeMachine(machine: InstalledMachine, place: Place | undefined, directory: string): void {
+  const { role, name, cluster, peers } = machine;
   const variables = {
     ORION_ID: name,
     ORION_CLUSTER: cluster,

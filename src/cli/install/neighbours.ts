@@ -9,7 +9,7 @@ import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { rememberedPeersSchema } from '../../protocol/agent/agent-directory.ts';
 import { agentDirectory, type InstalledMachine } from './machine.ts';
 
-const answerMs = 3_000;
+const responseMs = 3_000;
 
 export interface Neighbour {
   readonly url: string;
@@ -19,8 +19,8 @@ export interface Neighbour {
   readonly problem: string;
 }
 
-export const askNeighbours = (box: InstalledMachine, directory: string): Promise<readonly Neighbour[]> =>
-  Promise.all(peersKnownTo(box, directory).map((url) => ask(url, directory)));
+export const askNeighbours = (machine: InstalledMachine, directory: string): Promise<readonly Neighbour[]> =>
+  Promise.all(peersKnownTo(machine, directory).map((url) => ask(url, directory)));
 
 /** Whether the peer of this machine is running. */
 export async function isPeerHere(
@@ -42,7 +42,7 @@ async function get(
   directory: string,
 ): Promise<{ readonly status: number; readonly date: string; readonly text: string }> {
   const { current: security } = new CredentialFile(agentDirectory(directory));
-  const request = { path, signal: AbortSignal.timeout(answerMs) };
+  const request = { path, signal: AbortSignal.timeout(responseMs) };
   const { status, headers, body } = await nodeHttp.stream({ target, security }, request);
   return { status, date: String(headers['date']), text: await textOf(body) };
 }

@@ -34,7 +34,7 @@ export function ownName(given: string | undefined, host: string = hostname()): s
  */
 export async function ownPlace(given: string | undefined): Promise<Place> {
   const api = given === undefined ? ownAddress() : parsed(given);
-  if (!(await leadsHere(api.host))) {
+  if (!(await resolvesHere(api.host))) {
     const own = machineAddresses().join(', ') || 'none';
     throw new OrionError(
       'USAGE',
@@ -64,7 +64,7 @@ function parsed(given: string): Address {
 }
 
 /** Other machines may resolve the name differently; `orion doctor` reports that there. */
-async function leadsHere(host: string): Promise<boolean> {
+async function resolvesHere(host: string): Promise<boolean> {
   if (isIP(host) !== 0) return isHere(host);
   try {
     const found = await lookup(host, { all: true });

@@ -5,7 +5,7 @@ import type { InstalledMachine } from './machine.ts';
 
 export interface Runner {
   /** Starts or restarts both. */
-  start(box: InstalledMachine): Promise<void>;
+  start(machine: InstalledMachine): Promise<void>;
   /** The reason to stop waiting for them, if there is one. */
   failure(): string | undefined;
   /** Where their logs are, in a sentence. */

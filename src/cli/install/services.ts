@@ -70,11 +70,11 @@ export function directoryOfServices(system: System): string | undefined {
 /** Undefined if there are no units, or an administrator wrote them. */
 export function installedMachine(
   system: System,
-): { readonly box: InstalledMachine; readonly directory: string } | undefined {
+): { readonly machine: InstalledMachine; readonly directory: string } | undefined {
   const directory = directoryOfServices(system);
   if (directory === undefined || isSetUpByHand(directory)) return undefined;
-  const box = readMachine(directory);
-  return box && { box, directory };
+  const machine = readMachine(directory);
+  return machine && { machine, directory };
 }
 
 /** The data that `orion uninstall` left. The home of the service user still leads to it. */
@@ -99,9 +99,9 @@ export class Services implements Runner {
     this.#options = options;
   }
 
-  async start(box: InstalledMachine): Promise<void> {
+  async start(machine: InstalledMachine): Promise<void> {
     const { directory, system } = this.#options;
-    const own = daemonsOf(box, directory);
+    const own = daemonsOf(machine, directory);
     // Installed units may have more arguments, such as labels.
     const { peer, agent } = directoryOfServices(system) === directory ? installedDaemons(system) : own;
     this.install({ peer: peer ?? own.peer, agent });

@@ -37,7 +37,7 @@ import { agentProcess } from './processes.ts';
 import type { Runner } from './runner.ts';
 
 /** How long a new peer may take to become ready, even on a small, busy machine. */
-const answerMs = 120_000;
+const responseMs = 120_000;
 const pollMs = 250;
 
 /** An earlier date means that the clock has not been set since boot. */
@@ -50,7 +50,7 @@ export interface Site {
 }
 
 export interface BootstrappedMachine {
-  readonly box: InstalledMachine;
+  readonly machine: InstalledMachine;
   readonly recoveryKey: string;
   /** For the next machine. */
   readonly invitation: string;
@@ -68,7 +68,7 @@ export async function bootstrapMachine(
 ): Promise<BootstrappedMachine> {
   const { directory, runner } = site;
   const { cluster, name, place, issue } = options;
-  const box: InstalledMachine = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
+  const machine: InstalledMachine = { role: 'founder', name, cluster, peers: [urlOf(place.api)] };
   const recovery = newRecoveryKey();
   await begin(site);
   try {
@@ -82,9 +82,9 @@ export async function bootstrapMachine(
       inviteSeconds: limits.inviteSeconds,
       ...(issue !== undefined && { issue }),
     });
-    writeMachine(box, place, directory);
-    await runner.start(box);
-    return { box, recoveryKey: recovery.text, invitation: token };
+    writeMachine(machine, place, directory);
+    await runner.start(machine);
+    return { machine, recoveryKey: recovery.text, invitation: token };
   } catch (error) {
     await discard(site);
     throw error;
@@ -100,8 +100,8 @@ export async function discard({ directory, runner }: Site): Promise<void> {
 async function begin(site: Site): Promise<void> {
   if (Date.now() < Date.parse(earliest)) {
     const day = new Date().toISOString().slice(0, 10);
-    const remedy = 'set it first, for example with `timedatectl set-ntp true`, and repeat the command';
-    throw new OrionError('CONFIG_INVALID', `the clock of this machine shows ${day}: ${remedy}`);
+    const hint = 'set it first, for example with `timedatectl set-ntp true`, and repeat the command';
+    throw new OrionError('CONFIG_INVALID', `the clock of this machine shows ${day}: ${hint}`);
   }
   await removeUnfinished(site);
   beginMachine(site.directory);
@@ -113,7 +113,7 @@ export async function removeUnfinished(site: Site): Promise<void> {
 }
 
 export interface JoinedMachine {
-  readonly box: InstalledMachine;
+  readonly machine: InstalledMachine;
   /** For the next machine; undefined after an agent has joined. */
   readonly invitation: string | undefined;
 }
@@ -141,20 +141,20 @@ export async function joinMachine(
   try {
     const { cluster, peers, next } = await joinCluster(token, peer === undefined ? [agent] : [peer, agent]);
     const urls = peers.filter(({ id }) => id !== name).map(({ api }) => api);
-    const box: InstalledMachine = {
+    const machine: InstalledMachine = {
       role: place === undefined ? 'agent' : 'member',
       name,
       cluster,
       peers: place === undefined ? urls : [urlOf(place.api), ...urls],
     };
-    writeMachine(box, place, directory);
+    writeMachine(machine, place, directory);
     finishMachine(directory); // S1
-    joined = { box, invitation: next };
+    joined = { machine, invitation: next };
   } catch (error) {
     clearMachine(directory);
     throw error;
   }
-  await runner.start(joined.box);
+  await runner.start(joined.machine);
   return joined;
 }
 
@@ -164,10 +164,10 @@ export function casOf(directory: string): readonly string[] {
   return [...authorities, ...certificates.slice(1)].map((one) => fingerprintOf(new X509Certificate(one)));
 }
 
-/** Whether the peer of this machine accepts `token`. Throws what {@link untilTakesPart} throws. */
-export async function isAccepted(site: Site, box: InstalledMachine, token: string): Promise<boolean> {
-  await untilReady(site, box);
-  return openClient(box.peers.slice(0, 1), { token, ca: caIn(token) })
+/** Whether the peer of this machine accepts `token`. Throws what {@link untilAvailable} throws. */
+export async function isAccepted(site: Site, machine: InstalledMachine, token: string): Promise<boolean> {
+  await untilReady(site, machine);
+  return openClient(machine.peers.slice(0, 1), { token, ca: caIn(token) })
     .whoami()
     .then(
       () => true,
@@ -175,15 +175,15 @@ export async function isAccepted(site: Site, box: InstalledMachine, token: strin
     );
 }
 
-/** An access token for `user` from the peer of this machine. Throws what {@link untilTakesPart} throws. */
-export function firstToken(site: Site, box: InstalledMachine, user: string): Promise<string> {
-  const full = `${user}-${box.name}`.slice(0, 58);
+/** An access token for `user` from the peer of this machine. Throws what {@link untilAvailable} throws. */
+export function firstToken(site: Site, machine: InstalledMachine, user: string): Promise<string> {
+  const full = `${user}-${machine.name}`.slice(0, 58);
   let name = full.replace(/-$/, '');
-  return untilTakesPart(site, async () => {
+  return untilAvailable(site, async () => {
     try {
       return await tokenOfMachine({
         directory: peerDirectory(site.directory),
-        api: box.peers[0] ?? '',
+        api: machine.peers[0] ?? '',
         name,
       });
     } catch (error) {
@@ -194,13 +194,13 @@ export function firstToken(site: Site, box: InstalledMachine, user: string): Pro
   });
 }
 
-/** Resolves once the peer of an existing installation is ready. Throws what {@link untilTakesPart} throws. */
-export const untilReady = (site: Site, box: InstalledMachine): Promise<void> =>
-  untilTakesPart(site, () => assertReady(box, site.directory));
+/** Resolves once the peer of an existing installation is ready. Throws what {@link untilAvailable} throws. */
+export const untilReady = (site: Site, machine: InstalledMachine): Promise<void> =>
+  untilAvailable(site, () => assertReady(machine, site.directory));
 
-/** Resolves once a restarted agent holds its directory. Throws what {@link untilTakesPart} throws. */
+/** Resolves once a restarted agent holds its directory. Throws what {@link untilAvailable} throws. */
 export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =>
-  untilTakesPart(
+  untilAvailable(
     { runner },
     async () => {
       if (agentProcess(dataDir) === undefined) throw new Error(`no process holds ${dataDir}`);
@@ -212,12 +212,12 @@ export const untilAgentRuns = (runner: Runner, dataDir: string): Promise<void> =
  * Retries `ask` until it succeeds. Throws INTERNAL if a daemon exits during startup, and UNREACHABLE on
  * timeout.
  */
-async function untilTakesPart<T>(
+async function untilAvailable<T>(
   { runner }: Pick<Site, 'runner'>,
   ask: () => Promise<T>,
   problem = 'the peer of this machine has not joined its cluster yet',
 ): Promise<T> {
-  const deadlineMs = performance.now() + answerMs;
+  const deadlineMs = performance.now() + responseMs;
   for (;;) {
     const failure = runner.failure();
     if (failure !== undefined) throw new OrionError('INTERNAL', failure);

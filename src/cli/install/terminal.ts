@@ -14,7 +14,7 @@ import type { Runner } from './runner.ts';
 
 const restartMs = 2_000;
 const logBytesMax = 16 * 1024 ** 2;
-const logLookMs = 10_000;
+const logCheckMs = 10_000;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export interface TerminalOptions {
@@ -48,12 +48,12 @@ export class Terminal implements Runner {
     return `its logs are in ${logDirectory(this.#options.directory)}`;
   }
 
-  async start(box: InstalledMachine): Promise<void> {
+  async start(machine: InstalledMachine): Promise<void> {
     const { directory } = this.#options;
     makeDirectories(logDirectory(directory), 0o700);
     this.#children = [
-      ...(box.role === 'agent' ? [] : [this.#child('peer', peerArguments(box, directory))]),
-      this.#child('agent', agentArguments(box, directory)),
+      ...(machine.role === 'agent' ? [] : [this.#child('peer', peerArguments(machine, directory))]),
+      this.#child('agent', agentArguments(machine, directory)),
     ];
     for (const child of this.#children) child.start();
   }
@@ -65,11 +65,11 @@ export class Terminal implements Runner {
   /** T1. Resolves when both have exited. */
   async untilInterrupted(): Promise<void> {
     this.#state = 'running';
-    const looks = setInterval(() => {
+    const logChecks = setInterval(() => {
       for (const { logFile } of this.#children) boundLog(logFile, logBytesMax);
-    }, logLookMs);
+    }, logCheckMs);
     await this.#interrupted;
-    clearInterval(looks);
+    clearInterval(logChecks);
     await this.remove();
   }
 

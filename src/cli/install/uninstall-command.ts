@@ -43,17 +43,17 @@ export class UninstallCommand extends MachineCommand {
     if (this.hasRunAsRoot()) return;
     const { directory } = this;
     const { programs } = this.context;
-    const box = readMachine(directory);
-    const hasData = this.data && (box !== undefined || isUnfinished(directory));
+    const machine = readMachine(directory);
+    const hasData = this.data && (machine !== undefined || isUnfinished(directory));
     const services = new Services({ directory, mainFile: programs.mainFile, system: this.system });
     const installed = this.isAboutServices ? services.installed() : [];
     const found = [...installed, ...(hasData ? [`the data in ${directory}`] : [])];
     if (found.length === 0) {
-      const remedy = box === undefined ? '' : `; --data removes ${directory}`;
-      throw new OrionError('USAGE', `no services of orion are installed here${remedy}`);
+      const hint = machine === undefined ? '' : `; --data removes ${directory}`;
+      throw new OrionError('USAGE', `no services of orion are installed here${hint}`);
     }
-    if (installed.length === 0 && box !== undefined && (await isPeerHere(box, directory))) {
-      throw new OrionError('CONFLICT', `${box.name} runs in a terminal: stop it there with Ctrl-C first`);
+    if (installed.length === 0 && machine !== undefined && (await isPeerHere(machine, directory))) {
+      throw new OrionError('CONFLICT', `${machine.name} runs in a terminal: stop it there with Ctrl-C first`);
     }
     const consequence = `this stops the services on this machine, and removes ${found.join(', ')}`;
     if (!this.yes) await confirm(this.context, consequence);
@@ -70,13 +70,13 @@ export class UninstallCommand extends MachineCommand {
     } catch (error) {
       this.say(`warning: ${messageOf(error)}`);
     }
-    if (box === undefined) return;
-    const orders = [
-      ...(box.role === 'agent' ? [] : [`orion cluster remove ${box.name}`]),
-      `orion node remove ${box.name}`,
+    if (machine === undefined) return;
+    const commands = [
+      ...(machine.role === 'agent' ? [] : [`orion cluster remove ${machine.name}`]),
+      `orion node remove ${machine.name}`,
     ];
     this.say(
-      `The cluster still waits for this machine. If it will not return, run on another machine:\n  ${orders.join('\n  ')}`,
+      `The cluster still waits for this machine. If it will not return, run on another machine:\n  ${commands.join('\n  ')}`,
     );
   }
 }

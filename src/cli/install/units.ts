@@ -47,8 +47,8 @@ export const startedUnits = ({ peer, agent }: Daemons): readonly string[] => [
   ...(agent === undefined ? [] : [agentUnit]),
 ];
 
-export function daemonsOf(box: InstalledMachine, directory: string): Daemons {
-  const variables = { ...box, name: '${ORION_ID}', peers: ['${ORION_PEERS}'] };
+export function daemonsOf(machine: InstalledMachine, directory: string): Daemons {
+  const variables = { ...machine, name: '${ORION_ID}', peers: ['${ORION_PEERS}'] };
   const daemon = (args: readonly string[], dataDir: string): Daemon => ({
     args: args.join(' '),
     dataDir,
@@ -56,7 +56,7 @@ export function daemonsOf(box: InstalledMachine, directory: string): Daemons {
   });
   return {
     peer:
-      box.role === 'agent'
+      machine.role === 'agent'
         ? undefined
         : daemon(peerArguments(variables, directory), peerDirectory(directory)),
     agent: daemon(agentArguments(variables, directory), agentDirectory(directory)),

@@ -32,7 +32,7 @@ export class UpgradeCommand extends MachineCommand {
       throw new OrionError('USAGE', `orion has no systemd units on this machine: ${hint}`);
     }
     if (this.hasRunAsRoot()) return;
-    const { box, directory = defaultDirectory } = installedMachine(system) ?? {};
+    const { machine, directory = defaultDirectory } = installedMachine(system) ?? {};
     if (this.dataDir !== undefined && this.directory !== directory) {
       throw new OrionError(
         'USAGE',
@@ -44,9 +44,9 @@ export class UpgradeCommand extends MachineCommand {
     this.say(`switching ${units.join(' and ')} to orion ${buildOf(version)}`);
     runner.install(daemons);
     if (daemons.agent !== undefined) await untilAgentRuns(runner, daemons.agent.dataDir);
-    if (box !== undefined && box.role !== 'agent') await untilReady({ directory, runner }, box);
+    if (machine !== undefined && machine.role !== 'agent') await untilReady({ directory, runner }, machine);
     this.say('this machine is upgraded; `orion doctor` checks it');
-    if (box === undefined && daemons.peer !== undefined) {
+    if (machine === undefined && daemons.peer !== undefined) {
       this.say('Before the next machine, wait until `orion cluster status` shows this peer as connected.');
     } else if (wereKeysShared) {
       this.say(

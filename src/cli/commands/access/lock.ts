@@ -13,7 +13,7 @@ import { keepAccess } from '../../connection/keep-access.ts';
 import { objectName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 
-const lookMs = 500;
+const pollMs = 500;
 
 export class ClusterLockCommand extends ClientCommand {
   static override paths = [['cluster', 'lock']];
@@ -77,22 +77,22 @@ export class ClusterLockCommand extends ClientCommand {
    * Waits until every eligible machine with this role has a certificate. Returns the machines without one.
    */
   async #follow(client: OrionClient, awaited: 'peer' | 'agent'): Promise<SecurityResponse['plain']> {
-    let told = 0;
+    let reported = 0;
     for (;;) {
       const { mode, plain } = await client.security();
       const left = plain.filter(({ role, isComing }) => isComing && role === awaited).length;
       if (left === 0 && mode !== 'open') return plain; // open: this peer is behind
-      if (left !== told) this.say(`${awaited}s that wait for a certificate: ${left}`);
-      told = left;
-      await pause(lookMs);
+      if (left !== reported) this.say(`${awaited}s that wait for a certificate: ${left}`);
+      reported = left;
+      await pause(pollMs);
     }
   }
 
   async #finish(): Promise<void> {
     const client = this.client();
     if (!this.access().hasToken) {
-      const remedy = 'use the context that `orion cluster lock` made, or `orion login URL`';
-      throw new OrionError('USAGE', `you have no token here, and would be locked out: ${remedy}`);
+      const hint = 'use the context that `orion cluster lock` made, or `orion login URL`';
+      throw new OrionError('USAGE', `you have no token here, and would be locked out: ${hint}`);
     }
     const { plain } = await client.security();
     if (plain.length > 0 && !this.isYes) {

@@ -44,8 +44,8 @@ export class LoginCommand extends OrionCommand {
     const client = openClient(peers, { token, ca });
     const { name, role } = await client.whoami();
     const context = this.name ?? (await client.cluster()).name;
-    const told = client.clusterPeers;
-    keepAccess(context, { peers: told.length > 0 ? told : peers, credentials: { token, ca } }, env);
+    const reported = client.clusterPeers;
+    keepAccess(context, { peers: reported.length > 0 ? reported : peers, credentials: { token, ca } }, env);
     this.print(`logged in to ${context} as ${name} (${role})\n`);
   }
 }

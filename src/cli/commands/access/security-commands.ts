@@ -40,10 +40,10 @@ export class CertStatusCommand extends OutputCommand {
       format,
       { ...security, certificates: items },
       {
-        table: (answer, style) =>
-          renderSecurity(answer, style) +
+        table: (response, style) =>
+          renderSecurity(response, style) +
           (items.length === 0 ? '' : `\n${certificates.table({ items }, style)}`),
-        names: (answer) => [...namesIn(answer), ...certificates.names({ items })],
+        names: (response) => [...namesIn(response), ...certificates.names({ items })],
       },
     );
   }
@@ -68,13 +68,13 @@ export class CertRotateCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    const answer = await this.client().rotateAuthority({ finish: this.isFinal });
+    const response = await this.client().rotateAuthority({ finish: this.isFinal });
     try {
-      const contexts = answer.token === undefined ? [] : this.access().replaceToken(answer.token);
+      const contexts = response.token === undefined ? [] : this.access().replaceToken(response.token);
       for (const context of contexts) this.say(`context ${context} has your new token`);
     } finally {
       // The old token is revoked, so the new one is printed even if it cannot be stored.
-      await this.show(format, answer, { table: renderSecurity, names: namesIn });
+      await this.show(format, response, { table: renderSecurity, names: namesIn });
     }
   }
 }
@@ -95,12 +95,12 @@ export class ClusterInviteCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    const answer = await this.client().invite({ role: this.isForAgent ? 'agent' : 'peer' });
-    await this.show(format, answer, {
+    const response = await this.client().invite({ role: this.isForAgent ? 'agent' : 'peer' });
+    await this.show(format, response, {
       table: ({ token }) => `${token}\n`,
       names: ({ token }) => [token],
     });
-    this.say(`On the other machine: orion cluster join ${answer.token}`);
+    this.say(`On the other machine: orion cluster join ${response.token}`);
   }
 }
 

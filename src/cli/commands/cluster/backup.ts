@@ -17,7 +17,9 @@ export class BackupCommand extends ClientCommand {
     description: 'Write the state of the cluster to a file for `orion restore`.',
     details:
       'Any peer can serve the backup while the cluster keeps running. It includes the files of services that the cluster distributes, but not their logs.',
-    examples: [['Write a nightly backup, one per weekday', '$0 backup /mnt/nas/orion-$(date +%u).backup --force']] as [string, string][],
+    examples: [
+      ['Write a nightly backup, one per weekday', '$0 backup /mnt/nas/orion-$(date +%u).backup --force'],
+    ] as [string, string][],
   };
 
   file = Option.String({ name: 'FILE' });

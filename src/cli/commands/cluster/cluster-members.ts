@@ -28,9 +28,9 @@ abstract class MembersCommand extends OutputCommand {
     const format = this.outputFormat();
     for (const note of await this.notes()) this.say(note);
     if (!this.yes) await this.#ask(await this.client().cluster());
-    const answer = await this.change();
-    await this.show(format, answer, {
-      table: () => `${this.outcome()}\n${outlook(answer.voters, answer.tolerance)}\n`,
+    const response = await this.change();
+    await this.show(format, response, {
+      table: () => `${this.outcome()}\n${outlook(response.voters, response.tolerance)}\n`,
       names: () => [objectName('peer', this.id)],
     });
   }

@@ -28,10 +28,10 @@ export class ClusterTransferCommand extends OutputCommand {
       const heir = this.id ?? 'the most up-to-date voter';
       await confirm(this.context, `${view.leader ?? 'the leader'} hands leadership to ${heir}`);
     }
-    const answer = await this.client().transferLeadership(this.id);
-    await this.show(format, answer, {
-      table: () => `${answer.leader} leads\n`,
-      names: () => [objectName('peer', answer.leader)],
+    const response = await this.client().transferLeadership(this.id);
+    await this.show(format, response, {
+      table: () => `${response.leader} leads\n`,
+      names: () => [objectName('peer', response.leader)],
     });
   }
 }

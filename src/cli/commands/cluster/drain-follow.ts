@@ -16,15 +16,15 @@ export async function followDrain(
   name: string,
   { signal, say }: { readonly signal: AbortSignal; readonly say: (text: string) => void },
 ): Promise<DrainEnd> {
-  let told = '';
+  let reported = '';
   for await (const objects of observe(client, ['Node'], { signal, say })) {
     const node = objects.get('Node', name);
     if (node === undefined) throw new OrionError('NOT_FOUND', `node/${name} is gone`);
     if (node.spec.drain === undefined) return 'cancelled';
     const drained = node.status.conditions.find(({ type }) => type === drainedType);
     if (drained === undefined) continue;
-    if (drained.message !== told) say(partsOfDrain(drained.message).join('\n  '));
-    told = drained.message;
+    if (drained.message !== reported) say(partsOfDrain(drained.message).join('\n  '));
+    reported = drained.message;
     if (drained.status === 'True') return 'drained';
   }
   return 'stopped';

@@ -15,7 +15,7 @@ abstract class NodeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
 
   /** `outcome`: the text printed after the node's name. */
-  protected async tell(write: Promise<Node>, outcome: string): Promise<void> {
+  protected async report(write: Promise<Node>, outcome: string): Promise<void> {
     const format = this.outputFormat();
     const name = objectName('node', this.name);
     await this.show(format, await write, { table: () => `${name} ${outcome}\n`, names: () => [name] });
@@ -33,7 +33,7 @@ export class NodeCordonCommand extends NodeCommand {
 
   protected override async run(): Promise<void> {
     this.outputFormat();
-    await this.tell(this.client().cordon(this.name), 'takes no new replicas');
+    await this.report(this.client().cordon(this.name), 'takes no new replicas');
   }
 }
 
@@ -48,7 +48,7 @@ export class NodeUncordonCommand extends NodeCommand {
 
   protected override async run(): Promise<void> {
     this.outputFormat();
-    await this.tell(this.client().uncordon(this.name), 'takes replicas again');
+    await this.report(this.client().uncordon(this.name), 'takes replicas again');
   }
 }
 
@@ -79,7 +79,7 @@ export class NodeDrainCommand extends NodeCommand {
     const client = this.client();
     const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
     const services = this.wait ? [] : (await client.listAll('services')).items;
-    await this.tell(client.drain(this.name, { deadlineSeconds }), `is being drained${more}`);
+    await this.report(client.drain(this.name, { deadlineSeconds }), `is being drained${more}`);
     if (!this.wait) return this.#listBound(services);
     const say = (text: string): void => this.say(text);
     const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
@@ -119,7 +119,7 @@ export class NodeLabelCommand extends NodeCommand {
   protected override async run(): Promise<void> {
     this.outputFormat();
     const labels = parseLabelChanges(this.labels);
-    await this.tell(this.client().label(this.name, labels), 'labelled');
+    await this.report(this.client().label(this.name, labels), 'labelled');
   }
 }
 
@@ -136,7 +136,7 @@ export class NodeRemoveCommand extends NodeCommand {
     const format = this.outputFormat();
     await this.client().delete('nodes', this.name);
     const name = objectName('node', this.name);
-    const answer = { kind: 'Node', name: this.name, action: 'deleted' };
-    await this.show(format, answer, { table: () => `${name} removed\n`, names: () => [name] });
+    const response = { kind: 'Node', name: this.name, action: 'deleted' };
+    await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
   }
 }

@@ -47,9 +47,9 @@ export class CpCommand extends ClientCommand {
       return withTunnel(tunnel, pipeline(tunnel.output, this.context.stdout, { end: false }));
     }
     const target = resolve(this.to);
-    const isInto = await isFolder(target);
+    const isInto = await isDirectory(target);
     const directory = isInto ? target : dirname(target);
-    if (!(await isFolder(directory))) {
+    if (!(await isDirectory(directory))) {
       tunnel.close();
       throw new OrionError('USAGE', `the directory ${directory} does not exist`);
     }
@@ -79,7 +79,7 @@ export class CpCommand extends ClientCommand {
         );
       return pipeline(this.context.stdin, tunnel.input);
     }
-    if (!isInto && !source.isFolder && path.endsWith('/')) {
+    if (!isInto && !source.isDirectory && path.endsWith('/')) {
       throw new OrionError('USAGE', `the directory ${path} does not exist in the replica`);
     }
     const packed = await packDirectory(dirname(source.path), {
@@ -93,7 +93,7 @@ export class CpCommand extends ClientCommand {
 
 interface Source {
   readonly path: string;
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
 }
 
 /** Throws USAGE. */
@@ -101,7 +101,7 @@ async function sourceAt(path: string): Promise<Source> {
   const stats = await stat(path).catch(() => undefined);
   if (stats === undefined) throw new OrionError('USAGE', `${path} does not exist`);
   if (basename(path) === '') throw new OrionError('USAGE', 'name a directory, not the whole disk');
-  return { path, isFolder: stats.isDirectory() };
+  return { path, isDirectory: stats.isDirectory() };
 }
 
 /** Prefers the replica's error over the local error that it caused. */
@@ -109,13 +109,16 @@ async function withTunnel(tunnel: Tunnel, work: Promise<unknown>): Promise<void>
   try {
     await work;
   } catch (error) {
-    const isTold = tunnel.ended.then(
+    const remoteFailure = tunnel.ended.then(
       () => undefined,
-      (told: unknown) => told,
+      (remoteError: unknown) => remoteError,
     );
-    const told = await Promise.race([isTold, new Promise((settle) => setImmediate(settle, undefined))]);
+    const remoteError = await Promise.race([
+      remoteFailure,
+      new Promise((settle) => setImmediate(settle, undefined)),
+    ]);
     tunnel.close();
-    throw told ?? error;
+    throw remoteError ?? error;
   }
   await tunnel.ended;
 }
@@ -126,5 +129,5 @@ function placeIn(text: string): Place | undefined {
   return name === undefined ? undefined : { ...parseReplica(name), path: path === '' ? '.' : path };
 }
 
-const isFolder = async (path: string): Promise<boolean> =>
+const isDirectory = async (path: string): Promise<boolean> =>
   (await stat(path).catch(() => undefined))?.isDirectory() === true;

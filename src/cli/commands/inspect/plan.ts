@@ -20,14 +20,14 @@ export class PlanCommand extends OutputCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    const answer = await this.client().planLoss(this.lose);
-    const homeless = answer.placement.filter(({ node }) => node === null).length;
-    const verdict = homeless === 0 ? 'every replica has a node' : `${homeless} replica(s) fit no node`;
-    await this.show(format, answer, {
+    const response = await this.client().planLoss(this.lose);
+    const unplaced = response.placement.filter(({ node }) => node === null).length;
+    const verdict = unplaced === 0 ? 'every replica has a node' : `${unplaced} replica(s) fit no node`;
+    await this.show(format, response, {
       table: ({ placement }) => `${placement.map(placeText).join('')}without ${this.lose}, ${verdict}\n`,
       names: ({ placement }) =>
         placement.map(({ service, index }) => `${objectName('service', service)}/${index}`),
     });
-    if (homeless > 0) this.exitCode = exitFailed;
+    if (unplaced > 0) this.exitCode = exitFailed;
   }
 }

@@ -58,13 +58,13 @@ export class TopCommand extends OutputCommand {
       if (what !== 'services' && service !== undefined) {
         throw new OrionError('USAGE', `top takes services or nodes, not "${what}"${didYouMean(what, kinds)}`);
       }
-      return this.#tell(replicaRanking(order, what === 'services' ? service : what));
+      return this.#report(replicaRanking(order, what === 'services' ? service : what));
     }
     if (service !== undefined) throw new OrionError('USAGE', 'top nodes takes no name: it shows all nodes');
-    return this.#tell(nodeRanking(order));
+    return this.#report(nodeRanking(order));
   }
 
-  async #tell<T>(ranking: Ranking<T>): Promise<void> {
+  async #report<T>(ranking: Ranking<T>): Promise<void> {
     const format = this.outputFormat();
     const client = this.client();
     const usage = await usageFrom(client);

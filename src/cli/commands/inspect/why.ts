@@ -113,7 +113,7 @@ function renderWhyJob(
   const head = `${name}: ${style.paint(printable(summary), isHealthy ? undefined : 'bad')}\n`;
   const text = head + details.map((line) => `  ${printable(line)}\n`).join('');
   if (nodes.length === 0) return text;
-  return `${text}\nPlacement of a run:\n${renderTable(verdictColumns(nodes, style.isWide), nodes, style)}${remedies(nodes)}`;
+  return `${text}\nPlacement of a run:\n${renderTable(verdictColumns(nodes, style.isWide), nodes, style)}${placementHints(nodes)}`;
 }
 
 function renderWhyUrl({ answer, service, problems }: WhyUrl): string {
@@ -132,7 +132,9 @@ function nameIn(text: string): string {
 
 function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
   const placing =
-    why.kind === 'Service' ? 'Placement of one more replica:' : 'Placement of this replica if it were scheduled again:';
+    why.kind === 'Service'
+      ? 'Placement of one more replica:'
+      : 'Placement of this replica if it were scheduled again:';
   const sections = [
     `${headline(why)}\n${why.bindings.map((line) => `  ${printable(line)}\n`).join('')}`,
     why.conditions.length === 0
@@ -143,7 +145,7 @@ function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
       : renderTable(replicaColumns, why.replicas, style) + waits(why.replicas) + lastWords(why.replicas),
     why.nodes.length === 0
       ? 'There is no node.\n'
-      : `${placing}\n${renderTable(verdictColumns(why.nodes, style.isWide), why.nodes, style)}${remedies(why.nodes)}`,
+      : `${placing}\n${renderTable(verdictColumns(why.nodes, style.isWide), why.nodes, style)}${placementHints(why.nodes)}`,
     why.events.length === 0 ? '' : renderTable(eventColumns(nowMs), why.events.slice(0, eventsShown), style),
   ];
   return sections.filter((section) => section !== '').join('\n');
@@ -246,7 +248,7 @@ function verdictColumns(nodes: readonly NodeVerdict[], isWide: boolean): readonl
 }
 
 /** One line for each hint that would let more nodes accept a replica. */
-function remedies(nodes: readonly NodeVerdict[]): string {
+function placementHints(nodes: readonly NodeVerdict[]): string {
   const lines = nodes.flatMap(({ filters }) => filters.flatMap(({ remedy }) => remedy ?? []));
   return [...new Set(lines)].map((line) => `  ${line}\n`).join('');
 }

@@ -75,7 +75,7 @@ export class RunCommand extends OutputCommand {
       signal,
       onPeer,
     });
-    let said = '';
+    let reported = '';
     for await (const update of updates) {
       if (update.type !== 'RESET' && update.type !== 'CHANGE') continue;
       const [run] =
@@ -86,9 +86,9 @@ export class RunCommand extends OutputCommand {
         throw new OrionError('NOT_FOUND', `run/${name} was deleted before its result was known.`);
       if (!isActive(run)) return run;
       const reason = runReason(run);
-      if (reason !== '' && reason !== said)
+      if (reason !== '' && reason !== reported)
         this.say(`run/${name} is ${run.status.state}: ${printable(reason)}`);
-      said = reason;
+      reported = reason;
     }
     return undefined;
   }

@@ -40,13 +40,13 @@ export class ApplyCommand extends FollowCommand {
   protected override async run(): Promise<void> {
     const { dryRun, prune } = this;
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const answer = await applyFiles(client, files, { dryRun, prune });
-    const warnings = warningsOf(answer, files);
+    const response = await applyFiles(client, files, { dryRun, prune });
+    const warnings = warningsOf(response, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
-    await this.show(format, answer, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
+    await this.show(format, response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
     if (!dryRun || format === 'name') this.warn(warnings);
     if (dryRun || files.serviceNames.length === 0) return;
     if (this.follows) await this.follow(client, files.serviceNames);

@@ -25,11 +25,8 @@ export class DeleteCommand extends OutputCommand {
     if (name === undefined)
       throw new OrionError('USAGE', `delete needs a name: orion delete ${kind.singular} NAME`);
     if (kind.name === 'Assignment' || kind.name === 'Event') {
-      const remedy = kind.name === 'Event' ? '' : ': orion restart SERVICE replaces them';
-      throw new OrionError(
-        'USAGE',
-        `${kind.plural} are managed by the cluster and cannot be deleted${remedy}`,
-      );
+      const hint = kind.name === 'Event' ? '' : ': orion restart SERVICE replaces them';
+      throw new OrionError('USAGE', `${kind.plural} are managed by the cluster and cannot be deleted${hint}`);
     }
     if (kind.name === 'Peer') {
       throw new OrionError('USAGE', 'a peer cannot be deleted: use orion cluster remove');

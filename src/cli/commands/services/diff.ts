@@ -37,8 +37,8 @@ export class DiffCommand extends OutputCommand {
     const format = this.outputFormat();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const answer = await applyFiles(client, files, { dryRun: true, prune: this.prune });
-    this.#differs = answer.changes.some(({ action }) => action !== 'unchanged');
-    await this.show(format, answer, { ...applyViews, table: renderDiff });
+    const response = await applyFiles(client, files, { dryRun: true, prune: this.prune });
+    this.#differs = response.changes.some(({ action }) => action !== 'unchanged');
+    await this.show(format, response, { ...applyViews, table: renderDiff });
   }
 }

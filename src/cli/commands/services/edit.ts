@@ -43,7 +43,7 @@ export class EditCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const { kind, name } = parseTarget(this.kind, this.name);
     if (kind.name !== 'Service') {
       throw new OrionError('USAGE', 'only services can be edited; for settings: orion setting set');
@@ -53,9 +53,9 @@ export class EditCommand extends FollowCommand {
     const service = await client.get('services', name);
     const directory = await mkdtemp(join(tmpdir(), 'orion-edit-'));
     const draft = new Draft(join(directory, `${name}.yaml`), service);
-    let answer: ApplyResponse | undefined;
+    let response: ApplyResponse | undefined;
     try {
-      answer = await this.#untilApplied(client, draft, service);
+      response = await this.#untilApplied(client, draft, service);
     } catch (error) {
       const left = await draft.text().catch(() => undefined); // undefined: no text that we can read, and somebody's all the same
       if (left !== undefined && draft.isUntouched(left)) await rm(directory, { recursive: true });
@@ -63,9 +63,9 @@ export class EditCommand extends FollowCommand {
       throw error;
     }
     await rm(directory, { recursive: true });
-    if (answer === undefined) return this.say('nothing was changed');
-    await this.show(format, answer, applyViews);
-    this.warn(answer.warnings ?? []);
+    if (response === undefined) return this.say('nothing was changed');
+    await this.show(format, response, applyViews);
+    this.warn(response.warnings ?? []);
     if (this.follows) await this.follow(client, [name]);
   }
 

@@ -16,10 +16,10 @@ import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { paintFor } from '../../output/colour.ts';
 import { LiveLines } from '../../output/live-lines.ts';
-import { type FollowOutcome, followRollouts, lookAtRollouts } from './rollout-follow.ts';
+import { type FollowOutcome, followRollouts, checkRollouts } from './rollout-follow.ts';
 
 /** How long a command that does not follow rollouts waits for its services to run. */
-const lookMs = 5_000;
+const checkMs = 5_000;
 import { printable } from '../../../views/text.ts';
 
 export abstract class FollowCommand extends OutputCommand {
@@ -44,7 +44,7 @@ export abstract class FollowCommand extends OutputCommand {
   }
 
   /** The value of `--timeout`. Throws `USAGE`, so call it before making changes. */
-  protected patienceMs(): number {
+  protected timeoutMs(): number {
     return parseDuration(this.timeout, '--timeout');
   }
 
@@ -53,10 +53,10 @@ export abstract class FollowCommand extends OutputCommand {
    * failure or timeout, 130 for Ctrl-C. Returns the last observed state.
    */
   protected async follow(client: OrionClient, names: readonly string[]): Promise<FollowOutcome> {
-    const patienceMs = this.patienceMs();
+    const timeoutMs = this.timeoutMs();
     // W2
     return interruptible(async (stop) => {
-      const timer = setTimeout(() => stop.abort('late'), patienceMs);
+      const timer = setTimeout(() => stop.abort('late'), timeoutMs);
       try {
         const { stderr, env } = this.context;
         const lines = new LiveLines(stderr, paintFor(stderr, env));
@@ -76,7 +76,7 @@ export abstract class FollowCommand extends OutputCommand {
   protected async warnUnlessRunning(client: OrionClient, names: readonly string[]): Promise<void> {
     try {
       const say = (text: string): void => this.say(text);
-      const { rollouts } = await lookAtRollouts(client, names, { forMs: lookMs, say });
+      const { rollouts } = await checkRollouts(client, names, { forMs: checkMs, say });
       for (const name of names) {
         const rollout = rollouts.get(name);
         if (rollout?.state === 'complete') continue;
@@ -94,13 +94,13 @@ export abstract class FollowCommand extends OutputCommand {
     const names = open.map(([name]) => name).join(' ');
     const { stderr, env } = this.context;
     const error = paintFor(stderr, env)('error:', 'bad');
-    const goesOn = `the rollout goes on. Follow it: orion rollout status ${names}`;
+    const goesOn = `the rollout continues. Follow it: orion rollout status ${names}`;
     switch (end) {
       case 'complete':
         return;
       case 'failed':
         this.exitCode = exitFailed;
-        return this.say(`${error} not rolled out: ${names}\n${remedies(open)}`);
+        return this.say(`${error} not rolled out: ${names}\n${failureHints(open)}`);
       case 'stopped':
         this.exitCode = interrupted ? exitInterrupted : exitFailed;
         return this.say(
@@ -116,7 +116,7 @@ const moreOf = (name: string): string =>
   `  progress: orion rollout status ${name}; logs: orion logs ${name}; why: orion why ${name}`;
 
 /** Hints for failed rollouts. The replicas of the previous revision keep running. */
-function remedies(failed: readonly (readonly [string, Rollout | undefined])[]): string {
+function failureHints(failed: readonly (readonly [string, Rollout | undefined])[]): string {
   return failed
     .flatMap(([name, rollout]) => [
       `  logs: orion logs ${name}; why: orion why ${name}`,

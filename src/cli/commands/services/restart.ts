@@ -19,7 +19,7 @@ export class RestartCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const client = this.client();
     const service = await client.restart(this.name, { pull: this.pull });
     const name = objectName('service', this.name);

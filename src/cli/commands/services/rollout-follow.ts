@@ -26,12 +26,12 @@ export interface FollowOutcome {
 }
 
 /** Receives the progress of rollouts: `show` for their state, `note` for separate messages. */
-type RolloutTeller = Pick<LiveLines, 'show' | 'note'>;
+type RolloutReporter = Pick<LiveLines, 'show' | 'note'>;
 
 /**
  * Like {@link followRollouts}, but stops after `forMs` or when `ended` resolves, and reports only failures.
  */
-export async function lookAtRollouts(
+export async function checkRollouts(
   client: ObjectSource,
   names: readonly string[],
   options: {
@@ -44,7 +44,7 @@ export async function lookAtRollouts(
   const stop = new AbortController();
   const timer = setTimeout(() => stop.abort(), forMs);
   void ended?.then(() => stop.abort());
-  const lines: RolloutTeller = {
+  const lines: RolloutReporter = {
     show: () => undefined,
     note: (text) => {
       if (!stop.signal.aborted) say(text.split('\n').map(printable).join('\n'));
@@ -61,11 +61,11 @@ export async function lookAtRollouts(
 export async function followRollouts(
   client: ObjectSource,
   names: readonly string[],
-  options: { readonly lines: RolloutTeller; readonly signal: AbortSignal },
+  options: { readonly lines: RolloutReporter; readonly signal: AbortSignal },
 ): Promise<FollowOutcome> {
   const { lines, signal } = options;
   const say = (text: string): void => lines.note(text);
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const failed = new Set<string>();
   /** Services for which a failed replica was reported. */
   const explained = new Set<string>();
@@ -76,13 +76,13 @@ export async function followRollouts(
       if (rollout === undefined || rollout.state === 'failed') failed.add(name);
       else if (rollout.state === 'complete') failed.delete(name);
       for (const replica of rollout?.failed ?? []) {
-        if (told.has(replica.assignment)) continue;
-        told.add(replica.assignment);
+        if (reported.has(replica.assignment)) continue;
+        reported.add(replica.assignment);
         explained.add(name);
         lines.note(failureText(name, replica));
       }
-      if (rollout?.reverted === undefined || told.has(`${name} ${rollout.revision}`)) continue;
-      told.add(`${name} ${rollout.revision}`);
+      if (rollout?.reverted === undefined || reported.has(`${name} ${rollout.revision}`)) continue;
+      reported.add(`${name} ${rollout.revision}`);
       lines.note(revertText(name, rollout, !explained.has(name)));
     }
     lines.show([...rollouts].map(([name, rollout]) => lineOf(name, rollout)));
@@ -149,10 +149,10 @@ function lineOf(name: string, rollout: Rollout | undefined): LiveLine {
   const key = objectName('service', name);
   if (rollout === undefined) return { key, text: `${key} is gone`, tone: 'bad' };
   const { revision, state, desired, updated, ready, old, message } = rollout;
-  const figures = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
+  const counts = `${updated}/${desired} updated, ${ready} ready${old === 0 ? '' : `, ${old} old`}`;
   return {
     key,
-    text: `${key} revision ${revision}: ${state}: ${figures}: ${message}`,
+    text: `${key} revision ${revision}: ${state}: ${counts}: ${message}`,
     tone: rolloutTones[state],
   };
 }

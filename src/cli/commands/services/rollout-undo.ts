@@ -25,7 +25,7 @@ export class RolloutUndoCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const revision =
       this.toRevision === undefined ? undefined : parseCount(this.toRevision, '--to-revision', 1);
     const client = this.client();

@@ -18,7 +18,7 @@ export class ScaleCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const replicas = parseCount(this.replicas, 'N');
     const client = this.client();
     const service = await client.scale(this.name, replicas);

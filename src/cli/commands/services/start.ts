@@ -59,7 +59,7 @@ export class StartCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const client = this.client();
     const [first = ''] = this.names;
     if (this.every !== undefined) return this.#startJob(client, first, this.every);
@@ -106,14 +106,14 @@ export class StartCommand extends FollowCommand {
     const existing = await findObject(client, 'services', name);
     await this.#assertStartable(given, program, existing);
     const { manifest, notes } = startedService(program, { name, publish, replicas, env }, existing);
-    this.say(`${objectName('service', name)} runs ${program.said}`);
+    this.say(`${objectName('service', name)} runs ${program.description}`);
     for (const note of notes) this.say(`note: ${note}`);
     const files = await this.#filesOf(manifest);
-    const answer = await applyFiles(client, files, { dryRun: false, prune: false });
+    const response = await applyFiles(client, files, { dryRun: false, prune: false });
     if (existing?.spec.stopped === true) await client.start(name);
     const format = this.outputFormat();
-    await this.show(format, answer, applyViews);
-    this.warn(warningsOf(answer, files).filter((warning) => !warning.includes('stays so')));
+    await this.show(format, response, applyViews);
+    this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     if (this.wait === false) return;
     await this.follow(client, [name]);
     if (this.exitCode !== 0) return;
@@ -137,12 +137,14 @@ export class StartCommand extends FollowCommand {
     const wishes = { name, schedule, timeZone: this.timeZone, env: parseVariables(this.env ?? []) };
     const { manifest, timeZone } = startedJob(program, wishes, existing);
     await this.#assertStartable(given, program, existing);
-    this.say(`${objectName('job', name)} runs ${program.said} at ${schedule.join('; ')} (${timeZone})`);
+    this.say(
+      `${objectName('job', name)} runs ${program.description} at ${schedule.join('; ')} (${timeZone})`,
+    );
     for (const note of program.notes) this.say(`note: ${note}`);
     const files = await this.#filesOf(manifest);
-    const answer = await applyFiles(client, files, { dryRun: false, prune: false });
-    await this.show(this.outputFormat(), answer, applyViews);
-    this.warn(warningsOf(answer, files));
+    const response = await applyFiles(client, files, { dryRun: false, prune: false });
+    await this.show(this.outputFormat(), response, applyViews);
+    this.warn(warningsOf(response, files));
     this.say(`to try it now: orion run ${name} -f`);
   }
 

@@ -23,7 +23,7 @@ export class StopCommand extends FollowCommand {
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    this.patienceMs();
+    this.timeoutMs();
     const client = this.client();
     const services = await writeServices(client, this.names, async (name) => client.stop(name));
     const names = services.map(({ metadata }) => metadata.name);

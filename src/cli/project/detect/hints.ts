@@ -7,7 +7,7 @@ interface Kind {
   readonly files: readonly string[];
   readonly what: string;
   /** Suggested commands; `PATH` is replaced by the user's argument. */
-  readonly remedy: string;
+  readonly hint: string;
 }
 
 const withCommand = (build: string, command: string): string =>
@@ -17,22 +17,22 @@ const kinds: readonly Kind[] = [
   {
     files: ['orion.yaml', 'orion.yml', 'orion.json'],
     what: 'a manifest of orion',
-    remedy: 'orion apply -f PATH',
+    hint: 'orion apply -f PATH',
   },
   {
     files: ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'],
     what: 'a Compose file',
-    remedy: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
+    hint: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
   },
   {
     files: ['ecosystem.config.js', 'ecosystem.config.cjs', 'ecosystem.config.json', 'Procfile'],
     what: 'a list of processes',
-    remedy: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
+    hint: 'orion import FILE > orion.yaml && orion apply -f orion.yaml',
   },
   {
     files: ['manage.py'],
     what: 'a Django project',
-    remedy: withCommand(
+    hint: withCommand(
       'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
       '.venv/bin/python manage.py runserver --noreload',
     ),
@@ -40,40 +40,40 @@ const kinds: readonly Kind[] = [
   {
     files: ['requirements.txt', 'pyproject.toml', 'app.py', 'main.py', 'setup.py'],
     what: 'a Python project',
-    remedy: withCommand(
+    hint: withCommand(
       'python3 -m venv .venv && .venv/bin/pip install -r requirements.txt',
       '.venv/bin/python app.py',
     ),
   },
-  { files: ['go.mod'], what: 'a Go project', remedy: withCommand('go build -o server .', './server') },
+  { files: ['go.mod'], what: 'a Go project', hint: withCommand('go build -o server .', './server') },
   {
     files: ['Cargo.toml'],
     what: 'a Rust project',
-    remedy: withCommand('cargo build --release', 'target/release/NAME'),
+    hint: withCommand('cargo build --release', 'target/release/NAME'),
   },
   {
     files: ['Gemfile', 'config.ru'],
     what: 'a Ruby project',
-    remedy: withCommand('bundle install --deployment', 'bundle exec ruby app.rb'),
+    hint: withCommand('bundle install --deployment', 'bundle exec ruby app.rb'),
   },
   {
     files: ['pom.xml'],
     what: 'a Java project',
-    remedy: withCommand('mvn -q package', 'java -jar target/NAME.jar'),
+    hint: withCommand('mvn -q package', 'java -jar target/NAME.jar'),
   },
   {
     files: ['Dockerfile', 'Containerfile'],
     what: 'a Dockerfile',
-    remedy: 'docker build -t REGISTRY/NAME PATH && docker push REGISTRY/NAME && orion start REGISTRY/NAME',
+    hint: 'docker build -t REGISTRY/NAME PATH && docker push REGISTRY/NAME && orion start REGISTRY/NAME',
   },
 ];
 
 /** Describes `directory`, which the user gave as `path`, and suggests commands. */
 export function hintFor(directory: string, path: string): string {
-  for (const { files, what, remedy } of kinds) {
+  for (const { files, what, hint } of kinds) {
     const file = files.find((one) => existsSync(join(directory, one)));
     if (file === undefined) continue;
-    const typed = remedy.replace('FILE', join(path, file)).replaceAll('PATH', path);
+    const typed = hint.replace('FILE', join(path, file)).replaceAll('PATH', path);
     return `it has ${file}, ${what}. Type:\n  ${typed}`;
   }
   return `it has neither a package.json, a program such as server.js, nor an index.html. Specify the command:\n  orion start ${path} --command './server --some-option'`;

@@ -16,7 +16,7 @@ export function imageProgram(text: string): Program | undefined {
   return {
     name: nameFrom(shortNameOf(text)),
     fields: { image: text },
-    said: `the image ${text}${/[:/@]/.test(text) ? '' : ', since there is no service or file of that name'}`,
+    description: `the image ${text}${/[:/@]/.test(text) ? '' : ', since there is no service or file of that name'}`,
     port: portOfImage(text),
     notes: [],
   };

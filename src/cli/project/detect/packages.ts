@@ -102,7 +102,13 @@ export function packageProgram(directory: string, file?: string): Program | unde
       path: site,
       static: { fallback: 'index.html' },
     };
-    return { name, fields, said: `the site that \`${command}\` makes in ${site}`, port: 'PORT', notes };
+    return {
+      name,
+      fields,
+      description: `the site that \`${command}\` makes in ${site}`,
+      port: 'PORT',
+      notes,
+    };
   }
   const entry = [found['main'], ...entries].find((one) => isThere(one) && scriptPattern.test(one));
   if (typeof entry !== 'string') return undefined;
@@ -155,7 +161,7 @@ function run({ runtime, entry, args }: Started, { directory, found, name, isBuil
       entry: file,
       ...(args.length > 0 && { args }),
     },
-    said: `${file} with ${runtime}${built(command)}`,
+    description: `${file} with ${runtime}${built(command)}`,
     port: portIn(text) ?? (listens ? 'PORT' : undefined),
     notes,
   };
@@ -175,7 +181,7 @@ function byManager(script: string, { directory, found, name, isBuilt }: Running)
       runtime: 'command',
       command: [manager, 'start'],
     },
-    said: `\`${manager} start\` (${script})${built(command)}`,
+    description: `\`${manager} start\` (${script})${built(command)}`,
     port: 'PORT',
     notes,
   };

@@ -41,7 +41,7 @@ export function programAt(path: string, wanted: Wanted, workingDirectory: string
   return {
     ...found,
     fields: { ...found.fields, build: wanted.build },
-    said: `${found.said.replace(/, after `.*`$/, '')}, after \`${wanted.build}\``,
+    description: `${found.description.replace(/, after `.*`$/, '')}, after \`${wanted.build}\``,
   };
 }
 
@@ -78,7 +78,7 @@ function commandProgram(command: string, directory: string, { build }: Wanted): 
       runtime: 'command',
       command: [...split.words],
     },
-    said: `${command}${build === undefined ? '' : `, after \`${build}\``}`,
+    description: `${command}${build === undefined ? '' : `, after \`${build}\``}`,
     port: 'PORT',
     notes: [],
   };
@@ -94,7 +94,7 @@ function inDirectory(directory: string, path: string): Program {
 const site = (directory: string): Program => ({
   name: nameFrom(basename(directory)),
   fields: { source: directory, runtime: 'static' },
-  said: 'a static site',
+  description: 'a static site',
   port: 'PORT',
   notes: [],
 });
@@ -113,14 +113,14 @@ function ofFile(file: string, directory: string, path: string): Program {
     return {
       name: nameFrom(basename(file, extension)),
       fields: { source: directory, runtime: 'command', command },
-      said: command.join(' '),
+      description: command.join(' '),
       port: undefined,
       notes: [],
     };
   }
   if (extension === '.html') return site(directory);
-  const remedy = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
+  const hint = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
     ? `a manifest is applied (orion apply -f ${path}), and a file of Compose or PM2 imported (orion import ${path})`
     : `specify the command: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;
-  throw new OrionError('USAGE', `${path} is not a program that orion recognises: ${remedy}`);
+  throw new OrionError('USAGE', `${path} is not a program that orion recognises: ${hint}`);
 }

@@ -6,7 +6,7 @@ export interface Program {
   /** The manifest fields for the command and its source. */
   readonly fields: Readonly<Record<string, unknown>>;
   /** `server.js with node`: what follows "runs". */
-  readonly said: string;
+  readonly description: string;
   /**
    * `PORT` if the program listens on the port that the agent assigns, or a fixed number (for a container, the
    * inner port). Undefined if it does not appear to listen.

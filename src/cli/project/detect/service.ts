@@ -67,9 +67,7 @@ function portsOf(
   const outer = publish === undefined ? {} : { publish: publish.outer };
   if (inner === undefined) {
     const notes = isContainer
-      ? [
-          'the program in the image must listen on PORT; if it uses a fixed port, specify it: --port 8080:80',
-        ]
+      ? ['the program in the image must listen on PORT; if it uses a fixed port, specify it: --port 8080:80']
       : [];
     return { ports: [{ name, ...outer }], notes };
   }

@@ -97,12 +97,12 @@ function given(
     const file = isRaw(definition) ? definition['file'] : undefined;
     const place = typeof target === 'string' ? target : name;
     const at = place.startsWith('/') ? place : `${to}${place}`;
-    const remedy = `orion secret set ${nameFrom(name)} -f FILE, and files: [{ secret: ${nameFrom(name)}, path: ${at} }]`;
+    const hint = `orion secret set ${nameFrom(name)} -f FILE, and files: [{ secret: ${nameFrom(name)}, path: ${at} }]`;
     if (typeof file !== 'string') {
-      draft.say(`Left out: ${shown(one)}, which is not a file. In a secure cluster: ${remedy}`);
+      draft.say(`Left out: ${shown(one)}, which is not a file. In a secure cluster: ${hint}`);
       return [];
     }
-    draft.say(`In a secure cluster, keep ${name} as a secret: ${remedy}`, 'mounts');
+    draft.say(`In a secure cluster, keep ${name} as a secret: ${hint}`, 'mounts');
     return [{ source: pathFrom(home, file), target: at, readOnly: true as const }];
   });
 }

@@ -16,7 +16,7 @@ const passedOver = new Set(
 );
 
 /** Hints for unsupported keys. */
-const remedies: Readonly<Record<string, string>> = {
+const hints: Readonly<Record<string, string>> = {
   privileged:
     'a program that needs the whole machine runs as a process: source and command in place of image',
   cap_add: 'a program that needs more rights runs as a process: source and command in place of image',
@@ -51,7 +51,7 @@ export function setOptions(draft: ServiceDraft, value: Raw, isContainer: boolean
   }
   for (const [key, given] of Object.entries(value)) {
     if (passedOver.has(key) || key.startsWith('x-') || given === null || given === false) continue;
-    draft.say(`Left out: ${key} ${shown(given)}${remedies[key] === undefined ? '' : `; ${remedies[key]}`}`);
+    draft.say(`Left out: ${key} ${shown(given)}${hints[key] === undefined ? '' : `; ${hints[key]}`}`);
   }
 }
 

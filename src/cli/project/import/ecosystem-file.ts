@@ -73,23 +73,23 @@ async function evaluated(file: string, content: string): Promise<string> {
   child.stdin?.end(content);
   const [, , errors, result] = child.stdio;
   try {
-    const [output, said, [code, signal]] = await Promise.all([
+    const [output, stderr, [code, signal]] = await Promise.all([
       bounded(result, () => child.kill('SIGKILL')),
       bounded(errors, () => child.kill('SIGKILL')),
       once(child, 'exit'),
     ]);
     if (code === 0 && output !== '') return output;
-    const why = signal === null ? reasonIn(said) : `it did not finish within ${evaluationMs / 1_000} s`;
-    throw new OrionError('USAGE', `${file} could not be evaluated: ${why}. ${remedy(file)}`);
+    const why = signal === null ? reasonIn(stderr) : `it did not finish within ${evaluationMs / 1_000} s`;
+    throw new OrionError('USAGE', `${file} could not be evaluated: ${why}. ${hint(file)}`);
   } catch (error) {
     if (error instanceof OrionError) throw error;
-    throw new OrionError('USAGE', `${file} could not be evaluated: ${messageOf(error)}. ${remedy(file)}`, {
+    throw new OrionError('USAGE', `${file} could not be evaluated: ${messageOf(error)}. ${hint(file)}`, {
       cause: error,
     });
   }
 }
 
-const remedy = (file: string): string =>
+const hint = (file: string): string =>
   `If you trust it, convert it to JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
 
 /** Reads all of `stream`, and calls `stop` if it exceeds the limit. */
@@ -104,7 +104,7 @@ async function bounded(stream: unknown, stop: () => void): Promise<string> {
 }
 
 /** Extracts the message from the output of an uncaught error. */
-const reasonIn = (said: string): string =>
-  said.split('\n').find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ??
-  said.trim().split('\n')[0] ??
+const reasonIn = (stderr: string): string =>
+  stderr.split('\n').find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ??
+  stderr.trim().split('\n')[0] ??
   'it failed';

@@ -7,15 +7,15 @@ import type { CommandOption, OrionCli } from './orion-cli.ts';
  * Describes what is missing or surplus in `words`, which the parser refused with `message`, and appends the
  * command's usage.
  */
-export function wrongLine(
+export function usageError(
   cli: OrionCli,
   { words, message }: { readonly words: readonly string[]; readonly message: string },
 ): string {
   const options = cli.options();
   const [first = ''] = message.split('\n');
   const what =
-    strangeOption(words, options) ??
-    lackingValue(words, options) ??
+    invalidOption(words, options) ??
+    missingValue(words, options) ??
     missingOptions(words, options) ??
     wrongCount(positionals(words, options), cli.definitions()[0]?.usage ?? '') ??
     first;
@@ -26,7 +26,7 @@ export function wrongLine(
  * The first option in `words` that is unknown or has an unexpected value. The parser reports it only if
  * nothing else is wrong, so this scans the words itself.
  */
-export function strangeOption(
+export function invalidOption(
   words: readonly string[],
   options: readonly CommandOption[],
 ): string | undefined {
@@ -34,21 +34,21 @@ export function strangeOption(
   const typed = (end < 0 ? words : words.slice(0, end)).filter(
     (word, i) => isOption(word) && !(/^-\d/.test(word) && optionOf(words[i - 1] ?? '', options)?.takesValue),
   );
-  return typed.map((word) => strangeness(word, options)).find((strange) => strange !== undefined);
+  return typed.map((word) => optionError(word, options)).find((invalid) => invalid !== undefined);
 }
 
-function strangeness(word: string, options: readonly CommandOption[]): string | undefined {
+function optionError(word: string, options: readonly CommandOption[]): string | undefined {
   const [name = word] = word.split('=');
   const known = optionOf(name, options);
   if (known !== undefined) return word === name || known.takesValue ? undefined : `${name} takes no value`;
   if (/^(-h|--help)$/.test(word) || isNegation(word, options)) return undefined;
-  if (!name.startsWith('--')) return strangeLetter(word, options);
+  if (!name.startsWith('--')) return unknownLetter(word, options);
   const names = [...options.flatMap((option) => option.names), '--help'];
   return `unknown option ${name}${didYouMean(name, names)}`;
 }
 
 /** Each letter after a single dash is an option. One letter is too little for a suggestion. */
-function strangeLetter(word: string, options: readonly CommandOption[]): string | undefined {
+function unknownLetter(word: string, options: readonly CommandOption[]): string | undefined {
   const letters = word.slice(1).split('');
   const at = letters.findIndex((letter) => optionOf(`-${letter}`, options) === undefined);
   return at < 0 ? undefined : `unknown option ${at === 0 ? word : `-${letters[at]}`}`;
@@ -59,7 +59,7 @@ function isNegation(word: string, options: readonly CommandOption[]): boolean {
   return word.startsWith('--no-') && optionOf(`--${word.slice(5)}`, options)?.takesValue === false;
 }
 
-function lackingValue(words: readonly string[], options: readonly CommandOption[]): string | undefined {
+function missingValue(words: readonly string[], options: readonly CommandOption[]): string | undefined {
   const at = words.findIndex((word, i) => {
     const next = words[i + 1];
     return optionOf(word, options)?.takesValue === true && (next === undefined || isOption(next));
