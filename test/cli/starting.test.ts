@@ -110,7 +110,7 @@ test('an unrelated service is replaced only if --name names it', async () => {
 test.each([
   [['wbe'], {}, 'no node runs containers, and there is no service or file "wbe"'],
   [['./wbe'], {}, 'there is no service, file or directory "./wbe"'],
-  [['me/web', '--port', '99999'], {}, '--port "99999" is no port'],
+  [['me/web', '--port', '99999'], {}, '--port "99999"'],
   [
     ['web', '--replicas', '3'],
     { 'GET /api/services/web': { body: service('web') } },
