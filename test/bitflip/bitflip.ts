@@ -71,7 +71,7 @@ function nameOf({ answer, ended }: Outcome): string {
   if (answer.kind === 'wrong') return 'wrong';
   const parts = [
     answer.verdict,
-    ...(answer.anew ? ['transfer anew'] : []),
+    ...(answer.anew ? ['transfer restarted'] : []),
     ...(ended > 0 ? ['after an abort'] : []),
   ];
   return parts.join(', ');

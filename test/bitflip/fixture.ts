@@ -67,7 +67,7 @@ export function describeFixture(): Fixture {
     if (step.kind === 'flush') flushed.push(stateAt(disk, step.index));
     disk = after(disk, step);
   }
-  return { disk, flushed, foreign: present(disk.staged, 'a transfer is under way').state };
+  return { disk, flushed, foreign: present(disk.staged, 'a transfer is in progress').state };
 }
 
 /** Makes the directory, which is not there yet; answers who it was at last. */

@@ -19,7 +19,7 @@ export function judgeFlipped(found: Found, { disk, flushed }: Fixture, was: Stor
   const applied = flushedIndexOf(found);
   const last = found.base.index + found.entries.length;
   assertThat(found.storeId === was.storeId && found.clusterId === was.clusterId, 'it is who it was');
-  assertThat(found.incarnation > was.incarnation, 'no incarnation is told twice');
+  assertThat(found.incarnation > was.incarnation, 'no incarnation is used twice');
   const isPrefix = found.entries.every((entry) =>
     isDeepStrictEqual(entry, log.entries[entry.index - log.start.index - 1]),
   );
@@ -30,10 +30,10 @@ export function judgeFlipped(found: Found, { disk, flushed }: Fixture, was: Stor
   }
   const state = flushed.find((one) => flushedIndexOf(one) === applied);
   assertThat(state !== undefined && isDeepStrictEqual(found.rows, state.rows), 'rows are of one flush'); // J1
-  assertThat(found.base.index <= applied, 'the log goes on from the state'); // J3
+  assertThat(found.base.index <= applied, 'the log continues from the state'); // J3
   assertThat(applied <= last, 'the state is within the log');
   const isLost = last < lastIndexOf(log) || !isDeepStrictEqual(found.hardState, log.hardState);
-  assertThat(!isLost || found.impaired, 'what is lost is told'); // J2
+  assertThat(!isLost || found.impaired, 'lost data is reported'); // J2
   assertThat(found.hardState.term <= log.hardState.term, 'no term is made up');
   if (found.impaired) return 'impaired';
   return applied < flushedIndexOf(disk.state) ? 'replayed' : 'whole';

@@ -56,7 +56,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     description: 'the API ignores idempotency keys',
     file: 'src/server/api/submit.js',
     replace: ["const key = headers['idempotency-key'];", 'const key = undefined;'],
-    symptom: /were answered/,
+    symptom: /got the responses/,
     scenario: 'idempotency',
     fault: 'kill-leader',
   },
@@ -88,7 +88,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     fault: 'isolate-node',
   },
   once: {
-    description: 'agents are not told to stop a singleton when they lose contact',
+    description: 'agents keep a singleton running when they lose contact',
     file: 'src/server/dispatcher/assigned.js',
     replace: ['...(onIsolation !== undefined && { onIsolation }),', ''],
     symptom: /ran together/,

@@ -45,8 +45,8 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
     tmpfs: [canMountTmpfs, 'root'],
     agents: [scenario.agents > 0, 'agents'],
     'five peers': [scenario.peers >= 5, 'five peers'],
-    open: [setup !== 'locked', 'an open cluster'],
-    locked: [setup === 'locked', 'a locked cluster'],
+    open: [setup !== 'locked', 'an insecure cluster'],
+    locked: [setup === 'locked', 'a secure cluster'],
     names: [setup === 'named', 'host names in namespaces'],
     addresses: [setup !== 'named', 'a cluster without host names'],
   };

@@ -25,7 +25,7 @@ import { watchOnce } from './traffic/watches.ts';
 export async function collectWatches(fleet: Fleet, history: Entry[], watchers: number): Promise<void> {
   const versions = [...acknowledgedWrites(history).keys()].sort((a, b) => a - b);
   const to = present(versions.at(-1), 'a write was acknowledged');
-  await fleet.until(`all watchers have heard version ${to}`, () => {
+  await fleet.until(`all watchers have received version ${to}`, () => {
     const current = only(history, 'bookmark', 'change').filter(({ version }) => version >= to);
     return new Set(current.map(({ watcher }) => watcher)).size === watchers;
   });

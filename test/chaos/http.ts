@@ -83,7 +83,7 @@ export class Connections extends http.Agent {
         agent: this,
         headers: { ...this.headers, ...(body && { 'content-type': 'application/json' }), ...headers },
       });
-      const timer = setTimeout(() => request.destroy(new Error(`no answer in ${timeoutMs} ms`)), timeoutMs);
+      const timer = setTimeout(() => request.destroy(new Error(`no response in ${timeoutMs} ms`)), timeoutMs);
       let hasConnected = request.reusedSocket;
       request.on('socket', (socket) => {
         if (socket.connecting) socket.once('connect', () => (hasConnected = true));

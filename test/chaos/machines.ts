@@ -55,7 +55,7 @@ export class Machines {
   }
 
   silenceNameServer(): Heal {
-    const server = present(this.#nameServer, 'a name server runs');
+    const server = present(this.#nameServer, 'a DNS server runs');
     server.pause();
     return () => server.resume();
   }

@@ -43,7 +43,7 @@ test.each<[string, (disk: Disk) => Partial<Disk>]>([
   );
 });
 
-if (!canMountImages) process.stderr.write('no ext4 image can be mounted here: a real disk keeps its power\n');
+if (!canMountImages) process.stderr.write('cannot mount an ext4 image: skipping power cuts of a real disk\n');
 
 test.skipIf(!canMountImages)(
   'a real disk with a real LevelDB holds after a power cut what it must',

@@ -22,7 +22,7 @@ export interface Expectation {
 export function judge(found: Found, expectation: Expectation): DiskModel | string {
   const { before, step } = expectation;
   const later = after(before, step);
-  if (found.incarnation <= expectation.incarnation) return `incarnation ${found.incarnation} was told before`;
+  if (found.incarnation <= expectation.incarnation) return `incarnation ${found.incarnation} was used before`;
   if (expectation.storeId !== undefined && found.storeId !== expectation.storeId)
     return 'it is another store';
   if (found.impaired) return 'the log takes itself for damaged';

@@ -63,7 +63,7 @@ export async function play(
     case 'stage': {
       const sink = await state.stage(step.state.snapshot);
       const isSame = disk.staged?.state === step.state;
-      assert(sink.received === (isSame ? disk.staged?.received : 0), 'a transfer goes on where it was');
+      assert(sink.received === (isSame ? disk.staged?.received : 0), 'a transfer resumes where it stopped');
       const chunks = step.state.chunks.slice(sink.received, sink.received + step.chunks);
       for (const chunk of chunks) await sink.write(chunk);
       if (step.finish) await sink.finish();

@@ -59,7 +59,7 @@ async function cutOne(seed: number, cuts: number): Promise<void> {
     const prng = new Prng(seed);
     for (let cut = 0; cut < cuts; cut += 1) {
       const goal = twin.steps + prng.int({ from: 1, to: stepsBetween + 1 });
-      await until('the writer goes on', () => (readProgress(progressFile)?.steps ?? -1) >= goal);
+      await until('the writer makes progress', () => (readProgress(progressFile)?.steps ?? -1) >= goal);
       const copy = join(folder, `copy-${cut}`); // P2
       await copyAtOneMoment({ writer, image, copy });
       await judgeCopy(

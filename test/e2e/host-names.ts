@@ -9,7 +9,7 @@ import { join } from 'node:path';
 
 export const canOwnHosts = spawnSync('unshare', ['--mount', 'true']).status === 0;
 if (!canOwnHosts)
-  process.stderr.write('no mount namespaces here: what needs host names of its own is skipped\n');
+  process.stderr.write('cannot create a mount namespace: skipping tests that need their own host names\n');
 
 export interface HostNames {
   /** Starts a program under these names. */

@@ -73,7 +73,7 @@ function works(mount: (directory: string) => () => void): boolean {
 }
 
 export const canMountTmpfs = works((directory) => mountTmpfs(join(directory, 'mount'), 1));
-if (!canMountTmpfs) process.stderr.write('no tmpfs can be mounted here: what needs a full disk is skipped\n');
+if (!canMountTmpfs) process.stderr.write('cannot mount a tmpfs: skipping tests that need a full disk\n');
 
 export const canMountImages = works((directory) => {
   const image = join(directory, 'image');

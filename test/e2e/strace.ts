@@ -8,7 +8,9 @@ import { until } from './until.ts';
 export const canTrace =
   spawnSync('strace', ['-o', '/dev/null', 'true']).status === 0 && process.getuid?.() === 0;
 if (!canTrace)
-  process.stderr.write('strace is not installed, or may not attach: what needs a failing disk is skipped\n');
+  process.stderr.write(
+    'strace is not installed, or may not attach: skipping tests that need a failing disk\n',
+  );
 
 /** What becomes of each sync: it never ends, it is slow, or it fails. */
 const injections = { hangs: 'delay_enter=600s', crawls: 'delay_enter=150ms', fails: 'error=EIO' } as const;

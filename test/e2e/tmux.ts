@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { until } from './until.ts';
 
 export const canDraw = spawnSync('tmux', ['-V']).status === 0;
-if (!canDraw) process.stderr.write('tmux is not installed: what needs a terminal is skipped\n');
+if (!canDraw) process.stderr.write('tmux is not installed: skipping tests that need a terminal\n');
 
 export interface PaneOptions {
   /** Run by sh. */

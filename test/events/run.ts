@@ -111,7 +111,7 @@ class World {
 
   async run(): Promise<EventsReport> {
     const cluster = this.#cluster;
-    const nodes = await cluster.until('each node tells all its runtimes', async () => {
+    const nodes = await cluster.until('each node reports all its runtimes', async () => {
       const all = await cluster.list<Node>('nodes');
       return all.every(({ status }) => status.runtimeVersions !== undefined) && all;
     });
@@ -313,7 +313,7 @@ class World {
       await agent.kill();
       agent.start();
     }
-    await this.#cluster.until('no surplus folder is left', () => {
+    await this.#cluster.until('no surplus directory is left', () => {
       const directories = this.#cluster.agents.flatMap(surplusSourcesOf);
       if (directories.length === 0) return true;
       throw new Error(directories.join(' '));

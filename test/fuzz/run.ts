@@ -102,7 +102,7 @@ class Fuzz {
   }
 
   #count(status: number): void {
-    const key = status === 0 ? 'no answer' : String(status);
+    const key = status === 0 ? 'no response' : String(status);
     this.#byStatus[key] = (this.#byStatus[key] ?? 0) + 1;
   }
 }

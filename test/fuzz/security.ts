@@ -86,7 +86,7 @@ async function problemOf(parser: Parser, text: string, onTaken: () => void): Pro
   } catch (error) {
     if (!isOrionError(error, ...parser.codes)) return `it threw ${String(error)}`;
     return piecesOf(parser.sound).some((piece) => error.message.includes(piece))
-      ? 'the error tells it'
+      ? 'the error reveals it'
       : undefined;
   }
 }

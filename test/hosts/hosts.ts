@@ -22,7 +22,7 @@ import { Namespace, whyNoNamespaces } from './namespace.ts';
 
 /** Tests that need boxes are skipped where this is false. */
 export const canHost = whyNoNamespaces === undefined;
-if (!canHost) process.stderr.write(`${whyNoNamespaces}: what needs boxes of its own is skipped\n`);
+if (!canHost) process.stderr.write(`${whyNoNamespaces}: skipping tests that need several hosts\n`);
 
 /** Of the n-th box. 198.18.0.0/15 is set aside for test networks (RFC 2544): no real machine has an address in it. */
 const addressOf = (n: number): string => `198.18.${Math.floor(n / 256)}.${n % 256}`;

@@ -55,8 +55,8 @@ export async function tryCluster(project: Project, programFile: string): Promise
     });
     const url = await Promise.race([summary, early]);
     // A replica counts as running once its process lives, which may be before it listens.
-    const greeting = await until('the example answers', async () => (await fetch(url)).text());
-    if (!greeting.includes('Hello')) throw new Error(`the example answers: ${greeting}`);
+    const greeting = await until('the example responds', async () => (await fetch(url)).text());
+    if (!greeting.includes('Hello')) throw new Error(`the example responds: ${greeting}`);
     const version = await project.run('npx', 'orion', 'version');
     if (!version.includes('peer-3')) throw new Error(`orion version prints: ${version}`);
     const peers = [...output.matchAll(/^peer-\d .*(http:\S+)$/gm)].map(([, peer]) => peer);

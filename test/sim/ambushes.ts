@@ -88,7 +88,7 @@ export class Ambushes {
   deposeSender(chance: number): void {
     const { cluster, prng, electionMaxMs } = this.#options;
     if (!cluster.transfers.isBusy || !prng.chance(chance)) return;
-    cluster.counters.add('leaders told to hand over while a snapshot is under way');
+    cluster.counters.add('leaders asked to hand over while a snapshot is in flight');
     this.#leader?.transfer(undefined);
     if (prng.chance(0.5)) return;
     for (const storeId of cluster.transfers.receivers) {
@@ -120,7 +120,7 @@ export class Ambushes {
     const victim = this.#drawOf(cluster.peers.filter((peer) => !peer.leads && peer.up));
     if (leaders.length < 2 || victim === undefined || newest === undefined) return;
     if (!cluster.mayBeDamaged() || !prng.chance(chance)) return;
-    cluster.counters.add('peers that forgot whom they elected');
+    cluster.counters.add('peers that lost their vote');
     const older = leaders.filter((leader) => leader !== newest);
     for (const link of bothWays(victim, older)) cluster.network.mend(link);
     cut(bothWays(newest, [victim, ...older]), electionMaxMs);
@@ -141,7 +141,7 @@ export class Ambushes {
     const joining = learner === undefined ? undefined : cluster.peer(learner.storeId);
     if (joining?.up === true && cluster.isImpaired(joining)) {
       if (prng.chance(chance))
-        this.#belate(joining, leader, 'learners that forgot what they are still saying');
+        this.#belate(joining, leader, 'learners that lost state while their messages are in flight');
       return;
     }
     if (configuration.voters.length !== 3 || configuration.outgoing.length > 0) return;
@@ -150,7 +150,7 @@ export class Ambushes {
     if (!cluster.mayBeDamaged() || !prng.chance(chance)) return;
     const unheard = this.#others(leader).filter((peer) => peer !== victim);
     cut(bothWays(leader, unheard), electionMaxMs);
-    this.#belate(victim, leader, 'peers that forgot what they are still saying');
+    this.#belate(victim, leader, 'peers that lost state while their messages are in flight');
   }
 
   #belate(victim: SimPeer, leader: SimPeer, situation: Situation): void {
@@ -172,7 +172,7 @@ export class Ambushes {
     const { cluster, prng, crash } = this.#options;
     for (const peer of cluster.peers.filter(({ takesIn }) => takesIn)) {
       if (!prng.chance(chance)) continue;
-      cluster.counters.add('crashes of whoever takes in a snapshot');
+      cluster.counters.add('crashes of a peer that receives a snapshot');
       crash(peer, drawFrom(prng, { from: 1, to: 30 }));
     }
   }

@@ -128,7 +128,7 @@ export class DiskImage {
     if (this.#prng.chance(0.3)) this.#damageState();
     if (this.#prng.chance(0.8)) this.#damageLog();
     if (this.#isInStep) return;
-    this.#counters.add('logs that begin anew on a damaged disk');
+    this.#counters.add('logs restarted on a damaged disk');
     this.#impaired = true;
     this.#log.length = 0;
     const isEmpty = this.#state.applied === 0;

@@ -13,6 +13,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { messageOf } from '../../src/lib/errors.ts';
 import { type Finding, recordOf } from './gate-record.ts';
 import { seedsOfRate } from './mutation-gate.ts';
 import { root } from './rebuilt.ts';
@@ -43,7 +44,12 @@ async function main({ only = '', without, shard = '1/1', record: records = false
     .filter((_, index) => index % parts === part - 1);
   const findings: Finding[] = [];
   for (const suspect of chosen) {
-    const finding = await find(suspect, records);
+    const finding = await find(suspect, records).catch((error: unknown): Finding => ({
+      name: suspect.name,
+      seed: undefined,
+      failed: undefined,
+      failure: messageOf(error),
+    }));
     findings.push(finding);
     const { name, seed = 'missed', failed, failure } = finding;
     const of = failed === undefined ? '' : ` (${failed} of ${seedsOfRate})`;

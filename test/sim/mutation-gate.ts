@@ -27,7 +27,11 @@ export async function hunt(
 ): Promise<Verdict> {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { failure } = await run(seed);
-    if (failure !== undefined) return { kind: 'found', seeds: seed, failure };
+    if (failure === undefined) continue;
+    // A patch is not type-checked. If it uses a name that was renamed, it crashes instead of showing its bug.
+    const stale = /ReferenceError: .*|TypeError: .* is not a function/.exec(failure);
+    if (stale !== null) throw new Error(`the patch is out of date: ${stale[0]}`);
+    return { kind: 'found', seeds: seed, failure };
   }
   return { kind: 'missed' };
 }

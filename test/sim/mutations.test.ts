@@ -28,6 +28,11 @@ test('without a patch the simulator built anew finds nothing', async () => {
   expect(await hunt(await simulate(harmless), 10)).toEqual({ kind: 'missed' });
 });
 
+test('a patch that crashes on an unknown name does not count as found', async () => {
+  const run = () => ({ failure: 'at 1.000 ms: ReferenceError: judged is not defined' });
+  await expect(hunt(run, 1)).rejects.toThrow('out of date');
+});
+
 test('the record keeps the rows of bugs that were not hunted again, in the order of the bugs', () => {
   const finding = { seed: 3, failed: 7, failure: 'a\tb' };
   const first = recordOf('', [{ ...finding, name: 'second' }], ['first', 'second', 'third']);

@@ -176,7 +176,7 @@ export class Nemesis {
       const { status } = peer;
       const isBusy = status?.role === 'leader' && status.commit < status.lastIndex;
       if (!isBusy || !this.#prng.chance(chance)) continue;
-      this.#cluster.counters.add('crashes of a leader with entries under way');
+      this.#cluster.counters.add('crashes of a leader with entries in flight');
       this.#crash(peer, drawFrom(this.#prng, { from: 1, to: 3 * this.#plan.raft.electionMaxMs }));
     }
   }

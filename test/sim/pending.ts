@@ -51,7 +51,7 @@ const changeRefusals: Record<ChangeRefusal, Situation | undefined> = {
   NOT_LEADER: undefined,
   NO_OP_NOT_COMMITTED: 'changes refused: before the no-op is committed',
   TRANSFERRING: 'changes refused: leadership is handed over',
-  CHANGE_IN_PROGRESS: 'changes refused: another is under way',
+  CHANGE_IN_PROGRESS: 'changes refused: another is in progress',
   CONFIGURATION_MOVED: 'changes refused: the configuration moved',
   UNKNOWN_MEMBER: 'changes refused: they make no sense',
   ALREADY_MEMBER: 'changes refused: they make no sense',
@@ -59,7 +59,7 @@ const changeRefusals: Record<ChangeRefusal, Situation | undefined> = {
   TOO_MANY_MEMBERS: undefined,
   LAGGING: 'changes refused: the learner lags',
   LAST_VOTER: 'changes refused: the last voter would go',
-  QUORUM_AT_RISK: 'changes refused: no majority of the new voters is heard',
+  QUORUM_AT_RISK: 'changes refused: no majority of the new voters is reachable',
 };
 
 export interface PendingOptions {

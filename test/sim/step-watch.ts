@@ -57,14 +57,14 @@ export class StepWatch {
 
   #countDisk(input: Input, before: RaftStatus, after: RaftStatus): void {
     const { counters } = this.#options;
-    if (before.impaired && !after.impaired) counters.add('impaired peers mended');
+    if (before.impaired && !after.impaired) counters.add('impaired peers repaired');
     if (input.kind === 'diskFull') this.#isFull = input.full;
     if (this.#isFull && before.role === 'leader' && after.role !== 'leader') {
       counters.add('full leaders that handed over');
     }
     if (input.kind !== 'receive' || input.message.kind !== 'appendRequest' || !this.#isFull) return;
     if ((input.message.entries.at(-1)?.index ?? 0) > after.lastIndex) {
-      counters.add('entries refused for want of room');
+      counters.add('entries refused because the disk is full');
     }
   }
 

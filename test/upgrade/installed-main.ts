@@ -136,7 +136,7 @@ async function upgrade(commands: ReadonlyMap<Machine, readonly string[]>): Promi
     );
   }
   await checkAll(`at level ${supportedLevel}`);
-  check('the published port answered every request', (await users.stop()).failures, []);
+  check('the published port served every request', (await users.stop()).failures, []);
   check(
     'a token of the release works',
     (await clientFor({ ...access, token: viewer }).whoami()).role,

@@ -99,7 +99,7 @@ class Upgrade {
     await writers.stop();
     const served = await users.stop();
     const last = Math.max(...writers.acknowledged.keys());
-    await cluster.until('all have heard the last write', () =>
+    await cluster.until('all watchers have received the last write', () =>
       watchers.every(({ position = 0 }) => position >= last),
     );
     for (const watcher of watchers) await watcher.stop();
@@ -109,9 +109,9 @@ class Upgrade {
       this.#expect(`${peer.id} holds every acknowledged write`, writers.judge(body.items));
     }
     for (const watcher of watchers) {
-      this.#expect('every write was heard once, in order', watcher.judge(writers.acknowledged));
+      this.#expect('every write was received once, in order', watcher.judge(writers.acknowledged));
     }
-    this.#expect('a service answered every request', served.failures);
+    this.#expect('a service served every request', served.failures);
     return {
       passed: this.#passed,
       failures: this.#failures,
@@ -272,7 +272,7 @@ class Upgrade {
     await expectOutput('motd', 'setting', 'set', 'motd', 'good day');
     await expectOutput('good day', 'setting', 'get', 'motd');
     await expectOutput('peer-1', 'cluster', 'status');
-    await watching.untilLines('the watch tells of the service that was scaled', (lines) =>
+    await watching.untilLines('the watch reports the service that was scaled', (lines) =>
       lines.some((line) => line.includes('spare')),
     );
     await watching.interrupt();

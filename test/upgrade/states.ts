@@ -18,7 +18,7 @@ async function headerOf(peer: Peer): Promise<BackupHeader> {
   try {
     const url = `${peer.api}/api/backup?consistency=stale`;
     const answer = await fetch(url, { signal: enough.signal });
-    if (!answer.ok || answer.body === null) throw new Error(`${peer.id} answered ${answer.status}`);
+    if (!answer.ok || answer.body === null) throw new Error(`${peer.id} returned ${answer.status}`);
     return await headerIn(answer.body);
   } finally {
     enough.abort(); // A peer writes one backup at a time: the next one waits for the end of this.

@@ -121,7 +121,8 @@ export class SettingsWatcher {
       const heard = this.#heard.get(version);
       return heard?.name !== name || heard.data !== data;
     });
-    const gap = missed.length === 0 ? [] : [`${this.#name} never heard ${missed.length} acknowledged writes`];
+    const gap =
+      missed.length === 0 ? [] : [`${this.#name} never received ${missed.length} acknowledged writes`];
     return [...this.#failures, ...gap];
   }
 
@@ -131,7 +132,7 @@ export class SettingsWatcher {
         if (update.type === 'STATS') continue;
         const version = Number(update.resourceVersion);
         if (update.type === 'RESET' && this.#last !== undefined) {
-          this.#failures.push(`${this.#name} had to begin anew at ${version}`);
+          this.#failures.push(`${this.#name} had to restart at ${version}`);
         }
         if (update.type === 'CHANGE')
           this.#hear(
@@ -147,7 +148,7 @@ export class SettingsWatcher {
 
   #hear(version: number, settings: readonly Setting[]): void {
     if (version <= present(this.#last, 'a watch begins with what there is')) {
-      this.#failures.push(`${this.#name} heard ${version} behind ${this.#last}`);
+      this.#failures.push(`${this.#name} received ${version} after ${this.#last}`);
     }
     for (const { metadata, spec } of settings)
       this.#heard.set(version, { name: metadata.name, data: spec.data });

@@ -158,7 +158,7 @@ test('a check without evidence does not pass', () => {
 
 test('a required check fails when none of its operations succeeded', () => {
   expect(judge([put('x', at(0, 'unknown'))], bounds, ['linearizability'])).toEqual([
-    { check: 'linearizability', violations: [expect.stringContaining('nothing to judge')] },
+    { check: 'linearizability', violations: [expect.stringContaining('nothing to verify')] },
   ]);
 });
 

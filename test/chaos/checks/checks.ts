@@ -8,7 +8,7 @@ import { watches } from './watches.ts';
 
 interface Check {
   readonly violations: (history: History, bounds: Bounds) => Iterable<string>;
-  /** Without such an entry, the check has nothing to judge. An operation counts only if it succeeded. */
+  /** Without such an entry, the check has nothing to verify. An operation counts only if it succeeded. */
   readonly evidence: Entry['kind'];
 }
 
@@ -44,7 +44,7 @@ export function judge(history: History, bounds: Bounds, required: readonly Check
     );
     if (found.length > 0 || hasEvidence) return [{ check, violations: found }];
     return isComplete && required.includes(check)
-      ? [{ check, violations: [`nothing to judge: the history has no "${evidence}"`] }]
+      ? [{ check, violations: [`nothing to verify: the history has no "${evidence}"`] }]
       : [];
   });
 }

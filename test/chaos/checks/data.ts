@@ -32,12 +32,12 @@ export function* idempotency(history: History): Iterable<string> {
       ...new Set(attempts.map(({ value, status, version }) => `${value} ${status} ${version}`)),
     ].join(', ');
     if (!/^first 201 \d+(, second 200 \d+)?$/.test(answers))
-      yield `the writes of ${key} were answered: ${answers}`;
+      yield `the writes of ${key} got the responses: ${answers}`;
     const second = attempts.find(({ value }) => value === 'second');
     for (const { peer, items } of finals) {
       const stored = items[key];
       if (stored?.value !== 'second' || stored.generation !== 2 || stored.version !== second?.version) {
-        yield `${peer} has ${key} as ${JSON.stringify(stored)}, after the answers: ${answers}`;
+        yield `${peer} has ${key} as ${JSON.stringify(stored)}, after the responses: ${answers}`;
       }
     }
     const count = audit?.writes[key] ?? 0;

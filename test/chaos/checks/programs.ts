@@ -20,7 +20,7 @@ export function* spec(history: History): Iterable<string> {
     }
     if (found !== wanted) yield `these should run: ${wanted}; these do: ${found}`;
     if (answers.some((answer) => answer !== version))
-      yield `the proxies answer ${answers.join(', ')} instead of ${version}`;
+      yield `the proxies return ${answers.join(', ')} instead of ${version}`;
   }
 }
 

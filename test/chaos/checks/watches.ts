@@ -20,17 +20,17 @@ export function* watches(history: History): Iterable<string> {
   for (const [version, [first, ...others]] of heard) {
     const other = others.find(({ digest }) => digest !== first.digest);
     if (other !== undefined)
-      yield `${first.watcher} and ${other.watcher} heard different changes as version ${version}`;
+      yield `${first.watcher} and ${other.watcher} received different changes as version ${version}`;
     const expected = written.get(version) ?? first.writes;
     if (first.writes !== expected)
-      yield `version ${version} wrote ${expected}, and ${first.watcher} heard ${first.writes}`;
+      yield `version ${version} wrote ${expected}, and ${first.watcher} received ${first.writes}`;
   }
   const versions = [...new Set([...written.keys(), ...heard.keys()])];
   for (const [watcher, events] of groupBy(only(history, 'bookmark', 'change'), (event) => event.watcher)) {
     let position = -1;
     for (const { kind, version } of events) {
       if (version < position || (version === position && kind === 'change'))
-        yield `${watcher} heard ${kind} ${version} after ${position}`;
+        yield `${watcher} received ${kind} ${version} after ${position}`;
       position = Math.max(position, version);
     }
     const own = new Set(only(events, 'change').map(({ version }) => version));

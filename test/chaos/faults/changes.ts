@@ -58,7 +58,7 @@ export const changes = {
       const resume = sleeper.pause();
       // A leader keeps its log for the followers that it has heard. The last of these has begun to lead without the sleeper.
       for (const peer of others.slice(0, 2)) await makeLeader(fleet, peer);
-      const { log } = await fleet.until('a peer answers', () => fleet.view(others[0]));
+      const { log } = await fleet.until('a peer responds', () => fleet.view(others[0]));
       // Two megabytes fill several segments (preload/short-log.ts), and give the snapshot several chunks.
       for (const name of ['bulk-1', 'bulk-2'])
         await fleet.insist(post('/api/apply', largeManifest(name)), others[0]);

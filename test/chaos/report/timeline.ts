@@ -12,7 +12,7 @@ const legend: Record<keyof typeof tones, string> = {
   leader: 'leader',
   doubt: 'partly failed, no leader, recovering',
   bad: 'fault, all failed, alarm',
-  quiet: 'no answer',
+  quiet: 'no response',
 };
 
 interface Bar extends Span {

@@ -153,7 +153,7 @@ export class WholeCluster {
       },
       lost: (storeId) => {
         note('lost', storeId);
-        situations.add('deaths told to a peer');
+        situations.add('deaths reported to a peer');
       },
     };
   }

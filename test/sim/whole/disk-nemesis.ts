@@ -61,7 +61,7 @@ export class DiskNemesis {
       .candidates()
       .some(({ index, outgoing }) => outgoing.length > 0 || index > (configuration?.index ?? 0));
     situations.add('disks wiped');
-    if (isMember && isChanging) situations.add('disks wiped while a change is under way');
+    if (isMember && isChanging) situations.add('disks wiped while a change is in progress');
     victim.wipe({ joins: !victim.isFounder || this.#prng.chance(0.3) });
     this.#startLater(victim, { from: 1, to: 1_000 });
   }

@@ -205,7 +205,7 @@ export class WholeJudge {
 
   #onCommand(command: Command | undefined): void {
     if (command?.kind === 'setting.put') this.#registers.committed(command.data);
-    if (command?.kind === 'rollout.revert') this.#situations.add('rollouts that went back');
+    if (command?.kind === 'rollout.revert') this.#situations.add('rollouts reverted');
     if (command?.kind === 'node.drain') this.#situations.add('nodes drained');
   }
 

@@ -31,7 +31,7 @@ export class MessageSituations {
       case 'snapshotAccept':
         if (message.from === undefined) return situations.add('snapshots that were not needed');
         this.#receiving.add(from);
-        if (message.from > 0) situations.add('snapshots gone on with');
+        if (message.from > 0) situations.add('snapshots resumed');
         return;
       case 'snapshotTaken':
       case 'snapshotFailed':
@@ -44,6 +44,6 @@ export class MessageSituations {
 
   /** Its process ended. */
   crashed(storeId: StoreId): void {
-    if (this.#receiving.delete(storeId)) this.#situations.add('crashes while a snapshot is taken in');
+    if (this.#receiving.delete(storeId)) this.#situations.add('crashes while a snapshot is received');
   }
 }

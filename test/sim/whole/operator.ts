@@ -105,7 +105,7 @@ export class Operator {
         this.#cluster.onBroken(
           new Violation(`disks: ${machine.name} was told that it had gone back, and never did`),
         );
-      this.#cluster.situations.add('disks given up that went back');
+      this.#cluster.situations.add('disks given up and rolled back');
       machine.wipe({ joins: !machine.isFounder || this.#prng.chance(0.3) });
       machine.start();
     }
@@ -201,8 +201,8 @@ export class Operator {
     const to = this.#prng.chance(0.5) ? undefined : this.#drawFrom(voters)?.peerId;
     const leader = peers.find(({ peer }) => peer?.controlTerm() !== undefined);
     if (asked === undefined || leader === undefined) return;
-    situations.add('leaders told to hand over');
-    if (leader.isBusy) situations.add('leaders told to hand over while their disk is busy');
+    situations.add('leaders asked to hand over');
+    if (leader.isBusy) situations.add('leaders asked to hand over while their disk is busy');
     note('transfer', asked.name, to);
     this.#enter(asked, async (peer) => {
       try {

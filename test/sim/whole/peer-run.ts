@@ -93,7 +93,7 @@ export class Run {
           this.isWriting = false;
           note('synced', operation.operation, operation.entries.length);
           if (!drive.isOutdated) observe({ kind: 'synced', peer: drive.storeId, operation });
-          if (operation.mended) situations.add('disks mended');
+          if (operation.mended) situations.add('disks repaired');
         },
         cutting: () => (this.isCutting = true),
         cutEnded: () => (this.isCutting = false),

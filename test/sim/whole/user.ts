@@ -157,7 +157,7 @@ export class User {
     target.enter(() => {
       target.peer?.propose(body, origin).then(
         ({ result }) => {
-          if (result.kind !== 'refused') situations.add('wishes of users granted');
+          if (result.kind !== 'refused') situations.add('user requests granted');
         },
         (error: unknown) => {
           if (!isOrionError(error, ...refusals)) onBroken(error);

@@ -204,7 +204,7 @@ export class WholePeer {
   goBack(): void {
     this.crash('power');
     this.#note('go back', this.imageOf);
-    this.#options.situations.add('disks that went back');
+    this.#options.situations.add('disks rolled back');
     this.#drive.goBack();
     this.#options.observe({ kind: 'damaged', peer: this.storeId });
   }

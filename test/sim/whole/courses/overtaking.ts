@@ -54,7 +54,7 @@ export class Overtaking extends Course {
           stepMs,
           () => leads(holder),
           () => {
-            stage.cluster.situations.add('leaders that wrote in the place of what another committed');
+            stage.cluster.situations.add('leaders that wrote at an index that another committed');
             stage.after(100, () => stage.joinAll());
           },
         );
