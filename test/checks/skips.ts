@@ -1,9 +1,13 @@
 // The only tests that may be skipped. Any other skip fails the run: it usually means that a tool or a privilege is missing.
 
+import { isInHistory, releasedCommits } from '../released/build.ts';
+
 interface AllowedSkip {
   /** The test's file and full title, as the runner prints them. */
   readonly test: RegExp;
   readonly reason: string;
+  /** Without it, the skip is always allowed. */
+  readonly when?: () => boolean;
 }
 
 const allowedSkips: readonly AllowedSkip[] = [
@@ -15,9 +19,14 @@ const allowedSkips: readonly AllowedSkip[] = [
     test: /^test\/agent\/(wasm|containers\/container-runtime)\.test\.ts: .* only its logs are left$/,
     reason: 'only the process runtime has a test program that leaves files behind',
   },
+  {
+    test: /git history|^test\/e2e\/lock\.test\.ts: agents of the first release|^test\/e2e\/proxy-takeover\.test\.ts: (a proxy of release|with --proxy-as)/,
+    reason: 'earlier releases are built from the git history, which this checkout lacks',
+    when: () => !Object.values(releasedCommits).every(isInHistory),
+  },
 ];
 
 /** Why `test` may be skipped, or undefined if it may not. */
 export function skipReason(test: string): string | undefined {
-  return allowedSkips.find((allowed) => allowed.test.test(test))?.reason;
+  return allowedSkips.find((allowed) => allowed.test.test(test) && allowed.when?.() !== false)?.reason;
 }
