@@ -3,8 +3,9 @@
 import { resolve } from 'node:path';
 import { OrionError } from '../src/lib/errors.ts';
 import type { Log } from '../src/lib/log.ts';
+import { labelsSchema } from '../src/model/metadata.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
-import { labelsSchema, type Resources } from '../src/model/objects.ts';
+import { type Resources } from '../src/model/objects.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
 import type { ProxyPorts } from './network/ports.ts';

@@ -19,13 +19,7 @@ const layers = [
 /** Imports against the layers. */
 const exceptions = [
   { from: /^src\/cli\/install\//, to: /^agent\// }, // `doctor` and `upgrade` inspect the installed agent
-  // The lists of the feature registry.
-  { from: /^src\/server\/(api\/)?features\.ts/, to: /^src\/features\// },
-  // These call features directly.
-  { from: /^src\/server\/main\.ts/, to: /^src\/features\/(archives|plugins)\// },
-  { from: /^src\/server\/api\/api\.ts/, to: /^src\/features\/(archives|plugins|webhooks)\// },
-  { from: /^src\/server\/offline\/restore\.ts/, to: /^src\/features\/archives\/restoring\.ts/ },
-  { from: /^src\/server\/security\/registrar\.ts/, to: /^src\/features\/certificates\// },
+  { from: /^src\/server\/features\.ts/, to: /^src\/features\/[^/]+\/feature\.ts/ }, // the registry
 ];
 
 /** Narrower rules for code that must run in a simulator or a browser. */
@@ -96,7 +90,7 @@ export function importProblem(path: string, specifier: string): string | undefin
   }
   const target = ruledAs(join(dirname(path), specifier));
   const isApply = /\/state\/features\//.test(target);
-  if (isApply && file !== 'src/server/state/apply/features.ts') return 'Only the registry imports apply.ts';
+  if (isApply && file !== 'src/server/state/features.ts') return 'Only the registry imports apply.ts';
   if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;
   const restriction = restrictions.find(({ from, files }) => from.test(file) && !files.test(target));
   if (restriction !== undefined) return `Pass the value as an argument: ${restriction.why}`;

@@ -4,6 +4,8 @@
 // C1. Neither this file nor anything that it imports uses `node:` modules or Node's own globals (`test/tidy.test.ts` and
 //     `test/client/browser.test.ts` fail otherwise). What Node does otherwise comes in as a port.
 
+import type { CertificateBody } from '../features/certificates/schema.ts';
+import type { Queue } from '../features/queues/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { fetchHttp, type Http } from '../lib/http.ts';
 import { limits } from '../lib/limits.ts';
@@ -25,10 +27,8 @@ import type {
   TransferResponse,
 } from '../protocol/api/api.ts';
 import type { ArchiveStatus } from '../protocol/api/archives.ts';
-import type { CertificateBody } from '../protocol/api/certificate-body.ts';
 import type { InviteResponse, LockRequest, SecurityResponse } from '../protocol/api/machines.ts';
 import type { AuditResponse, OperationView } from '../protocol/api/operations.ts';
-import type { Queue } from '../protocol/api/queues.ts';
 import type { RebalanceResponse } from '../protocol/api/rebalance.ts';
 import type { SealSecret } from '../protocol/api/secrets.ts';
 import type { AskedToken, LoginLink, NewToken, WhoAmI } from '../protocol/api/tokens.ts';

@@ -1,10 +1,10 @@
 // The loop of a worker: takes messages, keeps each hidden while its handler runs, and then deletes it. If the handler throws, the
 // message returns after a delay that doubles with each attempt.
 
+import { queueLimits } from '../features/queues/limits.ts';
+import type { Delivery } from '../features/queues/schema.ts';
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
-import { queueLimits } from '../lib/limits.ts';
 import { retryDelaySeconds } from '../model/jobs/queue-records.ts';
-import type { Delivery } from '../protocol/api/queues.ts';
 import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';
 import type { QueueClient } from './queue.ts';

@@ -23,7 +23,7 @@ export type {
   Service,
   Setting,
 } from '../model/objects.ts';
-export type { Delivery, Message, Queue } from '../protocol/api/queues.ts';
+export type { Delivery, Message, Queue } from '../features/queues/schema.ts';
 export type { NodeHistory, NodeUsage, ReplicaUsage, ServiceUsage, Usage } from '../protocol/agent/usage.ts';
 export type { Tunnel } from '../platform/tunnels/client-tunnel.ts';
 export type { WatchOptions, WatchUpdate } from './watch.ts';

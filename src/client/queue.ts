@@ -1,8 +1,9 @@
 // The requests of one queue. All of them but `requeue` and `purge` are safe to repeat, and move on to another peer when one fails.
 
+import { queueLimits } from '../features/queues/limits.ts';
+import type { Delivery, MessageList, PushBody, Queue } from '../features/queues/schema.ts';
 import { isOrionError } from '../lib/errors.ts';
-import { limits, queueLimits } from '../lib/limits.ts';
-import type { Delivery, MessageList, PushBody, Queue } from '../protocol/api/queues.ts';
+import { limits } from '../lib/limits.ts';
 import type { Connection, Request } from './connection.ts';
 import { consume, type ConsumeOptions, type Handler } from './consumer.ts';
 import type { WriteOptions } from './options.ts';

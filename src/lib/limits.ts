@@ -320,39 +320,6 @@ export const servingLimits = {
 /** The same bounds with other values, for tests. */
 export type ServingLimits = { readonly [Name in keyof typeof servingLimits]: number };
 
-/** Bounds of plugins. All but the first hold for each plugin. */
-export const pluginLimits = {
-  pluginsMax: 16,
-  /** Events that are sent and not acknowledged. */
-  unacknowledgedMax: 64,
-  /** Unanswered questions of the scheduler. */
-  questionsMax: 8,
-  lineCharsMax: 1_000_000,
-  /** Read from each of its two outputs. */
-  charsPerSecond: 1_000_000,
-  /** Pause after a message, and after a request. */
-  messageMs: 2,
-  requestMs: 50,
-  logLinesPerMinute: 100,
-  logLineChars: 1_000,
-  /** A process that makes no progress for this long is restarted. */
-  stallMs: 60_000,
-  /** From SIGTERM to SIGKILL. */
-  graceMs: 1_000,
-  /** The first and the longest delay of a restart. */
-  restartMs: 1_000,
-  restartMaxMs: 60_000,
-  /** A process that has run for this long resets that delay. */
-  stableMs: 10_000,
-  /** Between two writes of its state and cursor. */
-  reportMs: 1_000,
-  /** Default time for an answer to the scheduler. */
-  scoreSeconds: 2,
-  scoresKeptMs: 5_000,
-  /** For an answer of a webhook or a mail server. */
-  notifyMs: 15_000,
-} as const;
-
 /** Bounds of recorded events. */
 export const eventLimits = {
   /** Events kept; those last seen longest ago are forgotten first. */
@@ -383,42 +350,6 @@ export const recordLimits = {
   windowBytesMax: 64 * MiB,
   /** Bytes of objects as they were before one entry; an entry that changes more ends the window. */
   windowChangeBytesMax: 2 * MiB,
-} as const;
-
-/** Queues of messages. Apply enforces the first three bounds, so a change of them needs a new level. */
-export const queueLimits = {
-  /** Of one queue, dead letters included. */
-  queueMax: { messages: 50_000, bytes: 32 * MiB },
-  /** Of all queues together: every peer keeps them in memory. */
-  totalMax: { messages: 100_000, bytes: 64 * MiB },
-  queuesMax: 1_000,
-  /** Deleted messages that the state remembers, so that a repeated push does not add them again. */
-  tombstonesMax: 20_000,
-  /** The data of one message, as JSON. */
-  messageBytesMax: 64 * KiB,
-  priorityMax: 1_000_000,
-  retries: 4,
-  retriesMax: 1_000,
-  hideSeconds: 30,
-  /** Of a visibility timeout or a delay. */
-  timerSecondsMax: 43_200,
-  waitSecondsMax: 60,
-  reasonCharsMax: 256,
-  /** Messages in a list, by default and at most. */
-  listed: 100,
-  listedMax: 1_000,
-  /** Messages that one log entry changes, and the data that it adds. A single request may add more data. */
-  batchMessagesMax: 500,
-  batchBytesMax: 256 * KiB,
-  /** While several clients write, a peer collects their steps for this long after each batch. */
-  batchMs: 10,
-  /** Steps that wait for their batch on one peer, and their data. */
-  waitingStepsMax: 4_096,
-  waitingBytesMax: 8 * MiB,
-  /** Runs that one log entry creates from messages. */
-  runsPerEntryMax: 8,
-  /** For purging or requeueing a whole queue. */
-  bulkMs: 60_000,
 } as const;
 
 /** Jobs and runs. Apply reads most of them, so a change needs a new level (src/model/level.ts, L3). */

@@ -7,14 +7,16 @@
 // C3. `schema` names the form. A peer that does not know it stops; it never skips a committed command.
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
+import { mergeParts } from '../lib/merge-parts.ts';
 import type { Capability } from './capabilities.ts';
-import { type FeatureCommand, featureCommandLevels } from './features.ts';
+import type { CommandsOf } from './feature.ts';
+import * as features from './features.ts';
 import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
 import type { StepOutcome } from './jobs/queue-records.ts';
+import type { Condition } from './metadata.ts';
 import type { NodeProxy } from './network/network-rows.ts';
 import type { RouteSpec } from './network/route-schema.ts';
 import type {
-  Condition,
   Event,
   JobSpec,
   NodeState,
@@ -107,6 +109,8 @@ export type AssignmentReport = ReplicaReport & { readonly assignmentId: string }
 
 /** Something that happened `count` times since the last command that told of it. */
 export type SeenEvent = Event['spec'] & Event['status'];
+
+export type FeatureCommand = CommandsOf<(typeof features)[keyof typeof features]>;
 
 export type CommandBody =
   | FeatureCommand
@@ -499,11 +503,8 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'hook.lose': 2,
   'hook.end': 2,
   ...jobCommandLevels,
-  ...featureCommandLevels,
+  ...mergeParts(features, 'commands'),
 };
-
-/** The feature level from which each of these commands may be in the log. */
-export type LevelsOf<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], number>>;
 
 export interface ObjectChange {
   readonly kind: 'Service' | 'Route' | 'Job';

@@ -1,15 +1,6 @@
-// The feature registry, model part: the commands of each feature, and their levels.
+// The feature registry: the commands, kinds and schemas of each feature (feature.ts).
 
-import { type CertificateCommand, certificateLevels } from '../features/certificates/schema.ts';
-import { type PluginCommand, pluginLevels } from '../features/plugins/schema.ts';
-import { type QueueCommand, queueLevels } from '../features/queues/schema.ts';
-import { type WebhookCommand, webhookLevels } from '../features/webhooks/schema.ts';
-
-export type FeatureCommand = CertificateCommand | PluginCommand | QueueCommand | WebhookCommand;
-
-export const featureCommandLevels = {
-  ...certificateLevels,
-  ...pluginLevels,
-  ...queueLevels,
-  ...webhookLevels,
-};
+export { certificateModel } from '../features/certificates/schema.ts';
+export { pluginModel } from '../features/plugins/schema.ts';
+export { queueModel } from '../features/queues/schema.ts';
+export { webhookModel } from '../features/webhooks/schema.ts';

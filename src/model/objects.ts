@@ -2,7 +2,8 @@
 // Types are inferred from the schemas, so that they always agree.
 
 import { z } from 'zod';
-import { pluginSpecSchema, pluginStatusSchema } from '../features/plugins/schema.ts';
+import { mergeParts } from '../lib/merge-parts.ts';
+import * as features from './features.ts';
 import {
   jobShape,
   jobStatusSchema,
@@ -10,12 +11,11 @@ import {
   runStatusSchema,
   workloadRunSchema,
 } from './jobs/job-schema.ts';
+import { conditionSchema, metadataSchema, timestampSchema } from './metadata.ts';
 import { nameSchema } from './name-schema.ts';
-import { certificateSpecSchema, certificateStatusShape } from './network/certificate-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
-import { labelKeyPattern } from './scheduling/label-selector.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
 import { roles } from './security/roles.ts';
@@ -30,40 +30,6 @@ import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
-
-/** Decimal log index of an object's last change; opaque to clients. */
-const resourceVersionSchema = z.string().regex(/^[0-9]{1,16}$/, 'a resourceVersion is a decimal number');
-
-/** RFC 3339 in UTC with milliseconds, stamped by the leader. */
-export const timestampSchema = z.iso.datetime();
-
-/** Label keys and values: 1 to 63 (values: 0 to 63) characters of a-z, A-Z, 0-9, `-`, `_`, `.` and, in keys, `/`. */
-export const labelsSchema = z.record(
-  z.string().regex(labelKeyPattern, 'not a label key'),
-  z.string().regex(/^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/, 'not a label value'),
-);
-
-const metadataSchema = z.strictObject({
-  name: z.string().describe('Unique among objects of its kind.'),
-  uid: z.string().describe('Unique for ever: an object that is made again under the same name has another.'),
-  labels: z.record(z.string(), z.string()).describe('For selectors.'),
-  annotations: z.record(z.string(), z.string()).describe('Kept for programs; nothing is selected by them.'),
-  resourceVersion: resourceVersionSchema.describe(
-    'Log index of the last change: what watches resume from and If-Match compares. Opaque.',
-  ),
-  generation: z.int().min(1).describe('Rises by one with every change of the spec, from 1.'),
-  createdAt: timestampSchema.describe('By the clock of the leader.'),
-  updatedAt: timestampSchema.describe('When anything of it changed last.'),
-  owner: z.string().optional().describe('`metadata.name` of the manifest that applied it.'),
-});
-
-const conditionSchema = z.strictObject({
-  type: z.string().describe('What it speaks of, as Available, Placed or Progressing.'),
-  status: z.enum(['True', 'False', 'Unknown']).describe('Whether it holds.'),
-  reason: z.string().describe('One word in CamelCase, for programs.'),
-  message: z.string().describe('One sentence, for people.'),
-  lastTransitionTime: timestampSchema.describe('When the status changed last.'),
-});
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -585,32 +551,11 @@ const secretSchema = z.strictObject({
   status: z.strictObject({}).describe('Nothing is observed of it.'),
 });
 
-const pluginSchema = z.strictObject({
-  kind: z.literal('Plugin').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
-  spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
-  status: pluginStatusSchema.describe('Its state on the leader.'),
-});
-
 const routeSchema = z.strictObject({
   kind: z.literal('Route').describe('What sort of object it is.'),
   metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
   spec: routeSpecSchema.describe('What is asked for.'),
   status: z.strictObject({}).describe('Nothing is observed of it.'),
-});
-
-const certificateSchema = z.strictObject({
-  kind: z.literal('Certificate').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
-  spec: certificateSpecSchema.describe('What is asked for.'),
-  status: z
-    .strictObject({
-      ...certificateStatusShape,
-      conditions: z
-        .array(conditionSchema)
-        .describe('Ready: whether there is a valid certificate, or why not.'),
-    })
-    .describe('What is observed.'),
 });
 
 /** Fields of a service that a job has, too, stored and in manifests. */
@@ -650,8 +595,6 @@ const runSchema = z.strictObject({
   status: runStatusSchema.describe('Its progress and result.'),
 });
 
-export type Metadata = z.infer<typeof metadataSchema>;
-export type Condition = z.infer<typeof conditionSchema>;
 export type Runtime = z.infer<typeof runtimeSchema>;
 export type Workload = z.infer<typeof workloadSchema>;
 export type ServiceSpec = z.infer<typeof serviceSpecSchema>;
@@ -665,10 +608,10 @@ export type ReplicaReport = Readonly<z.infer<z.ZodObject<typeof replicaReportSha
 export type Setting = z.infer<typeof settingSchema>;
 export type Event = z.infer<typeof eventSchema>;
 export type Token = z.infer<typeof tokenSchema>;
-export type Plugin = z.infer<typeof pluginSchema>;
+export type Plugin = ObjectOf['Plugin'];
 export type Secret = z.infer<typeof secretSchema>;
 export type Route = z.infer<typeof routeSchema>;
-export type Certificate = z.infer<typeof certificateSchema>;
+export type Certificate = ObjectOf['Certificate'];
 export type Job = z.infer<typeof jobSchema>;
 export type JobSpec = Job['spec'];
 export type Run = z.infer<typeof runSchema>;
@@ -683,10 +626,9 @@ export const objectSchemas = {
   Token: tokenSchema,
   Secret: secretSchema,
   Route: routeSchema,
-  Certificate: certificateSchema,
   Job: jobSchema,
   Run: runSchema,
-  Plugin: pluginSchema,
+  ...mergeParts(features, 'objects'),
 };
 
 export type ObjectOf = {

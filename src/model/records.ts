@@ -3,7 +3,8 @@
 
 import type { ErrorCode } from '../lib/errors.ts';
 import type { ObjectChange } from './command.ts';
-import type { Metadata, OrionObject, ServiceSpec } from './objects.ts';
+import type { Metadata } from './metadata.ts';
+import type { OrionObject, ServiceSpec } from './objects.ts';
 import type { RevisionPin } from './services/image-pin.ts';
 
 /** A user's write that was applied, or refused by what it was applied to: audit, idempotency and operations in one. */

@@ -1,7 +1,7 @@
 // Settings that the cluster reads itself. What they say is checked before they are written.
 
+import { dnsSetting, parseDnsZones } from '../features/dns-records/schema.ts';
 import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
-import { dnsSetting, parseDnsZones } from './network/dns-zones.ts';
 import { checkMountsSetting, mountsSetting } from './security/privileges.ts';
 
 const checks: Readonly<Record<string, (text: string) => unknown>> = {

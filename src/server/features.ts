@@ -1,18 +1,9 @@
-// The feature registry, peer part: the controllers of each feature, in the order in which they start.
+// The feature registry: the routes, controllers and metrics of each feature (feature.ts).
 
-import { scalingControllers } from '../features/autoscaling/wiring.ts';
-import { certificateController } from '../features/certificates/wiring.ts';
-import { dnsRecordController, dnsZonesOf } from '../features/dns-records/wiring.ts';
-import { queueControllers } from '../features/queues/wiring.ts';
-import type { Controller } from './control/leader-loop.ts';
-import type { FeatureHost } from './feature.ts';
-
-export function featureControllers(host: FeatureHost): readonly Controller[] {
-  const dnsZones = dnsZonesOf(host);
-  return [
-    dnsRecordController(host, dnsZones),
-    certificateController(host, dnsZones),
-    ...scalingControllers(host),
-    ...queueControllers(host),
-  ];
-}
+export { archiveFeature } from '../features/archives/feature.ts';
+export { autoscalingFeature } from '../features/autoscaling/feature.ts';
+export { certificateFeature } from '../features/certificates/feature.ts';
+export { dnsRecordFeature } from '../features/dns-records/feature.ts';
+export { pluginFeature } from '../features/plugins/feature.ts';
+export { queueFeature } from '../features/queues/feature.ts';
+export { webhookFeature } from '../features/webhooks/feature.ts';

@@ -13,12 +13,7 @@ export interface MetricSources {
 }
 
 export function metricsOf(sources: MetricSources): readonly Metric[] {
-  return [
-    ...raftMetrics(sources),
-    ...diskMetrics(sources),
-    ...queueMetrics(sources),
-    ...otherMetrics(sources),
-  ];
+  return [...raftMetrics(sources), ...diskMetrics(sources), ...otherMetrics(sources)];
 }
 
 const seconds = (ms: number | null | undefined): number | undefined =>
@@ -135,19 +130,6 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
       kind: 'gauge',
       read: () => peer.view.operationCountBefore(Number.POSITIVE_INFINITY),
     },
-  ];
-}
-
-function queueMetrics({ peer: { view } }: MetricSources): readonly Metric[] {
-  const read = (): Reading =>
-    view.queues.names().flatMap((queue) =>
-      Object.entries(view.queues.counts(queue)).map(([state, value]) => ({
-        labels: { queue, state },
-        value,
-      })),
-    );
-  return [
-    { ...gauge('queue_messages', 'Messages in each queue that has any.', read), labels: ['queue', 'state'] },
   ];
 }
 

@@ -17,9 +17,6 @@ export const openRegistrar: Registrar = {
   sealSecret: () => {
     throw new OrionError('CONFLICT', 'This cluster is open.');
   },
-  readCertificate: () => {
-    throw new OrionError('CONFLICT', 'This cluster is open.');
-  },
 };
 
 export const noLocking: Locking = {

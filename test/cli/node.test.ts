@@ -1,7 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { followDrain } from '../../src/cli/commands/cluster/drain-follow.ts';
 import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
-import type { Condition, Node } from '../../src/model/objects.ts';
+import type { Condition } from '../../src/model/metadata.ts';
+import type { Node } from '../../src/model/objects.ts';
 import { applying, Lab } from '../state/lab.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { node } from './objects.ts';

@@ -1,6 +1,7 @@
 // Objects as the API answers them, for tests of what people see.
 
-import type { Assignment, Metadata, Node, Service, Setting, Workload } from '../../src/model/objects.ts';
+import type { Metadata } from '../../src/model/metadata.ts';
+import type { Assignment, Node, Service, Setting, Workload } from '../../src/model/objects.ts';
 
 const metadata = (name: string): Metadata => ({
   name,

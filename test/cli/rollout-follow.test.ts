@@ -4,7 +4,8 @@ import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
 import { followRollouts } from '../../src/cli/commands/services/rollout-follow.ts';
 import { LiveLines } from '../../src/cli/output/live-lines.ts';
 import type { WatchUpdate } from '../../src/client/watch.ts';
-import type { Assignment, Condition, OrionObject, Service } from '../../src/model/objects.ts';
+import type { Condition } from '../../src/model/metadata.ts';
+import type { Assignment, OrionObject, Service } from '../../src/model/objects.ts';
 import { assignment, node, service } from './objects.ts';
 
 const at = <T extends OrionObject>(object: T, resourceVersion: number): T => ({

@@ -3,8 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
+import { pluginLimits } from '../../src/features/plugins/limits.ts';
 import { Plugins } from '../../src/features/plugins/plugins.ts';
-import { pluginLimits } from '../../src/lib/limits.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { Plugin } from '../../src/model/objects.ts';
 import { pluginsSchema } from '../../src/platform/config/plugins.ts';

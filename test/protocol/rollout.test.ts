@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Assignment, Condition, Service } from '../../src/model/objects.ts';
+import type { Condition } from '../../src/model/metadata.ts';
+import type { Assignment, Service } from '../../src/model/objects.ts';
 import { rolloutOf } from '../../src/model/services/rollout.ts';
 import { assignment, service } from '../cli/objects.ts';
 

@@ -67,6 +67,7 @@ export async function labCluster(): Promise<LabCluster> {
   const credentials = new CredentialFile(directories.peer);
   const security = new ClusterSecurity({ view: lab.state, credentials, peer: 'pi-1' });
   const registrar = new Registrar({
+    localCas: () => [],
     controlPlane,
     security,
     wallMs: () => cluster.wallMs,

@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { queueLimits } from '../../src/lib/limits.ts';
+import { queueLimits } from '../../src/features/queues/limits.ts';
 import { messageStates, type QueueStep, type StepOutcome } from '../../src/model/jobs/queue-records.ts';
 import { State } from '../../src/server/state/state.ts';
 import { hashOfRows, Lab, rowsOf } from './lab.ts';

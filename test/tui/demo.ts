@@ -1,10 +1,10 @@
 // A small cluster with something wrong in it, as a feed would tell it: what the golden screens show.
 
+import type { Metadata } from '../../src/model/metadata.ts';
 import type {
   Assignment,
   AssignmentState,
   Event,
-  Metadata,
   Node,
   NodeState,
   OrionObject,

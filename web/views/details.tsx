@@ -2,7 +2,7 @@
 // heading after an empty line.
 
 import type { VNode } from 'preact';
-import type { Condition } from '../../src/model/objects.ts';
+import type { Condition } from '../../src/model/metadata.ts';
 import type { Line } from '../../src/views/model/cells.ts';
 import { objectOf } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';

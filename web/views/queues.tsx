@@ -1,7 +1,7 @@
 // The queues that have messages. They are no objects, so the watch does not carry them.
 
 import type { VNode } from 'preact';
-import type { Queue } from '../../src/protocol/api/queues.ts';
+import type { Queue } from '../../src/features/queues/schema.ts';
 import { span } from '../../src/views/model/cells.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { type Column, rowsOf } from '../../src/views/model/table.ts';

@@ -14,7 +14,7 @@ import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
 
 /** Its body is the archive, and not text. */
-export const archiveContentRoute = '/api/archives/:digest/content';
+const archiveContentRoute = '/api/archives/:digest/content';
 
 type WithDigest = { Params: { digest: string } };
 

@@ -4,30 +4,33 @@
 // F2. A certificate that a route names is not deleted. The cluster keeps its own certificates itself.
 
 import type { CommandResult } from '../../model/command.ts';
+import type { Condition } from '../../model/metadata.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
-import type { Certificate, Condition } from '../../model/objects.ts';
+import type { Certificate } from '../../model/objects.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { routesNeeding } from '../../server/state/apply/route.ts';
 import { unopenable } from '../../server/state/apply/secret.ts';
 import {
-  type Appliers,
   type CommandOf,
   notFound,
   refused,
   stale,
   unmetPrecondition,
 } from '../../server/state/apply/validate.ts';
+import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { certificateLimits } from './limits.ts';
 import type { CertificateCommand } from './schema.ts';
 
-export const certificateAppliers: Appliers<CertificateCommand> = {
-  'certificate.put': putCertificate,
-  'certificate.delete': deleteCertificate,
-  'certificate.want': wantCertificate,
-  'certificate.report': reportCertificate,
-  'certificate.forget': forgetCertificate,
-};
+export const certificateState = {
+  appliers: {
+    'certificate.put': putCertificate,
+    'certificate.delete': deleteCertificate,
+    'certificate.want': wantCertificate,
+    'certificate.report': reportCertificate,
+    'certificate.forget': forgetCertificate,
+  },
+} satisfies FeatureState<CertificateCommand>;
 
 function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
   const { name, sealed, hosts, chain, notBefore, notAfter } = command;

@@ -8,17 +8,18 @@
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { Condition } from '../../model/metadata.ts';
 import { acmeSetting } from '../../model/network/acme-options.ts';
-import { orderedType } from '../../model/network/certificate-schema.ts';
-import { dnsSetting } from '../../model/network/dns-zones.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
-import type { Certificate, Condition } from '../../model/objects.ts';
+import type { Certificate } from '../../model/objects.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
+import { dnsSetting } from '../dns-records/schema.ts';
 import { factsOfChain } from './certificate-files.ts';
 import { explained, retryInMs } from './failures.ts';
 import { certificateLimits } from './limits.ts';
 import { type Step, stepsFor } from './plan.ts';
+import { orderedType } from './schema.ts';
 import { Signer, type SignerOptions } from './signer.ts';
 
 type Status = Omit<Certificate['status'], 'conditions'>;

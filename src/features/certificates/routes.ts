@@ -1,17 +1,37 @@
 // Certificates from files. Their private keys are in no answer.
 
 import type { FastifyInstance } from 'fastify';
+import type { Clock } from '../../lib/clock.ts';
+import { OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
-import { certificateBodySchema } from '../../protocol/api/certificate-body.ts';
+import { certificateSecret } from '../../model/network/network-rows.ts';
+import { keepsNoSecrets } from '../../model/security/security.ts';
 import { type ApiContext, sendWritten } from '../../server/api/context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { deletion, sealedWrite } from '../../server/api/spec/object-writes.ts';
+import type { Route } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
+import { readCertificateFiles } from './certificate-files.ts';
+import { certificateBodySchema } from './schema.ts';
 
 /** What `tls` of a route says instead of a name. */
 const reserved = new Set(['auto', 'off']);
 
-export function certificateRoutes(app: FastifyInstance, context: ApiContext): void {
+export const certificateSpec: readonly Route[] = [
+  sealedWrite('Certificate', 'CertificateBody', {
+    summary: 'Set a certificate from files',
+    description: 'Routes name it in `tls`. Nobody can read its private key again.',
+  }),
+  deletion('Certificate', {
+    summary: 'Delete a certificate that no route names',
+    description: 'One that a route with `tls: auto` needs is ordered anew.',
+  }),
+];
+
+export function certificateRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
+  deleteRoute(app, context, 'Certificate', 'certificate.delete');
   app.put<{ Params: { name: string } }>('/api/certificates/:name', async (request, reply) => {
     queryOf(request, []);
     const { name } = request.params;
@@ -25,7 +45,12 @@ export function certificateRoutes(app: FastifyInstance, context: ApiContext): vo
       throw invalid([{ path: 'metadata.name', message }]);
     }
     const preconditions = preconditionsOf(request, { match: true, create: true });
-    const body = context.registrar.readCertificate(name, parseFields(certificateBodySchema, fields));
+    const files = parseFields(certificateBodySchema, fields);
+    const { mode } = context.registrar.status();
+    if (mode !== 'locked') throw new OrionError('CONFLICT', keepsNoSecrets(mode));
+    const { privateKey, ...facts } = readCertificateFiles(files, clock.wallMs());
+    const sealed = context.registrar.sealSecret(certificateSecret(name), Buffer.from(privateKey));
+    const body = { kind: 'certificate.put', name, ...facts, sealed } as const;
     return sendWritten(reply, await submit(context, request, { ...body, ...preconditions }));
   });
 }

@@ -1,8 +1,75 @@
-// The commands that change certificates.
+// The Certificate kind and its commands. The private key is stored as a secret (`certificateSecret` in network-rows.ts).
 
-import type { Fenced, LevelsOf, Preconditions } from '../../model/command.ts';
-import type { Certificate, Condition } from '../../model/objects.ts';
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import type { Fenced, Preconditions } from '../../model/command.ts';
+import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import { type Condition, conditionSchema, metadataSchema } from '../../model/metadata.ts';
+import { networkRowSchemas } from '../../model/network/network-rows.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
+
+const certificateSpecSchema = z.strictObject({
+  hosts: z.array(z.string()).min(1).describe('Host names, as shop.example.org or *.example.org.'),
+  issuer: z
+    .enum(['acme', 'local', 'file'])
+    .describe(
+      'acme: a public authority signs it; local: the cluster does, for names in a private network; file: somebody brought it.',
+    ),
+});
+
+const certificateStatusShape = {
+  chain: networkRowSchemas.certificate.shape.chain.describe(
+    'PEM, its own certificate first. Absent: none yet.',
+  ),
+  notBefore: z.iso.datetime().optional().describe('Since when it is valid.'),
+  notAfter: z.iso.datetime().optional().describe('Until when it is valid.'),
+  challenges: networkRowSchemas.certificate.shape.challenges.describe(
+    'What the authority asks for right now. Absent: nothing.',
+  ),
+  record: z
+    .string()
+    .optional()
+    .describe('Text of the DNS record that the authority asks for right now. Absent: none.'),
+  attempts: z.int().min(0).optional().describe('Orders that failed since the last success.'),
+  retryAt: z.iso
+    .datetime()
+    .optional()
+    .describe('When the next order follows. Absent: when the certificate is due.'),
+  unusedSince: z.iso
+    .datetime()
+    .optional()
+    .describe('When the last route with `tls: auto` for its host went. Absent: there is one.'),
+};
+
+/** Condition of a certificate that the cluster gets itself: whether the last order came to a good end. */
+export const orderedType = 'Ordered';
+
+const pemSchema = z.string().max(limits.certificateTextMax, {
+  message: `at most ${limits.certificateTextMax} characters`,
+});
+
+/** `PUT /api/certificates/NAME`. */
+export const certificateBodySchema = z.strictObject({
+  chain: pemSchema.describe('PEM: the certificate, and those that signed it, in any order'),
+  key: pemSchema.describe('PEM: its private key, without a passphrase; the peer encrypts it at once'),
+});
+export type CertificateBody = z.infer<typeof certificateBodySchema>;
+
+const certificateSchema = z.strictObject({
+  kind: z.literal('Certificate').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  spec: certificateSpecSchema.describe('What is asked for.'),
+  status: z
+    .strictObject({
+      ...certificateStatusShape,
+      conditions: z
+        .array(conditionSchema)
+        .describe('Ready: whether there is a valid certificate, or why not.'),
+    })
+    .describe('What is observed.'),
+});
+
+type Certificate = z.infer<typeof certificateSchema>;
 
 /** The public part of an uploaded certificate. */
 export interface CertificateFacts {
@@ -42,10 +109,14 @@ export type CertificateCommand =
   /** Deletes a managed certificate that has long been unused. Refused for another uid. */
   | (Fenced & { readonly kind: 'certificate.forget'; readonly name: string; readonly uid: string });
 
-export const certificateLevels: LevelsOf<CertificateCommand> = {
-  'certificate.put': 2,
-  'certificate.delete': 2,
-  'certificate.want': 2,
-  'certificate.report': 2,
-  'certificate.forget': 2,
-};
+export const certificateModel = {
+  commands: commandSet<CertificateCommand>({
+    'certificate.put': 2,
+    'certificate.delete': 2,
+    'certificate.want': 2,
+    'certificate.report': 2,
+    'certificate.forget': 2,
+  }),
+  objects: { Certificate: certificateSchema },
+  bodies: { CertificateBody: certificateBodySchema },
+} satisfies FeatureModel;

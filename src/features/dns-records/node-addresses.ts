@@ -1,8 +1,8 @@
 // Which addresses the hosts of routes get: those of the nodes that serve them.
 
 import { BlockList, isIP } from 'node:net';
-import type { DnsZone } from '../../model/network/dns-zones.ts';
 import type { Node } from '../../model/objects.ts';
+import type { DnsZone } from './schema.ts';
 
 export interface Addresses {
   readonly A: readonly string[];

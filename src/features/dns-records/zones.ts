@@ -3,7 +3,6 @@
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { dnsSetting, type DnsZone, parseDnsZones, zoneOf } from '../../model/network/dns-zones.ts';
 import type { View } from '../../server/state/view.ts';
 import type { ChallengeRecords } from './challenge-records.ts';
 import { Cloudflare, cloudflareUrl } from './cloudflare.ts';
@@ -11,6 +10,7 @@ import { Digitalocean, digitaloceanUrl } from './digitalocean.ts';
 import { type LinkOptions, ProviderLink } from './provider-link.ts';
 import type { DnsProvider } from './provider.ts';
 import { Route53, route53Url } from './route53.ts';
+import { dnsSetting, type DnsZone, parseDnsZones, zoneOf } from './schema.ts';
 import { Webhook } from './webhook.ts';
 
 export interface DnsZonesOptions {

@@ -3,20 +3,17 @@
 import type { CommandResult } from '../../model/command.ts';
 import type { Plugin } from '../../model/objects.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
-import {
-  type Appliers,
-  type CommandOf,
-  notFound,
-  stale,
-  unmetPrecondition,
-} from '../../server/state/apply/validate.ts';
+import { type CommandOf, notFound, stale, unmetPrecondition } from '../../server/state/apply/validate.ts';
+import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import type { PluginCommand } from './schema.ts';
 
-export const pluginAppliers: Appliers<PluginCommand> = {
-  'plugin.report': reportPlugin,
-  'plugin.delete': deletePlugin,
-};
+export const pluginState = {
+  appliers: {
+    'plugin.report': reportPlugin,
+    'plugin.delete': deletePlugin,
+  },
+} satisfies FeatureState<PluginCommand>;
 
 function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {
   const { name, uid, spec, status } = command;

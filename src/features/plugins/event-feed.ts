@@ -4,12 +4,12 @@
 // F2. At most `pluginLimits.unacknowledgedMax` events are sent and not yet acknowledged.
 // F3. A plugin gets no events about itself: its failures would feed it.
 
-import { pluginLimits } from '../../lib/limits.ts';
 import type { Event } from '../../model/objects.ts';
 import type { EventSelector, PluginConfig } from '../../platform/config/plugins.ts';
 import type { ToPlugin } from '../../protocol/plugin-messages.ts';
 import { byCodeUnits } from '../../server/state/row.ts';
 import type { View } from '../../server/state/view.ts';
+import { pluginLimits } from './limits.ts';
 
 const sortable = (index: number | string): string => String(index).padStart(16, '0');
 

@@ -7,7 +7,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
-import { pluginLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { type CommandBody, commandLevels } from '../../model/command.ts';
 import type { Plugin } from '../../model/objects.ts';
@@ -20,6 +19,7 @@ import type {
 } from '../../protocol/plugin-messages.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { cursorAtEnd, EventFeed } from './event-feed.ts';
+import { pluginLimits } from './limits.ts';
 import { programOf, type Surroundings } from './program.ts';
 import { PluginRunner } from './runner.ts';
 

@@ -10,8 +10,8 @@ import { constants, setPriority } from 'node:os';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../lib/errors.ts';
-import { pluginLimits } from '../../lib/limits.ts';
 import { type FromPlugin, parsePluginLine, type ToPlugin } from '../../protocol/plugin-messages.ts';
+import { pluginLimits } from './limits.ts';
 import type { Program } from './program.ts';
 
 export interface ProcessListener {

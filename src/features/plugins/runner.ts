@@ -9,7 +9,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { eventLimits, pluginLimits } from '../../lib/limits.ts';
+import { eventLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { PluginConfig } from '../../platform/config/plugins.ts';
 import type {
@@ -20,6 +20,7 @@ import type {
   ScoreQuestion,
 } from '../../protocol/plugin-messages.ts';
 import type { EventFeed } from './event-feed.ts';
+import { pluginLimits } from './limits.ts';
 import { PluginProcess } from './process.ts';
 import type { Program } from './program.ts';
 

@@ -1,16 +1,17 @@
 // The schema of a Plugin object: the leader's record of one [[plugin]] of cluster.toml, from which the next leader continues.
 
 import { z } from 'zod';
-import type { Fenced, LevelsOf, Preconditions } from '../../model/command.ts';
-import type { Plugin } from '../../model/objects.ts';
+import type { Fenced, Preconditions } from '../../model/command.ts';
+import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import { metadataSchema } from '../../model/metadata.ts';
 import { roles } from '../../model/security/roles.ts';
 
-export const pluginSpecSchema = z.strictObject({
+const pluginSpecSchema = z.strictObject({
   role: z.enum(roles).optional().describe('The role of its requests. Absent: it may send none.'),
   scheduling: z.boolean().describe('Whether it scores nodes for the services that name it.'),
 });
 
-export const pluginStatusSchema = z.strictObject({
+const pluginStatusSchema = z.strictObject({
   state: z
     .enum(['running', 'failing', 'missing'])
     .describe("failing: the leader restarts it with back-off; missing: the leader's cluster.toml lacks it."),
@@ -18,6 +19,15 @@ export const pluginStatusSchema = z.strictObject({
   message: z.string().optional().describe('Why it is failing or missing.'),
   cursor: z.string().describe('Events with an id up to this one have been delivered.'),
 });
+
+const pluginSchema = z.strictObject({
+  kind: z.literal('Plugin').describe('What sort of object it is.'),
+  metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
+  spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
+  status: pluginStatusSchema.describe('Its state on the leader.'),
+});
+
+type Plugin = z.infer<typeof pluginSchema>;
 
 export type PluginCommand =
   /** The state and the cursor of a plugin. Without `uid` it creates the object; refused for another uid. */
@@ -27,4 +37,7 @@ export type PluginCommand =
       >)
   | ({ readonly kind: 'plugin.delete'; readonly name: string } & Preconditions);
 
-export const pluginLevels: LevelsOf<PluginCommand> = { 'plugin.report': 2, 'plugin.delete': 2 };
+export const pluginModel = {
+  commands: commandSet<PluginCommand>({ 'plugin.report': 2, 'plugin.delete': 2 }),
+  objects: { Plugin: pluginSchema },
+} satisfies FeatureModel;

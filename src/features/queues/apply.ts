@@ -5,10 +5,10 @@
 // M3. A failed delivery returns the message to its old place, or makes it a dead letter when it has no retries left.
 // M4. A repeated push adds nothing, even if a consumer has deleted its message meanwhile: the message leaves a tombstone.
 
-import { unreachable } from '../../lib/assert.ts';
-import { queueLimits } from '../../lib/limits.ts';
+import { present, unreachable } from '../../lib/assert.ts';
 import type { CommandResult } from '../../model/command.ts';
 import {
+  dataText,
   type MessageRow,
   type MessageStatus,
   type QueueStep,
@@ -16,20 +16,26 @@ import {
   type StepOutcome,
   timerOf,
 } from '../../model/jobs/queue-records.ts';
+import { hasCapacityForMessage, queuesOf } from '../../model/jobs/triggers.ts';
 import { failed, ready, readyAfter } from '../../server/state/apply/delivery.ts';
-import { consumeMessages } from '../../server/state/apply/trigger.ts';
-import type { Appliers, CommandOf } from '../../server/state/apply/validate.ts';
+import { createRun } from '../../server/state/apply/job-run.ts';
+import { receiptOfRun } from '../../server/state/apply/run-message.ts';
+import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
+import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { bytesOf, type QueueSize } from '../../server/state/queues.ts';
+import { bytesOf, deliveryOrder, type QueueSize } from '../../server/state/queues.ts';
+import { queueLimits } from './limits.ts';
 import type { QueueCommand } from './schema.ts';
 
 type StepOf<Kind extends QueueStep['kind']> = Extract<QueueStep, { kind: Kind }>;
 type MessageStep = Exclude<QueueStep, StepOf<'push' | 'take'>>;
 
-export const queueAppliers: Appliers<QueueCommand> = {
-  'queue.batch': applyQueueBatch,
-  'job.consume': consumeMessages,
-};
+export const queueState = {
+  appliers: {
+    'queue.batch': applyQueueBatch,
+    'job.consume': consumeMessages,
+  },
+} satisfies FeatureState<QueueCommand>;
 
 function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {
   return { kind: 'done', outcomes: steps.map((step) => applyStep(overlay, step)) };
@@ -105,4 +111,33 @@ function changed(overlay: Overlay, row: MessageRow, step: MessageStep): MessageR
 
 function hidden({ index }: Overlay, { receipt, hideSeconds }: StepOf<'take' | 'extend'>): MessageStatus {
   return { state: 'hidden', receipt, timer: { index, seconds: hideSeconds } };
+}
+
+/** A message is hidden in the entry that creates its run, so no failure separates the two. */
+function consumeMessages(overlay: Overlay, { job }: CommandOf<'job.consume'>): CommandResult {
+  if (overlay.get('job', job) === undefined) return stale(`job "${job}" is gone`);
+  let runs = 0;
+  while (runs < queueLimits.runsPerEntryMax && consumeOne(overlay, job)) runs += 1;
+  return runs > 0 ? { kind: 'done' } : stale(`job "${job}" has no message, or no room for one`);
+}
+
+/** False if no run was created. */
+function consumeOne(overlay: Overlay, name: string): boolean {
+  const job = present(overlay.get('job', name), 'a new run deletes no job');
+  const [row] = queuesOf(job)
+    .flatMap((queue) => overlay.queues.first(queue) ?? [])
+    .sort(deliveryOrder);
+  if (row === undefined || !hasCapacityForMessage(job)) return false;
+  const attempts = row.attempts + 1;
+  const created = createRun(overlay, name, {
+    startedBy: { kind: 'queue', name: row.queue, id: row.id },
+    env: { ORION_QUEUE: row.queue, ORION_MESSAGE_ID: row.id, ORION_MESSAGE_ATTEMPT: String(attempts) },
+    input: { data: dataText(JSON.parse(row.json)) },
+    tasks: 1,
+    retries: 0, // the queue retries, so that a failing message does not hold up the others
+  });
+  if (created.kind !== 'object') return false;
+  const status = { state: 'hidden', receipt: receiptOfRun(created.object) } as const;
+  overlay.queues.update({ ...row, attempts, retries: job.spec.retries ?? row.retries, status });
+  return true;
 }

@@ -7,10 +7,11 @@
 import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { limits, queueLimits } from '../../lib/limits.ts';
+import { limits } from '../../lib/limits.ts';
 import type { QueueStep, StepOutcome } from '../../model/jobs/queue-records.ts';
 import { accepted } from '../../server/api/context.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import { queueLimits } from './limits.ts';
 
 interface AppliedStep {
   readonly outcome: StepOutcome;

@@ -2,16 +2,16 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { type MessageKey, type QueueStep, receiptOf } from '../../model/jobs/queue-records.ts';
-import { extendBodySchema, releaseBodySchema } from '../../protocol/api/queues.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { unknownHere } from '../../server/api/errors.ts';
 import { bodyTextOf, count, queryOf } from '../../server/api/request.ts';
 import type { Batcher } from './batcher.ts';
+import { queueLimits } from './limits.ts';
 import type { LongPolls } from './long-polls.ts';
 import { messageView, noSuch, type OfQueue, queueOf } from './requests.ts';
+import { extendBodySchema, releaseBodySchema } from './schema.ts';
 
 type OfMessage = { Params: { name: string; id: string } };
 

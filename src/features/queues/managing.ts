@@ -2,10 +2,8 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { type MessageRow, type MessageState, messageStates } from '../../model/jobs/queue-records.ts';
-import { requeueBodySchema } from '../../protocol/api/queues.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { count, optionalBodyOf, queryOf } from '../../server/api/request.ts';
 import { sendItems } from '../../server/api/resources/list-text.ts';
@@ -13,7 +11,9 @@ import { viewAs, viewFor } from '../../server/api/resources/reading.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import type { View } from '../../server/state/view.ts';
+import { queueLimits } from './limits.ts';
 import { messageView, noSuch, type OfQueue, queueOf } from './requests.ts';
+import { requeueBodySchema } from './schema.ts';
 
 const messagesIn = (
   { queues }: View,

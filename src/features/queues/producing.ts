@@ -4,15 +4,15 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { StepOutcome } from '../../model/jobs/queue-records.ts';
-import { type ParsedPush, pushBatchBodySchema, pushBodySchema } from '../../protocol/api/queues.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { bodyTextOf, queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Batcher } from './batcher.ts';
+import { queueLimits } from './limits.ts';
 import { type OfQueue, queueOf } from './requests.ts';
+import { type ParsedPush, pushBatchBodySchema, pushBodySchema } from './schema.ts';
 
 export function producerRoutes(app: FastifyInstance, { bodies }: ApiContext, batcher: Batcher): void {
   const push = async (request: FastifyRequest<OfQueue>, pushed: readonly ParsedPush[]): Promise<string[]> => {

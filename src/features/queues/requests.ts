@@ -5,8 +5,8 @@ import { assert } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
-import type { Message } from '../../protocol/api/queues.ts';
 import { invalid, preconditionsOf } from '../../server/api/request.ts';
+import type { Message } from './schema.ts';
 
 export type OfQueue = { Params: { name: string } };
 

@@ -5,10 +5,10 @@
 // T2. Followers keep time too, so a new leader continues the timers. A restarted peer starts them again.
 
 import { present } from '../../lib/assert.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { type MessageRow, type QueueStep, timerOf } from '../../model/jobs/queue-records.ts';
 import type { ControlOptions } from '../../server/control/control.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { queueLimits } from './limits.ts';
 
 type Options = Pick<ControlOptions, 'view' | 'propose' | 'nowMs' | 'onError'>;
 

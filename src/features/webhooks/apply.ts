@@ -3,11 +3,14 @@
 import type { CommandResult } from '../../model/command.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
 import { createRun } from '../../server/state/apply/job-run.ts';
-import { type Appliers, type CommandOf, refused } from '../../server/state/apply/validate.ts';
+import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
+import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import type { WebhookCommand } from './schema.ts';
 
-export const webhookAppliers: Appliers<WebhookCommand> = { 'job.hook': runHook };
+export const webhookState = {
+  appliers: { 'job.hook': runHook },
+} satisfies FeatureState<WebhookCommand>;
 
 function runHook(overlay: Overlay, command: CommandOf<'job.hook'>): CommandResult {
   const { hook, delivery, event, input } = command;

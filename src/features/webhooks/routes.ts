@@ -20,7 +20,7 @@ import { provenDelivery } from './signatures.ts';
 
 type HookCommand = Extract<CommandBody, { kind: 'job.hook' }>;
 
-export const hookRoute = '/hooks/:name';
+const hookRoute = '/hooks/:name';
 
 export function hookRoutes(app: FastifyInstance, context: ApiContext): void {
   app.register(async (scope) => {

@@ -1,6 +1,6 @@
 // The command of an incoming webhook.
 
-import type { LevelsOf } from '../../model/command.ts';
+import { commandSet, type FeatureModel } from '../../model/feature.ts';
 
 /** Starts a run. `secret` names the secret with which the sender authenticated. */
 export type WebhookCommand = {
@@ -12,4 +12,6 @@ export type WebhookCommand = {
   readonly input: { readonly data: string; readonly encoding?: 'base64' };
 };
 
-export const webhookLevels: LevelsOf<WebhookCommand> = { 'job.hook': 2 };
+export const webhookModel = {
+  commands: commandSet<WebhookCommand>({ 'job.hook': 2 }),
+} satisfies FeatureModel;

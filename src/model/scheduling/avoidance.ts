@@ -10,7 +10,8 @@
 
 import { limits } from '../../lib/limits.ts';
 import { modelLimits } from '../limits.ts';
-import type { Assignment, Condition, Service } from '../objects.ts';
+import type { Condition } from '../metadata.ts';
+import type { Assignment, Service } from '../objects.ts';
 import { isFaultOfNode } from '../services/replica.ts';
 
 /** The condition that holds the records: `False` while a node is avoided. */

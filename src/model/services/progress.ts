@@ -1,7 +1,7 @@
 // The words in which a rollout is told: the condition Progressing of a service, and the result of its revisions.
 // Shared by the reconciler, which says how it goes, and apply, which begins revisions and notes what becomes of them.
 
-import type { Condition } from '../objects.ts';
+import type { Condition } from '../metadata.ts';
 import type { RevisionRow } from '../records.ts';
 
 type Statement = Omit<Condition, 'lastTransitionTime'>;

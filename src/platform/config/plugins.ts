@@ -1,7 +1,7 @@
 // The schema of [[plugin]] in cluster.toml (docs/guides/plugins.md).
 
 import { z } from 'zod';
-import { pluginLimits } from '../../lib/limits.ts';
+import { pluginLimits } from '../../features/plugins/limits.ts';
 import { objectKinds } from '../../model/kinds.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { roles } from '../../model/security/roles.ts';

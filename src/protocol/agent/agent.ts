@@ -6,15 +6,10 @@
 // A3. Any message may be lost with its connection: on a new one the agent reports everything again.
 
 import { z } from 'zod';
+import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
-import {
-  labelsSchema,
-  replicaReportShape,
-  resourcesSchema,
-  runtimeSchema,
-  workloadSchema,
-} from '../../model/objects.ts';
+import { replicaReportShape, resourcesSchema, runtimeSchema, workloadSchema } from '../../model/objects.ts';
 import { gpuUsageSchema, machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
 import { mountRulesSchema } from '../../model/services/container-schema.ts';
 import { replicaDataSchema } from '../../model/services/data-schema.ts';

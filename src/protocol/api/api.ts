@@ -4,7 +4,8 @@
 
 import { z } from 'zod';
 import type { Origin } from '../../model/command.ts';
-import { serviceSpecSchema, timestampSchema } from '../../model/objects.ts';
+import { timestampSchema } from '../../model/metadata.ts';
+import { serviceSpecSchema } from '../../model/objects.ts';
 import { imageIdSchema } from '../../model/services/image-pin.ts';
 import { objectDiff, plannedReplica } from './dry-run.ts';
 import type { problemSchema } from './problem-schema.ts';

@@ -5,7 +5,9 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import { mergeParts } from '../../lib/merge-parts.ts';
 import { rolloutActions } from '../../model/command.ts';
+import * as features from '../../model/features.ts';
 import { manifestSchema } from '../../model/manifest/schema.ts';
 import { objectSchemas } from '../../model/objects.ts';
 import { unbindBodySchema } from '../../model/services/data-schema.ts';
@@ -24,25 +26,23 @@ import {
   transferResponseSchema,
 } from './api.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
-import { certificateBodySchema } from './certificate-body.ts';
 import {
-  inviteResponseSchema,
   inviteBodySchema,
-  joinResponseSchema,
+  inviteResponseSchema,
   joinBodySchema,
-  renewResponseSchema,
-  renewBodySchema,
-  rotateBodySchema,
+  joinResponseSchema,
   lockBodySchema,
   newMachineSchema,
   offerBodySchema,
+  renewBodySchema,
+  renewResponseSchema,
+  rotateBodySchema,
   securityResponseSchema,
 } from './machines.ts';
 import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
 import { addSchema } from './members.ts';
 import { auditResponseSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
-import { queueResponses, queueBodies } from './queues.ts';
 import { moveBodySchema, rebalanceResponseSchema } from './rebalance.ts';
 import { runBodySchema } from './run-body.ts';
 import { secretBodySchema } from './secrets.ts';
@@ -66,7 +66,7 @@ function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
 const given = {
   ...objectSchemas,
   ...listSchemas(),
-  ...queueResponses,
+  ...mergeParts(features, 'responses'),
   ApplyAnswer: applyResponseSchema,
   LossAnswer: lossResponseSchema,
   RebalanceAnswer: rebalanceResponseSchema,
@@ -132,9 +132,8 @@ const taken = {
       ),
   }),
   PromoteBody: z.strictObject({}),
-  ...queueBodies,
+  ...mergeParts(features, 'bodies'),
   SecretBody: secretBodySchema,
-  CertificateBody: certificateBodySchema,
   TokenBody: tokenBodySchema,
   InviteBody: inviteBodySchema,
   JoinBody: joinBodySchema,

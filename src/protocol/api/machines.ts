@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { apiAddress, isDialable, parseAddress } from '../../lib/address.ts';
 import { limits } from '../../lib/limits.ts';
+import { timestampSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
-import { timestampSchema } from '../../model/objects.ts';
 import { secretKeySchema } from './secrets.ts';
 
 const roleSchema = z.enum(['peer', 'agent']);

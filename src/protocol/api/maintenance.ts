@@ -1,7 +1,7 @@
 // What people ask of a node over HTTP: `POST /api/nodes/NAME/drain` and `/labels`.
 
 import { z } from 'zod';
-import { labelsSchema } from '../../model/objects.ts';
+import { labelsSchema } from '../../model/metadata.ts';
 
 /** 30 days. */
 const deadlineSecondsMax = 2_592_000;

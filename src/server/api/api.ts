@@ -8,15 +8,14 @@
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
-import { archiveContentRoute } from '../../features/archives/routes.ts';
-import { PluginRequests } from '../../features/plugins/requests.ts';
-import { hookRoute } from '../../features/webhooks/routes.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
+import type { Feature } from '../feature.ts';
+import * as features from '../features.ts';
 import { type CallerFacts, Callers, everyone } from './callers.ts';
 import { Clients, type ClientSocket } from './clients.ts';
 import type { ApiContext } from './context.ts';
@@ -26,8 +25,8 @@ import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
-import { featureRoutes } from './features.ts';
 import { LargeWrites } from './large-writes.ts';
+import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
 import { backupRoutes } from './resources/backup.ts';
@@ -52,7 +51,7 @@ import { tunnelRoute, type TunnelSource, tunnelUpgrade } from './resources/tunne
 import { usageRoutes } from './resources/usage.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
 import { documentRoutes } from './spec/documents.ts';
-import { accessTo } from './spec/table.ts';
+import { accessTo, pathsWith } from './spec/table.ts';
 import { operationOf } from './submit.ts';
 import { Turns } from './turns.ts';
 import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
@@ -120,7 +119,7 @@ export function buildApi(options: ApiOptions): Api {
   addRoutes(app, context);
   watchRoutes(app, context, hub);
   sessionRoutes(app, context, { credentials, clock });
-  for (const add of featureRoutes) add(app, context, clock);
+  for (const { routes } of Object.values<Feature>(features)) routes?.serve(app, context, clock);
   routeUpgrades(app.server, {
     routes: {
       ...options.upgrades,
@@ -207,6 +206,8 @@ function guardRoutes(
 ): void {
   const { permitted, clients, endingOf, origins, servePage } = guards;
   const methodsOf = trackMethods(app);
+  const gzipPaths = pathsWith('acceptsGzip');
+  const anyHostPaths = pathsWith('anyHost');
   app.addHook('onRequest', (request, reply, done) => {
     const { socket } = request.raw;
     const ending = endingOf(socket);
@@ -215,9 +216,9 @@ function guardRoutes(
       return done(ending);
     }
     clients.take(socket);
-    const mayCompress = request.routeOptions.url === archiveContentRoute;
+    const mayCompress = gzipPaths.has(request.routeOptions.url);
     assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
-    if (request.routeOptions.url !== hookRoute && !permitted(request.raw)) return done(unknownHere()); // H2
+    if (!anyHostPaths.has(request.routeOptions.url) && !permitted(request.raw)) return done(unknownHere()); // H2
     if (origins.share(request, reply)) return;
     if (!request.is404) return done();
     const methods = methodsOf(request.url);

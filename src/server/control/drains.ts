@@ -5,7 +5,8 @@
 // D2. After the deadline the replicas that are left are asked to stop, in one entry.
 // D3. The condition Drained changes only with what it says: a drain that waits writes nothing.
 
-import type { Assignment, Condition, Node, Service } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
+import type { Assignment, Node, Service } from '../../model/objects.ts';
 import { drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
 import { boundNode, unbindHint } from '../../model/services/binding.ts';
 import { progressingType } from '../../model/services/progress.ts';

@@ -3,19 +3,11 @@
 // Equal occurrences give equal messages, so that they are counted as one event: no pids, no times, no log lines (which may also hold
 // secrets). Changes of settings and events cause no events.
 
+import { orderedType } from '../../features/certificates/schema.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
-import { orderedType } from '../../model/network/certificate-schema.ts';
-import type {
-  Assignment,
-  Certificate,
-  Condition,
-  Event,
-  Job,
-  Node,
-  Run,
-  Service,
-} from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
+import type { Assignment, Certificate, Event, Job, Node, Run, Service } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
 import { isRevert, progressingType } from '../../model/services/progress.ts';
 import { isLive } from '../../model/services/replica.ts';

@@ -1,6 +1,6 @@
 // What proxies need to know of the cluster: pure functions from the state to the rows of src/model/network/network-rows.ts.
 
-import { dnsSetting, localZones } from '../../model/network/dns-zones.ts';
+import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import { parseNetworkKey } from '../../model/network/network-rows.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';

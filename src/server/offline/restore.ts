@@ -5,10 +5,9 @@
 
 import { createReadStream, readFileSync } from 'node:fs';
 import { open, readdir, rename, rm } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { makeGenesis } from '../../../raft/genesis.ts';
 import { asPeerId, type Member } from '../../../raft/types.ts';
-import { restoreArchives } from '../../features/archives/restoring.ts';
 import { assert } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
@@ -18,6 +17,8 @@ import { makeDirectories } from '../../platform/fs/directories.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { type BackupChunk, type BackupHeader, readBackup } from '../../protocol/backup.ts';
 import type { Restored, RestoreOptions } from '../../protocol/recovery.ts';
+import type { Feature } from '../feature.ts';
+import * as features from '../features.ts';
 import { enrolRestoredPeer } from '../security/restoring.ts';
 import { decodeRow } from '../state/row-codec.ts';
 import { securityKey } from '../state/row.ts';
@@ -51,8 +52,8 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
       const voter: Member = { storeId: storage.log.identity.storeId, peerId, api, raft };
       const genesis = makeGenesis({ name: config.name, founders: [voter] }, hash128);
       await storage.state.load();
-      if (header.archives !== undefined) {
-        await restoreArchives(join(partial, 'archives'), readBackup(bytesOf(options.backupFile)));
+      for (const { restore } of Object.values<Feature>(features)) {
+        await restore?.(partial, header, () => readBackup(bytesOf(options.backupFile)));
       }
       const { index } = await beginBehind(storage, {
         genesis,

@@ -9,17 +9,11 @@
 
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
-import {
-  type CertificateFiles,
-  readCertificateFiles,
-} from '../../features/certificates/certificate-files.ts';
-import { readLocalCas } from '../../features/certificates/local-cas.ts';
 import { addressOfUrl, formatAddress } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
-import { certificateSecret } from '../../model/network/network-rows.ts';
 import {
   type CredentialRow,
   type JoinedMachine,
@@ -43,18 +37,17 @@ import { presentedBy } from '../../platform/pki/presented.ts';
 import { provedKey } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
-import {
-  type InviteResponse,
-  type JoinResponse,
-  type JoinBody,
-  type NewMachine,
-  type RenewResponse,
-  type SecurityResponse,
+import type {
+  InviteResponse,
+  JoinBody,
+  JoinResponse,
+  NewMachine,
+  RenewResponse,
+  SecurityResponse,
 } from '../../protocol/api/machines.ts';
 import type { SecretKey } from '../../protocol/api/secrets.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import { KeptTexts } from './kept-texts.ts';
 import { plainMachines } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
 import { isGood } from './validity.ts';
@@ -65,6 +58,8 @@ export interface RegistrarOptions {
     'view' | 'propose' | 'cluster' | 'stats' | 'peerApis' | 'readBarrier'
   >;
   readonly security: ClusterSecurity;
+  /** The certificates of the CAs for local host names, as PEM. */
+  readonly localCas: () => readonly string[];
   readonly wallMs: () => number;
   /** Brings this peer's own certificate up to date. Never rejects. */
   readonly renewOwn: () => Promise<void>;
@@ -97,9 +92,7 @@ export class Registrar {
       })),
       plain: plainMachines(controlPlane),
       ...(secretKey !== undefined && { secretKey }),
-      localAuthorities: readLocalCas(new KeptTexts({ view: controlPlane.view, security })).map(
-        ({ certificate }) => certificate,
-      ),
+      localAuthorities: this.#options.localCas(),
     };
   }
 
@@ -108,15 +101,6 @@ export class Registrar {
     const key = this.#secretKey();
     if (key === undefined) throw new OrionError('CONFLICT', keepsNoSecrets('converting'));
     return sealSecretFor(key, name, secret);
-  }
-
-  /** A certificate from files, checked, with its key sealed. Throws INVALID. */
-  readCertificate(name: string, files: CertificateFiles): Extract<CommandBody, { kind: 'certificate.put' }> {
-    const { mode } = this.#options.security;
-    if (mode !== 'locked') throw new OrionError('CONFLICT', keepsNoSecrets(mode));
-    const { privateKey, ...facts } = readCertificateFiles(files, this.#options.wallMs());
-    const sealed = this.sealSecret(certificateSecret(name), Buffer.from(privateKey));
-    return { kind: 'certificate.put', name, ...facts, sealed };
   }
 
   /** To whom secrets of services are sealed. */

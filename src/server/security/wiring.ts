@@ -30,7 +30,7 @@ export interface PeerSecurity {
   readonly locking: Locking;
   readonly conversion: Conversion;
   /** These work on the leader alone. */
-  readonly leaderParts: readonly [FirstProposal, JoiningPeers];
+  readonly controllers: readonly [FirstProposal, JoiningPeers];
 }
 
 const wallMs = (): number => systemClock.wallMs();
@@ -44,6 +44,7 @@ export function createPeerSecurity(options: {
   readonly links: ConversionOptions['links'];
   /** Nobody may speak plain text any more. */
   readonly onLocked: () => void;
+  readonly localCas: () => readonly string[];
   readonly log: Log;
 }): PeerSecurity {
   const { peer, id, dataDir, credentials, links, onLocked, log } = options;
@@ -78,7 +79,13 @@ export function createPeerSecurity(options: {
       sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
       tokenSigner: () => (security.secrets.length === 0 ? undefined : signToken),
     },
-    registrar: new Registrar({ controlPlane: peer, security, wallMs, renewOwn: () => renewal.look() }),
+    registrar: new Registrar({
+      controlPlane: peer,
+      security,
+      localCas: options.localCas,
+      wallMs,
+      renewOwn: () => renewal.look(),
+    }),
     renewal,
     locking,
     conversion: new Conversion({
@@ -93,7 +100,7 @@ export function createPeerSecurity(options: {
       clock: systemClock,
       report: log,
     }),
-    leaderParts: [
+    controllers: [
       new FirstProposal({
         view,
         directory: dataDir,

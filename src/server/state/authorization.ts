@@ -18,6 +18,7 @@ import {
 } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { settingsOf } from '../../model/services/references.ts';
+import { featureNeedsAdmin } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
 import { same } from './same.ts';
 import type { RowChange, View } from './view.ts';
@@ -35,6 +36,7 @@ export function refusalForDeveloper(
   if (!isEnforced(view)) return undefined;
   const reasons = [
     reasonForCommand(view, command),
+    featureNeedsAdmin(view, command),
     ...changes.map((change) => reasonForChange(view, change)),
   ];
   const reason = reasons.find((one) => one !== undefined);

@@ -1,6 +1,6 @@
 // Conditions of an object: sorted by type, each with the moment at which its status last turned.
 
-import type { Condition } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
 import { byCodeUnits } from './row.ts';
 
 export type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;

@@ -11,11 +11,11 @@ import { assert } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';
 import { byRunNumber } from '../../model/jobs/jobs.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
+import type { Metadata } from '../../model/metadata.ts';
 import type {
   Assignment,
   Event,
   Job,
-  Metadata,
   Node,
   Route,
   Run,

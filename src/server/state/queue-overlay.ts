@@ -1,7 +1,7 @@
 // The queues as one command sees them: reads go through to the stored messages, and writes stay here until the entry is kept.
 
+import { queueLimits } from '../../features/queues/limits.ts';
 import { hash128 } from '../../lib/hash.ts';
-import { queueLimits } from '../../lib/limits.ts';
 import { type MessageKey, type MessageRow, receiptOf } from '../../model/jobs/queue-records.ts';
 import { bytesOf, deliveryOrder, type MessageWrite, type Queues, type QueueSize } from './queues.ts';
 import { messageKey, type RowKey, type RowWrite } from './row.ts';

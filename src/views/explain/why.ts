@@ -4,7 +4,8 @@
 // W1. The filters are those of the scheduler (fit.ts). Two facts are missing, since only the leader knows them: whether a ready node has
 //     a session at this moment, and which commands are planned but not applied yet.
 
-import type { Assignment, Condition, Event, Node, Service } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
+import type { Assignment, Event, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
 import { type Asking, type FitVerdict, checkFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';

@@ -1,7 +1,8 @@
 // The view of services. In the terminal UI a row unfolds to its replicas.
 
+import type { Condition } from '../../model/metadata.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
-import type { Assignment, Condition, Service, ServiceSpec } from '../../model/objects.ts';
+import type { Assignment, Service, ServiceSpec } from '../../model/objects.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { shownState } from '../../model/services/replica.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';

@@ -1,7 +1,7 @@
 // What a key does to the rows that are marked, or to the selected one: one table for the keys, the hints and the help.
 
 import { isAttempt } from '../../model/jobs/jobs.ts';
-import type { Condition } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
 import { progressingType } from '../../model/services/progress.ts';
 import { removal } from '../kinds/list.ts';
 import * as jobs from './job-questions.ts';

@@ -1,6 +1,7 @@
 // How a service is, for people: one word, and one line for what is wrong or what it waits for.
 
-import type { Assignment, Condition, Service } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
 import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReady, messageOfReplica } from '../../model/services/replica.ts';
 import { isAsleep, sleepText } from '../../model/services/sleep.ts';

@@ -1,6 +1,6 @@
 // Describe in the UIs: the facts of one object, then its conditions, replicas and events.
 
-import type { Condition } from '../../model/objects.ts';
+import type { Condition } from '../../model/metadata.ts';
 import { field, heading, metadataFacts } from '../kinds/facts.ts';
 import type { Fact, LiveContext } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';

@@ -1,8 +1,8 @@
 // A producer and a consumer in each client, on one queue.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { queueLimits } from '../../../src/lib/limits.ts';
-import type { Delivery } from '../../../src/protocol/api/queues.ts';
+import { queueLimits } from '../../../src/features/queues/limits.ts';
+import type { Delivery } from '../../../src/features/queues/schema.ts';
 import type { Client, Workload } from './client.ts';
 
 const queuePath = '/api/queues/work';

@@ -1,7 +1,8 @@
 // Parses and evaluates the condition of `orion wait --for`.
 
 import { OrionError } from '../../../lib/errors.ts';
-import type { Condition, OrionObject } from '../../../model/objects.ts';
+import type { Condition } from '../../../model/metadata.ts';
+import type { OrionObject } from '../../../model/objects.ts';
 
 export type Goal =
   | { readonly kind: 'delete' }

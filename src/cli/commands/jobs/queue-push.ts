@@ -1,9 +1,9 @@
 // `orion queue push`: one message, or one for each line of a file.
 
 import { Option } from 'clipanion';
+import { queueLimits } from '../../../features/queues/limits.ts';
+import type { PushBody } from '../../../features/queues/schema.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { queueLimits } from '../../../lib/limits.ts';
-import type { PushBody } from '../../../protocol/api/queues.ts';
 import { parseCount } from '../../arguments.ts';
 import { textOfFile, textOfInput } from '../../project/input-text.ts';
 import { category, inRange, QueueCommand, secondsOf } from './queue.ts';

@@ -2,12 +2,12 @@
 
 import { Option } from 'clipanion';
 import type { QueueClient } from '../../../client/queue.ts';
+import { queueLimits } from '../../../features/queues/limits.ts';
+import type { Message, Queue } from '../../../features/queues/schema.ts';
 import { parseDuration } from '../../../lib/duration.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { queueLimits } from '../../../lib/limits.ts';
 import { dataText } from '../../../model/jobs/queue-records.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
-import type { Message, Queue } from '../../../protocol/api/queues.ts';
 import { ageOf } from '../../../views/text.ts';
 import { parseCount } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';

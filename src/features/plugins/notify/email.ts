@@ -2,8 +2,8 @@
 
 import { createTransport } from 'nodemailer';
 import { messageOf } from '../../../lib/errors.ts';
-import { pluginLimits } from '../../../lib/limits.ts';
 import type { EmailConfig } from '../../../platform/config/plugins.ts';
+import { pluginLimits } from '../limits.ts';
 import { type Channel, lineOf, titleOf } from './channel.ts';
 
 const defaultPorts = { starttls: 587, implicit: 465, off: 25 } as const;

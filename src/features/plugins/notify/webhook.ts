@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../lib/errors.ts';
-import { pluginLimits } from '../../../lib/limits.ts';
 import type { WebhookConfig } from '../../../platform/config/plugins.ts';
+import { pluginLimits } from '../limits.ts';
 import { type Channel, detailOf, lineOf, type Notice, titleOf } from './channel.ts';
 
 type Template = (cluster: string, notices: readonly Notice[]) => object | string;

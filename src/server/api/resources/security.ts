@@ -2,18 +2,17 @@
 
 import type { FastifyInstance } from 'fastify';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandBody, Origin } from '../../../model/command.ts';
+import type { Origin } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
-import type { CertificateBody } from '../../../protocol/api/certificate-body.ts';
 import {
   inviteBodySchema,
   type InviteResponse,
-  type JoinResponse,
   type JoinBody,
   joinBodySchema,
-  type RenewResponse,
+  type JoinResponse,
   renewBodySchema,
+  type RenewResponse,
   rotateBodySchema,
   type SecurityResponse,
 } from '../../../protocol/api/machines.ts';
@@ -33,8 +32,6 @@ export interface Registrar {
   renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse>;
   /** For the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
-  /** For the state. Throws CONFLICT unless the cluster is locked, and INVALID for files that do not serve. */
-  readCertificate(name: string, files: CertificateBody): Extract<CommandBody, { kind: 'certificate.put' }>;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
 }
 

@@ -30,6 +30,10 @@ export interface Route {
   readonly errors: readonly ErrorCode[];
   /** The query is not looked at, so that whatever probes send is taken. */
   readonly anyQuery?: true;
+  /** Served under any Host and Origin, also in an insecure cluster: the route authenticates its callers itself. */
+  readonly anyHost?: true;
+  /** The body may have `Content-Encoding: gzip`. */
+  readonly acceptsGzip?: true;
 }
 
 export interface Parameter {

@@ -1,13 +1,11 @@
 // Every route of the HTTP API, in the order in which it is documented.
 
 import type { Access } from '../../../model/security/roles.ts';
-import { routesOfArchives } from './archives.ts';
+import type { Feature } from '../../feature.ts';
+import * as features from '../../features.ts';
 import { routesOfCluster } from './cluster.ts';
-import { routesOfHooks } from './hooks.ts';
 import { routesOfJobs } from './jobs.ts';
 import { routesOfObjects } from './objects.ts';
-import { routesOfPlugins } from './plugins.ts';
-import { routesOfQueues } from './queues.ts';
 import type { Route } from './route.ts';
 import { routesOfSecrets } from './secrets.ts';
 import { routesOfSecurity } from './security.ts';
@@ -18,26 +16,24 @@ import { routesOfWatches } from './watch.ts';
 
 export const routes: readonly Route[] = [
   ...routesOfObjects,
-  ...routesOfHooks,
-  ...routesOfQueues,
   ...routesOfJobs,
   ...routesOfUsage,
   ...routesOfSecrets,
   ...routesOfTokens,
-  ...routesOfPlugins,
+  ...Object.values<Feature>(features).flatMap((feature) => feature.routes?.spec ?? []),
   ...routesOfSessions,
   ...routesOfWatches,
-  ...routesOfArchives,
   ...routesOfCluster,
   ...routesOfSecurity,
 ];
 
-const byPath = new Map(
-  routes.map((route) => [
-    `${route.method.toUpperCase()} ${route.path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
-    route,
-  ]),
-);
+const serverPath = ({ path }: Route): string => path.replaceAll(/\{(\w+)\}/g, ':$1');
+
+const byPath = new Map(routes.map((route) => [`${route.method.toUpperCase()} ${serverPath(route)}`, route]));
+
+/** The paths, with `:name`, that have a route with this flag. */
+export const pathsWith = (flag: 'anyHost' | 'acceptsGzip'): ReadonlySet<string | undefined> =>
+  new Set(routes.filter((route) => route[flag]).map(serverPath));
 
 /** Who may call a route; `path` as the server writes it, with `:name`. Only admins may call a route that is not in the table. */
 export const accessTo = (method: string, path: string): Access =>

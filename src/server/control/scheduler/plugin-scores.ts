@@ -6,8 +6,8 @@
 // S3. An answer holds for one generation of the workload. It expires with time, and when a node appears or changes its labels, but
 //     only after one plan: a cluster whose nodes change all the time still places replicas.
 
+import { pluginLimits } from '../../../features/plugins/limits.ts';
 import { messageOf } from '../../../lib/errors.ts';
-import { pluginLimits } from '../../../lib/limits.ts';
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Resources, Service } from '../../../model/objects.ts';
 import type { NodeScores, ScoreQuestion } from '../../../protocol/plugin-messages.ts';

@@ -1,7 +1,8 @@
 // Which replica runs a hook of its service: a ready one of the current revision first, then any whose agent is there and knows hooks.
 // Its end is reported by that agent. If its node is down, the run is given up, but never started a second time.
 
-import type { Assignment, Condition, Service } from '../../../model/objects.ts';
+import type { Condition } from '../../../model/metadata.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import type { HookRun } from '../../../model/services/hooks.ts';
 import { isLive, isReady } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';

@@ -1,7 +1,8 @@
 // The conditions that the reconciler sets on a service: Placed, Progressing, and NodesUsable while the service avoids nodes.
 // It writes them only if they change: an idle cluster writes nothing.
 
-import type { Assignment, Condition, Service } from '../../../model/objects.ts';
+import type { Condition } from '../../../model/metadata.ts';
+import type { Assignment, Service } from '../../../model/objects.ts';
 import {
   isRevert,
   progressingType,

@@ -1,6 +1,7 @@
 // What apply writes for the rules of src/model/security/privileges.ts: the inheritance of objects that are older, and the rules for agents.
 
-import type { Job, Metadata, Service } from '../../../model/objects.ts';
+import type { Metadata } from '../../../model/metadata.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import {
   containerMounts,
   type Inheritance,

@@ -1,7 +1,7 @@
 // Settles the message of a run, in the entry that ends the run. Success deletes the message. A run that was killed, cancelled or lost
 // returns it at once. After a failure of the program itself, the message is delayed, since the cause may take a while to pass.
 
-import { queueLimits } from '../../../lib/limits.ts';
+import { queueLimits } from '../../../features/queues/limits.ts';
 import { retryDelaySeconds } from '../../../model/jobs/queue-records.ts';
 import type { Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';

@@ -13,7 +13,6 @@ import {
 } from './assignment.ts';
 import { unbind } from './binding.ts';
 import { recordEvents } from './event.ts';
-import { applyFeatureCommand } from './features.ts';
 import { endHook, giveHook, loseHook } from './hooks.ts';
 import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
@@ -23,6 +22,7 @@ import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from '.
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState } from './node.ts';
 import { setProxy } from './proxy.ts';
+import { applyFeatureCommand } from './registry.ts';
 import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
 import { deleteRoute } from './route.ts';
 import { autoscaleService } from './scaling.ts';

@@ -8,11 +8,6 @@ import type { ObjectRow } from '../row.ts';
 
 export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
 
-/** An apply function for each of these commands. */
-export type Appliers<Body extends CommandBody> = {
-  readonly [Kind in Body['kind']]: (overlay: Overlay, command: CommandOf<Kind>) => CommandResult;
-};
-
 /** Nothing that the command wrote is kept. */
 export function refused(code: ErrorCode, message: string, issues: readonly Issue[] = []): CommandResult {
   return { kind: 'refused', code, message, issues };

@@ -1,6 +1,5 @@
 // The routes of queues. The role readonly sees the number of messages, but not their data.
 
-import { queueLimits } from '../../../lib/limits.ts';
 import {
   consistency,
   countParameter,
@@ -11,7 +10,8 @@ import {
   type Route,
   unavailable,
   writing,
-} from './route.ts';
+} from '../../server/api/spec/route.ts';
+import { queueLimits } from './limits.ts';
 
 const queue = '/api/queues/{name}';
 const common = { tag: 'queues', access: 'developer' } as const;
@@ -51,7 +51,7 @@ const change = {
 } as const;
 const bulk = { ...change, responses: { 200: jsonResponse('MessageCount', 'the number of messages') } };
 
-export const routesOfQueues: readonly Route[] = [
+export const queueSpec: readonly Route[] = [
   {
     ...read,
     path: '/api/queues',

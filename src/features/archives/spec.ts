@@ -1,6 +1,6 @@
 // The routes of archives with the files of services.
 
-import { jsonResponse, type Parameter, type Route } from './route.ts';
+import { jsonResponse, type Parameter, type Route } from '../../server/api/spec/route.ts';
 
 const size = (name: string, description: string): Parameter => ({
   name,
@@ -14,7 +14,7 @@ const content = {
   schema: { type: 'string', format: 'binary' },
 } as const;
 
-export const routesOfArchives: readonly Route[] = [
+export const archiveSpec: readonly Route[] = [
   {
     method: 'get',
     path: '/api/archives',
@@ -55,6 +55,7 @@ export const routesOfArchives: readonly Route[] = [
       'When a request breaks off, the peer keeps the bytes that came.',
     ].join(' '),
     query: [size('offset', 'of the first byte of the body, at most what was received; absent: 0'), total],
+    acceptsGzip: true,
     binaryBody: 'application/octet-stream',
     responses: { 200: jsonResponse('ArchiveStatus', 'what this peer has now') },
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],

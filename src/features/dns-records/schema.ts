@@ -1,7 +1,7 @@
 // The setting `orion-dns`: zones whose records the cluster keeps, and the provider of each.
 
 import { z } from 'zod';
-import { parseYamlSetting } from '../documents/yaml-setting.ts';
+import { parseYamlSetting } from '../../model/documents/yaml-setting.ts';
 
 export const dnsSetting = 'orion-dns';
 

@@ -8,9 +8,9 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import type { Role } from '../../model/security/roles.ts';
 import type { PluginRequest, PluginResponse } from '../../protocol/plugin-messages.ts';
-import { admitAs } from '../../server/api/callers.ts';
-import type { ClientSocket } from '../../server/api/clients.ts';
-import { accessTo, returnsJson } from '../../server/api/spec/table.ts';
+import { admitAs } from './callers.ts';
+import type { ClientSocket } from './clients.ts';
+import { accessTo, returnsJson } from './spec/table.ts';
 
 export class PluginRequests {
   readonly #app: FastifyInstance;

@@ -1,6 +1,12 @@
 // The route of webhooks.
 
-import { type Answer, idempotencyKey, type Parameter, type Route, writing } from './route.ts';
+import {
+  type Answer,
+  idempotencyKey,
+  type Parameter,
+  type Route,
+  writing,
+} from '../../server/api/spec/route.ts';
 
 const header = (name: string, description: string): Parameter => ({
   name,
@@ -20,7 +26,7 @@ const names = (description: string, required: readonly string[]): Answer => ({
   },
 });
 
-export const routesOfHooks: readonly Route[] = [
+export const webhookSpec: readonly Route[] = [
   {
     method: 'post',
     path: '/hooks/{name}',
@@ -37,6 +43,7 @@ export const routesOfHooks: readonly Route[] = [
       header('Webhook-Signature', 'Standard Webhooks, with Webhook-Id and Webhook-Timestamp'),
       { ...idempotencyKey, description: 'identifies a delivery that has no signature' },
     ],
+    anyHost: true,
     binaryBody: '*/*',
     responses: {
       200: names('the event `ping`: the secret is right, and nothing runs', ['job']),

@@ -1,16 +1,15 @@
-// Connects the scaling controllers to a peer, and to the load that its dispatcher measures.
+// Autoscaling: scales services by the load that the dispatcher measures.
 
 import { messageOf } from '../../lib/errors.ts';
-import type { FeatureHost } from '../../server/feature.ts';
+import type { Feature, FeatureHost } from '../../server/feature.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { Sleeper } from './scale-to-zero.ts';
 
-export function scalingControllers({
-  peer,
-  dispatcher,
-  clock,
-  log,
-}: FeatureHost): readonly [Autoscaler, Sleeper] {
+export const autoscalingFeature = {
+  start: (host) => ({ controllers: scalingControllers(host) }),
+} satisfies Feature;
+
+function scalingControllers({ peer, dispatcher, clock, log }: FeatureHost): readonly [Autoscaler, Sleeper] {
   const { usage, traffic, demand } = dispatcher;
   const common = {
     view: peer.view,

@@ -1,0 +1,42 @@
+// Certificates for the hosts of routes: uploaded, from an ACME CA, or from a local CA.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { OrionError } from '../../lib/errors.ts';
+import type { Feature, FeatureHost } from '../../server/feature.ts';
+import { KeptTexts } from '../../server/security/kept-texts.ts';
+import { dnsZonesOf } from '../dns-records/feature.ts';
+import { CertificateController } from './controller.ts';
+import { readLocalCas } from './local-cas.ts';
+import { orderElsewhere } from './order.ts';
+import { certificateRoutes, certificateSpec } from './routes.ts';
+
+export const certificateFeature = {
+  routes: { spec: certificateSpec, serve: certificateRoutes },
+  start: (host) => {
+    const texts = new KeptTexts({ view: host.peer.view, security: host.security });
+    const localCas = (): readonly string[] => readLocalCas(texts).map(({ certificate }) => certificate);
+    return { controllers: [certificateController(host, texts)], ports: { localCas } };
+  },
+} satisfies Feature;
+
+function certificateController(host: FeatureHost, texts: KeptTexts): CertificateController {
+  const { peer, config, clock, log } = host;
+  return new CertificateController({
+    view: peer.view,
+    texts,
+    name: config.name,
+    propose: (term, body) => peer.proposeAsLeader(term, body),
+    wallMs: () => clock.wallMs(),
+    placeOrder: orderElsewhere,
+    recordsFor: (hostName, term, signal) =>
+      dnsZonesOf(host).challengeRecords(hostName, {
+        signal,
+        mayWrite: () => {
+          if (signal.aborted || peer.controlTerm() !== term)
+            throw new OrionError('STALE', 'another peer leads the cluster now');
+        },
+      }),
+    wait: (ms, signal) => delay(ms, undefined, { signal }),
+    log,
+  });
+}

@@ -1,0 +1,27 @@
+// Plugins: programs from cluster.toml that run on the leader, receive events and score nodes.
+
+import { dirname } from 'node:path';
+import type { Feature } from '../../server/feature.ts';
+import { Plugins } from './plugins.ts';
+import { pluginRoutes, pluginSpec } from './routes.ts';
+
+export const pluginFeature = {
+  routes: { spec: pluginSpec, serve: pluginRoutes },
+  startEarly: ({ peer, id, config, configFile, openSecret, serve, onStop, clock, log }) => {
+    const plugins = new Plugins({
+      configs: config.plugins,
+      cluster: config.name,
+      peer: id,
+      directory: dirname(configFile),
+      view: peer.view,
+      lookUp: (kind, name) =>
+        kind === 'secret' ? openSecret(name) : peer.view.settings.get(name)?.spec.data,
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      serve,
+      clock,
+      log,
+    });
+    onStop(() => plugins.close());
+    return { controllers: [plugins], ports: { score: plugins.score.bind(plugins) } };
+  },
+} satisfies Feature;

@@ -1,0 +1,44 @@
+// Queues: durable messages for services and jobs.
+
+import { messageOf } from '../../lib/errors.ts';
+import type { Feature, FeatureHost } from '../../server/feature.ts';
+import type { Metric, Reading } from '../../server/telemetry/metrics.ts';
+import { QueueConsumers } from './job-consumers.ts';
+import { queueRoutes } from './routes.ts';
+import { queueSpec } from './spec.ts';
+import { QueueTimers } from './timers.ts';
+
+export const queueFeature = {
+  routes: { spec: queueSpec, serve: queueRoutes },
+  start: (host) => ({ controllers: queueControllers(host), metrics: queueMetrics(host) }),
+} satisfies Feature;
+
+function queueControllers({ peer, clock, log }: FeatureHost): readonly [QueueTimers, QueueConsumers] {
+  const options = {
+    view: peer.view,
+    propose: peer.proposeAsLeader.bind(peer),
+    soon: (callback: () => void) => clock.soon(callback),
+    nowMs: () => clock.monotonicMs(),
+    onError: (error: unknown) => log({ error: messageOf(error) }, 'a queue controller failed'),
+  };
+  return [new QueueTimers(options), new QueueConsumers(options)];
+}
+
+function queueMetrics({ peer: { view } }: FeatureHost): readonly Metric[] {
+  const read = (): Reading =>
+    view.queues.names().flatMap((queue) =>
+      Object.entries(view.queues.counts(queue)).map(([state, value]) => ({
+        labels: { queue, state },
+        value,
+      })),
+    );
+  return [
+    {
+      name: 'queue_messages',
+      help: 'Messages in each queue that has any.',
+      kind: 'gauge',
+      read,
+      labels: ['queue', 'state'],
+    },
+  ];
+}

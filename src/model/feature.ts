@@ -1,0 +1,30 @@
+// What a feature declares in its schema.ts. features.ts lists the declarations.
+
+import type { z } from 'zod';
+
+type Schemas = Readonly<Record<string, z.ZodType>>;
+
+export interface FeatureModel {
+  /** Built with {@link commandSet}. */
+  readonly commands: object;
+  /** By kind. Each kind also needs a line in kinds.ts, which the CLI loads without zod. */
+  readonly objects?: Schemas;
+  /** Request and response bodies, by their names in the OpenAPI document. */
+  readonly bodies?: Schemas;
+  readonly responses?: Schemas;
+}
+
+/** By kind, the feature level from which a command may be in the log. `commandType` exists only for the compiler. */
+export type CommandSet<Body extends { readonly kind: string }> = Readonly<Record<Body['kind'], number>> & {
+  readonly commandType?: Body;
+};
+
+export function commandSet<Body extends { readonly kind: string }>(
+  levels: Readonly<Record<Body['kind'], number>>,
+): CommandSet<Body> {
+  return levels;
+}
+
+export type CommandsOf<Model> = Model extends { readonly commands: { readonly commandType?: infer Body } }
+  ? Body
+  : never;

@@ -1,0 +1,41 @@
+// The parts that objects of all kinds share: metadata, labels and conditions.
+
+import { z } from 'zod';
+import { labelKeyPattern } from './scheduling/label-selector.ts';
+
+/** Decimal log index of an object's last change; opaque to clients. */
+const resourceVersionSchema = z.string().regex(/^[0-9]{1,16}$/, 'a resourceVersion is a decimal number');
+
+/** RFC 3339 in UTC with milliseconds, stamped by the leader. */
+export const timestampSchema = z.iso.datetime();
+
+/** Label keys and values: 1 to 63 (values: 0 to 63) characters of a-z, A-Z, 0-9, `-`, `_`, `.` and, in keys, `/`. */
+export const labelsSchema = z.record(
+  z.string().regex(labelKeyPattern, 'not a label key'),
+  z.string().regex(/^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/, 'not a label value'),
+);
+
+export const metadataSchema = z.strictObject({
+  name: z.string().describe('Unique among objects of its kind.'),
+  uid: z.string().describe('Unique for ever: an object that is made again under the same name has another.'),
+  labels: z.record(z.string(), z.string()).describe('For selectors.'),
+  annotations: z.record(z.string(), z.string()).describe('Kept for programs; nothing is selected by them.'),
+  resourceVersion: resourceVersionSchema.describe(
+    'Log index of the last change: what watches resume from and If-Match compares. Opaque.',
+  ),
+  generation: z.int().min(1).describe('Rises by one with every change of the spec, from 1.'),
+  createdAt: timestampSchema.describe('By the clock of the leader.'),
+  updatedAt: timestampSchema.describe('When anything of it changed last.'),
+  owner: z.string().optional().describe('`metadata.name` of the manifest that applied it.'),
+});
+
+export const conditionSchema = z.strictObject({
+  type: z.string().describe('What it speaks of, as Available, Placed or Progressing.'),
+  status: z.enum(['True', 'False', 'Unknown']).describe('Whether it holds.'),
+  reason: z.string().describe('One word in CamelCase, for programs.'),
+  message: z.string().describe('One sentence, for people.'),
+  lastTransitionTime: timestampSchema.describe('When the status changed last.'),
+});
+
+export type Metadata = z.infer<typeof metadataSchema>;
+export type Condition = z.infer<typeof conditionSchema>;

@@ -1,0 +1,75 @@
+// Builds the controllers that belong to no feature, and runs controllers on real timers.
+
+import { messageOf } from '../../lib/errors.ts';
+import { eventLimits, limits } from '../../lib/limits.ts';
+import { supportedLevel } from '../../model/level.ts';
+import { Control } from '../control/control.ts';
+import { EventRecorder } from '../control/events.ts';
+import { type Controller, runWhileLeading } from '../control/leader-loop.ts';
+import { LevelRaise } from '../control/level-raise.ts';
+import { PluginScores } from '../control/scheduler/plugin-scores.ts';
+import type { PeerHost } from '../feature.ts';
+
+export interface PeerControl {
+  readonly control: Control;
+  readonly recorder: EventRecorder;
+  readonly levelRaise: LevelRaise;
+}
+
+export function createControl(
+  { peer, id, clock, log }: PeerHost,
+  score: ConstructorParameters<typeof PluginScores>[0]['ask'],
+): PeerControl {
+  const scores = new PluginScores({
+    view: peer.view,
+    ask: score,
+    onEvent: (event) => recorder.record(event),
+    nowMs: () => clock.monotonicMs(),
+  });
+  const control = new Control({
+    scores,
+    view: peer.view,
+    propose: (term, body) => peer.proposeAsLeader(term, body),
+    nowMs: () => clock.monotonicMs(),
+    wallMs: () => clock.wallMs(),
+    soon: (callback) => clock.soon(callback),
+    onError: (error) => log({ error: messageOf(error) }, 'a controller failed'),
+  });
+  const recorder = new EventRecorder({
+    self: id,
+    members: () => {
+      const { peers, alarms } = peer.cluster();
+      const lacksFiles = (id: string): boolean =>
+        alarms.some((alarm) => alarm.kind === 'archives' && alarm.peer === id);
+      return peers.map(({ id, voter }) => ({ id, voter, lacksFiles: lacksFiles(id) }));
+    },
+    propose: (term, body) => peer.proposeAsLeader(term, body),
+    nowMs: () => clock.monotonicMs(),
+    wallMs: () => clock.wallMs(),
+    isUnderLoad: () => {
+      const { waitingProposals, unflushedRows } = peer.measures();
+      return (
+        waitingProposals > eventLimits.waitingProposalsMax || unflushedRows > eventLimits.unflushedRowsMax
+      );
+    },
+    onDropped: (count) => log({ count }, 'events were dropped under load'),
+    onError: (error) => log({ error: messageOf(error) }, 'events cannot be recorded'),
+  });
+  const levelRaise = new LevelRaise({
+    view: peer.view,
+    supportedLevel,
+    members: () => peer.cluster().peers.map(({ level }) => level ?? null),
+    propose: (term, body) => peer.proposeAsLeader(term, body),
+    onError: (error) => log({ error: messageOf(error) }, 'the level cannot be raised'),
+  });
+  return { control, recorder, levelRaise };
+}
+
+/** Runs `controllers` while the peer leads, until it stops. */
+export function runControllers({ peer, onStop }: PeerHost, controllers: readonly Controller[]): void {
+  const stop = runWhileLeading(peer, controllers, (tick) => {
+    const timer = setInterval(tick, limits.controlTickMs);
+    return () => clearInterval(timer);
+  });
+  onStop(async () => stop());
+}

@@ -1,0 +1,77 @@
+// Connects the HTTP API to the other parts of a peer.
+
+import { pathToFileURL } from 'node:url';
+import { systemClock } from '../../lib/clock.ts';
+import { builtPath, helperPath } from '../../platform/helper-programs.ts';
+import { securityToPeers } from '../../platform/pki/entrance.ts';
+import { type Api, buildApi } from '../api/api.ts';
+import { createBodies } from '../api/bodies.ts';
+import type { ApiContext } from '../api/context.ts';
+import { planDryRun } from '../control/scheduler/dry-run.ts';
+import { planLoss } from '../control/scheduler/loss.ts';
+import { planRebalance } from '../control/scheduler/rebalance.ts';
+import type { FeatureHost } from '../feature.ts';
+import { metricsOf } from '../metrics.ts';
+import { proxyMetrics } from '../proxy-metrics.ts';
+import type { PeerSecurity } from '../security/wiring.ts';
+import { type Metric, Metrics } from '../telemetry/metrics.ts';
+import type { PeerControl } from './controllers.ts';
+import type { OpenedPeer } from './open-peer.ts';
+import type { PeerStorage, Site } from './site.ts';
+
+interface ApiParts extends Pick<ApiContext, 'archives'> {
+  readonly storage: PeerStorage;
+  readonly transport: OpenedPeer['transport'];
+  readonly security: PeerSecurity;
+  readonly control: PeerControl['control'];
+  readonly featureMetrics: readonly Metric[];
+  readonly ownApi: () => string;
+}
+
+export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
+  const { config, listed, version, ports, apiEntrance, log } = site;
+  const { peer, dispatcher } = host;
+  const { storage, transport, control, archives } = parts;
+  const { access, registrar, locking } = parts.security;
+  const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
+  host.onStop(() => bodies.close());
+  const schedulingFacts = (): { liveNodes: ReadonlySet<string> | undefined; wallMs: number } => {
+    const mayControl = peer.controlTerm() !== undefined; // Only the leader tracks sessions.
+    return { liveNodes: mayControl ? control.liveNodes : undefined, wallMs: systemClock.wallMs() };
+  };
+  return buildApi({
+    controlPlane: peer,
+    bodies,
+    metrics: new Metrics({
+      about: { peer: listed.id, version },
+      metrics: [
+        ...metricsOf({ peer, log: storage.log, transport, dispatcher }),
+        ...parts.featureMetrics,
+        ...proxyMetrics(dispatcher.traffic),
+      ],
+    }),
+    logs: dispatcher,
+    usage: dispatcher.usage,
+    archives,
+    planner: {
+      dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),
+      loss: (node) => planLoss(peer.view, node, schedulingFacts()),
+      rebalance: () => planRebalance(peer.view, schedulingFacts()),
+    },
+    access,
+    registrar,
+    locking,
+    openSecret: host.openSecret,
+    allowedHosts: config.peers.map((one) => one.api),
+    ownApi: parts.ownApi,
+    dashboardDirectory: builtPath('web'),
+    tunnels: dispatcher.tunnels,
+    upgrades: {
+      '/ws': { access: 'agent', upgrade: dispatcher.upgrade },
+      '/ws/tunnel': { access: 'agent', upgrade: dispatcher.upgradeTunnel },
+    },
+    refusalOf: (socket) => apiEntrance.refusalOf(socket),
+    securityToPeers: () => securityToPeers(ports),
+    log,
+  });
+}

@@ -1,0 +1,27 @@
+// Passes each command of a feature to the feature that declared it.
+
+import { unreachable } from '../../../lib/assert.ts';
+import { mergeParts } from '../../../lib/merge-parts.ts';
+import type { CommandBody, CommandResult, FeatureCommand } from '../../../model/command.ts';
+import type { Appliers, FeatureState } from '../feature.ts';
+import * as features from '../features.ts';
+import type { Overlay } from '../overlay.ts';
+import type { View } from '../view.ts';
+
+/** Does not compile if a command in src/model/features.ts has no apply function. */
+const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
+
+const states: readonly (Pick<FeatureState<FeatureCommand>, 'needsAdmin'> & { readonly appliers: object })[] =
+  Object.values(features);
+
+export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): CommandResult {
+  if (!Object.hasOwn(appliers, command.kind)) return unreachable(command as never);
+  const apply = appliers[command.kind] as (overlay: Overlay, command: FeatureCommand) => CommandResult;
+  return apply(overlay, command);
+}
+
+/** Why the feature that owns `command` reserves it for admins; undefined if none does. */
+export function featureNeedsAdmin(view: View, command: CommandBody): string | undefined {
+  const owner = states.find((state) => Object.hasOwn(state.appliers, command.kind));
+  return owner?.needsAdmin?.(view, command as FeatureCommand);
+}

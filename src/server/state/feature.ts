@@ -1,0 +1,20 @@
+// What a feature declares in its apply.ts. features.ts lists the declarations.
+
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { CommandOf } from './apply/validate.ts';
+import type { Overlay } from './overlay.ts';
+import type { View } from './view.ts';
+
+/** An apply function for each of these commands. */
+export type Appliers<Body extends CommandBody> = {
+  readonly [Kind in Body['kind']]: (overlay: Overlay, command: CommandOf<Kind>) => CommandResult;
+};
+
+export interface FeatureState<Body extends CommandBody> {
+  readonly appliers: Appliers<Body>;
+  /**
+   * Why the role `developer` may not run `command`, or undefined. For rules that depend on the state; the route has the fixed role.
+   * The reason is stored in the audit.
+   */
+  needsAdmin?(view: View, command: Body): string | undefined;
+}
