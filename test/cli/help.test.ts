@@ -18,7 +18,7 @@ test('help shows every command in a group, each with one line that says what it 
 test('the help of get lists every kind with its short names', async () => {
   const help = (await orion(['get', '--help'])).stdout.replaceAll(/\s+/g, ' ');
   const listed = /Kinds: ([^.]+)\./.exec(help)?.[1]?.match(/\w+/g);
-  expect(listed).toEqual(kinds.flatMap(({ plural, short }) => [plural, ...short]));
+  expect(listed).toEqual(kinds.flatMap(({ plural, short }) => [plural].concat(short)));
 });
 
 test('a word with commands below it shows those', async () => {

@@ -121,7 +121,7 @@ export class ClusterPromoteCommand extends MembersCommand {
   static override paths = [['cluster', 'promote']];
   static override usage = {
     category: 'Cluster',
-    description: 'Promote a learner that has caught up to a voter.',
+    description: 'Promote a caught-up learner to a voter.',
     examples: [['Promote a learner', '$0 cluster promote pi-4']] as [string, string][],
   };
 
