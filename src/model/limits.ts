@@ -6,6 +6,8 @@ import { KiB, MiB, limits } from '../lib/limits.ts';
 export const modelLimits = {
   /** All secrets of one replica, sealed. */
   replicaSecretsBytesMax: 384 * KiB,
+  /** Terms in one selector. */
+  selectorTermsMax: 32,
   /** Manifests in one request. */
   manifestDocumentsMax: 100,
   /** Values within one YAML document, each alias counted as what it stands for. */

@@ -15,8 +15,9 @@ import { formatAddress, type Address } from '../lib/address.ts';
 import { systemClock } from '../lib/clock.ts';
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { Gatherer } from '../lib/gatherer.ts';
-import { limits, servingLimits } from '../lib/limits.ts';
+import { limits } from '../lib/limits.ts';
 import { Pacer } from '../lib/pacer.ts';
+import { servingLimits } from './api/limits.ts';
 
 const loopbackHosts = ['127.0.0.1', '::1'];
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { limits, servingLimits } from '../../src/lib/limits.ts';
+import { limits } from '../../src/lib/limits.ts';
 import { LargeWrites } from '../../src/server/api/large-writes.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 
 const half = servingLimits.largeWritesBytesMax / 2;
 

@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { servingLimits } from '../../src/lib/limits.ts';
 import type { OrionObject, Setting } from '../../src/model/objects.ts';
 import type { List } from '../../src/protocol/api/api.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, peer, problemIn, useApi } from './harness.ts';
 

@@ -4,10 +4,10 @@ import * as fc from 'fast-check';
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { ServingLimits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import type { ApiOptions } from '../../src/server/api/api.ts';
 import type { CallerFacts } from '../../src/server/api/callers.ts';
+import type { ServingLimits } from '../../src/server/api/limits.ts';
 import { settingRow } from './fake-rows.ts';
 import { Client, serve, type Served } from './served.ts';
 

@@ -1,7 +1,7 @@
 // Selectors of lists and watches.
 
 import { expect, test } from 'vitest';
-import { servingLimits } from '../../src/lib/limits.ts';
+import { modelLimits } from '../../src/model/limits.ts';
 import type { OrionObject } from '../../src/model/objects.ts';
 import { fieldSelector, labelSelector } from '../../src/server/api/resources/selectors.ts';
 import { assignmentRow, nodeRow, serviceRow } from './fake-rows.ts';
@@ -78,8 +78,8 @@ test.each(['', 'metadata', 'name=web', 'metadata.name', 'spec.=x', 'metadata..na
 
 test('a selector has no more terms than it may', () => {
   const terms = (count: number): string => Array.from({ length: count }, (_, i) => `l${i}=x`).join();
-  expect(() => labelSelector(terms(servingLimits.selectorTermsMax))).not.toThrow();
-  expect(() => labelSelector(terms(servingLimits.selectorTermsMax + 1))).toThrow(/at most 32 terms/);
+  expect(() => labelSelector(terms(modelLimits.selectorTermsMax))).not.toThrow();
+  expect(() => labelSelector(terms(modelLimits.selectorTermsMax + 1))).toThrow(/at most 32 terms/);
 });
 
 test('however many commas it has, a selector is parted in one pass', () => {

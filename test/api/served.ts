@@ -2,9 +2,9 @@
 
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
 import type { LogSource } from '../../src/protocol/agent/logs.ts';
 import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts';
+import { type ServingLimits, servingLimits } from '../../src/server/api/limits.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { serviceRow } from './fake-rows.ts';
 import { stubParts } from './stub-parts.ts';

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { servingLimits } from '../../src/lib/limits.ts';
 import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import type { Api } from '../../src/server/api/api.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import { openRegistrar } from './open-registrar.ts';
 import { Client, serve } from './served.ts';
 

@@ -5,8 +5,8 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { servingLimits } from '../../src/lib/limits.ts';
 import { type Api, buildApi } from '../../src/server/api/api.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { stubParts } from './stub-parts.ts';
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
-import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
+import { type ServingLimits, servingLimits } from '../../src/server/api/limits.ts';
 import { WatchHub } from '../../src/server/api/watch/hub.ts';
 import type { Watcher } from '../../src/server/api/watch/watcher.ts';
 import type { FakeClock } from '../lib/fake-clock.ts';

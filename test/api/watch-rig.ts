@@ -1,7 +1,7 @@
 // A hub of watchers over a control plane in the test's hand.
 
 import { beforeEach, expect } from 'vitest';
-import { type ServingLimits, servingLimits } from '../../src/lib/limits.ts';
+import { type ServingLimits, servingLimits } from '../../src/server/api/limits.ts';
 import { WatchHub } from '../../src/server/api/watch/hub.ts';
 import { watchRequestOf } from '../../src/server/api/watch/request.ts';
 import { FakeClock } from '../lib/fake-clock.ts';

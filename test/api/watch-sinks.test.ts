@@ -3,8 +3,8 @@
 import type { FastifyReply } from 'fastify';
 import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
-import { servingLimits } from '../../src/lib/limits.ts';
 import { cut } from '../../src/server/api/cuts.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import { EventSink } from '../../src/server/api/watch/sinks.ts';
 
 /** An answer whose reader takes what was written when it is told to. */

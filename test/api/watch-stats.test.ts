@@ -1,8 +1,8 @@
 // The leader's statistics, as watchers hear them.
 
 import { expect, test } from 'vitest';
-import { servingLimits } from '../../src/lib/limits.ts';
 import type { LeaderStats } from '../../src/protocol/api/watch.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import type { Watcher } from '../../src/server/api/watch/watcher.ts';
 import { clusterAt } from './fake-stats.ts';
 import { clock, hub, peer, useWatchHub, watch } from './watch-rig.ts';

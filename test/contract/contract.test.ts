@@ -3,9 +3,10 @@
 
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { limits, servingLimits } from '../../src/lib/limits.ts';
+import { limits } from '../../src/lib/limits.ts';
 import type { Event, Node } from '../../src/model/objects.ts';
 import type { AuditResponse } from '../../src/protocol/api/operations.ts';
+import { servingLimits } from '../../src/server/api/limits.ts';
 import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';

@@ -5,7 +5,7 @@
 // All terms must hold. `!=` and `notin` also hold for labels that are absent.
 
 import { OrionError } from '../../lib/errors.ts';
-import { servingLimits } from '../../lib/limits.ts';
+import { modelLimits } from '../limits.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type LabelTest = (value: string | undefined) => boolean;
@@ -53,10 +53,10 @@ export function parseLabelSelector(text: string, name: string): readonly LabelTe
 /** Parts of `text` between commas. Throws MALFORMED if there are too many. */
 export function selectorTerms(text: string, name: string): readonly string[] {
   const terms = termsOf(text);
-  if (terms.length <= servingLimits.selectorTermsMax) return terms;
+  if (terms.length <= modelLimits.selectorTermsMax) return terms;
   throw new OrionError(
     'MALFORMED',
-    `A ${name} has at most ${servingLimits.selectorTermsMax} terms, and this one ${terms.length}.`,
+    `A ${name} has at most ${modelLimits.selectorTermsMax} terms, and this one ${terms.length}.`,
   );
 }
 

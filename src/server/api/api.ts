@@ -10,7 +10,6 @@ import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
@@ -26,6 +25,7 @@ import { sessionRoutes } from './dashboard/sessions.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
 import { LargeWrites } from './large-writes.ts';
+import { type ServingLimits, servingLimits } from './limits.ts';
 import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -75,7 +75,7 @@ export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'larg
   readonly refusalOf?: (socket: object) => OrionError | undefined;
   /** Default: the system's. */
   readonly clock?: Clock;
-  /** Default: those of lib/limits.ts. */
+  /** Default: those of limits.ts. */
   readonly bounds?: ServingLimits;
 }
 

@@ -11,7 +11,6 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
-import { servingLimits } from '../../lib/limits.ts';
 import type { Token } from '../../model/objects.ts';
 import { includes, type Access, type Role, roles } from '../../model/security/roles.ts';
 import { hasEnded } from '../../model/security/sessions.ts';
@@ -23,7 +22,7 @@ import {
   type Seal,
   type SessionCredentials,
 } from './dashboard/credentials.ts';
-import { apiLimits } from './limits.ts';
+import { apiLimits, servingLimits } from './limits.ts';
 import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =

@@ -8,7 +8,7 @@
 // L4. When the peer stops, each stream is notified once.
 
 import { OrionError } from '../../lib/errors.ts';
-import { type ServingLimits, servingLimits } from '../../lib/limits.ts';
+import { type ServingLimits, servingLimits } from './limits.ts';
 
 /** As much of a socket as is asked of it. */
 export interface ClientSocket {

@@ -5,7 +5,7 @@
 // D2. `begin` resolves when all earlier requests have finished, or after `servingLimits.drainMs`.
 
 import type { OrionError } from '../../lib/errors.ts';
-import { servingLimits } from '../../lib/limits.ts';
+import { servingLimits } from './limits.ts';
 
 /** As much of a server as is asked of it. */
 interface Requests {

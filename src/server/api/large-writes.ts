@@ -8,7 +8,8 @@
 //     safely. A write that has just arrived always has enough time.
 
 import { OrionError } from '../../lib/errors.ts';
-import { limits, servingLimits } from '../../lib/limits.ts';
+import { limits } from '../../lib/limits.ts';
+import { servingLimits } from './limits.ts';
 
 /** What a commit is expected to need at most, in milliseconds: more than that is left of a request that has just come. */
 const neededMsMax = limits.requestMs * 0.75;

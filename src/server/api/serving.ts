@@ -8,11 +8,12 @@
 
 import type { FastifyHttpOptions, RawServerDefault } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import { limits, servingLimits, type ServingLimits } from '../../lib/limits.ts';
+import { limits } from '../../lib/limits.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import type { Clients, ClientSocket } from './clients.ts';
 import { cut } from './cuts.ts';
 import { problemOf } from './errors.ts';
+import { servingLimits, type ServingLimits } from './limits.ts';
 
 export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawServerDefault> {
   return {

@@ -6,12 +6,12 @@
 
 import Fastify, { type FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import { servingLimits } from '../../lib/limits.ts';
 import { firstLevel, supportedLevel } from '../../model/level.ts';
 import type { ClusterView, ReadyResponse } from '../../protocol/api/api.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
 import { sendJson } from './context.ts';
 import { problemOf, unknownHere } from './errors.ts';
+import { servingLimits } from './limits.ts';
 import { servingOptions } from './serving.ts';
 
 export interface WaitingApiOptions {

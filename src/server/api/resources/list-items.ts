@@ -7,7 +7,7 @@
 // Why not one `JSON.stringify` for many objects: it saves a quarter, but the size of a piece is then unknown beforehand.
 // Why not a worker thread: cloning an object for it takes the main thread longer than serialising the object.
 
-import type { ServingLimits } from '../../../lib/limits.ts';
+import type { ServingLimits } from '../limits.ts';
 
 type Bounds = Pick<ServingLimits, 'listKeptBytesMax' | 'listKeptMs'>;
 

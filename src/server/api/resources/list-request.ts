@@ -4,9 +4,9 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import { hash128 } from '../../../lib/hash.ts';
-import { servingLimits } from '../../../lib/limits.ts';
 import type { Collection } from '../../../model/kinds.ts';
 import type { View } from '../../state/view.ts';
+import { servingLimits } from '../limits.ts';
 import type { Query } from '../request.ts';
 import { fellBehind } from '../watch/watcher.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';

@@ -4,9 +4,9 @@
 // T2. Nothing is answered but what the entry names (test/contract: each answer of every test there is judged by it).
 
 import type { ErrorCode } from '../../../lib/errors.ts';
-import { servingLimits } from '../../../lib/limits.ts';
 import type { Access } from '../../../model/security/roles.ts';
 import type { JsonSchema, SchemaName } from '../../../protocol/api/json-schemas.ts';
+import { servingLimits } from '../limits.ts';
 
 export interface Route {
   readonly method: 'get' | 'put' | 'post' | 'delete';

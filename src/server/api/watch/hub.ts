@@ -11,9 +11,9 @@
 
 import type { Clock } from '../../../lib/clock.ts';
 import { isOrionError } from '../../../lib/errors.ts';
-import { type ServingLimits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { ControlPlane, LeaderStats } from '../../peer/control-plane.ts';
+import type { ServingLimits } from '../limits.ts';
 import { WatchFeed, WatchText } from './feed.ts';
 import type { WatchRequest } from './request.ts';
 import { WatchTexts } from './texts.ts';

@@ -9,8 +9,8 @@
 import type { FastifyReply } from 'fastify';
 import type { Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { servingLimits } from '../../../lib/limits.ts';
 import { cut } from '../cuts.ts';
+import { servingLimits } from '../limits.ts';
 import type { WatchSink } from './watcher.ts';
 
 export const eventStream = 'text/event-stream; charset=utf-8';

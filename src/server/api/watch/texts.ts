@@ -6,7 +6,7 @@
 // Why no limit on the number of entries: watchers take turns, so with fewer entries than one turn sends, each watcher
 // would serialise all of them again.
 
-import type { ServingLimits } from '../../../lib/limits.ts';
+import type { ServingLimits } from '../limits.ts';
 import type { WatchText } from './feed.ts';
 
 /** By index; undefined where nothing was selected. */

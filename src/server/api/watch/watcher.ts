@@ -7,10 +7,10 @@
 // N3. The last message gives the reason for closing.
 
 import { OrionError } from '../../../lib/errors.ts';
-import type { ServingLimits } from '../../../lib/limits.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { View } from '../../state/view.ts';
 import { problemOf } from '../errors.ts';
+import type { ServingLimits } from '../limits.ts';
 import { type WatchFeed, type WatchForm, WatchText } from './feed.ts';
 
 /** The connection of a watcher. */
