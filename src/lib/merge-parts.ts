@@ -7,9 +7,8 @@ type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never
   : never;
 
 /** The intersection of the property `Key` of those members of `Union` that have it. */
-export type Merged<Union, Key extends string> = Intersection<
-  Union extends Readonly<Record<Key, infer Part>> ? Part : never
->;
+export type Merged<Union, Key extends string> = object &
+  Intersection<Union extends Readonly<Record<Key, infer Part>> ? Part : never>;
 
 /** Throws if two parts have the same entry. */
 export function mergeParts<Owners extends object, Key extends string>(

@@ -13,6 +13,7 @@ import type { CommandsOf } from './feature.ts';
 import * as features from './features.ts';
 import { jobCommandLevels, type JobControlCommand, type JobUserCommand } from './jobs/job-commands.ts';
 import type { StepOutcome } from './jobs/queue-records.ts';
+import type { manifestKinds, Sections } from './manifest/sections.ts';
 import type { Condition } from './metadata.ts';
 import type { NodeProxy } from './network/network-rows.ts';
 import type { RouteSpec } from './network/route-schema.ts';
@@ -102,6 +103,7 @@ export interface Manifest {
   /** From level 2 on. Absent: none. */
   readonly routes?: readonly ManifestRoute[];
   readonly jobs?: readonly ManifestJob[];
+  readonly sections?: Sections;
 }
 
 /** An agent's report about the replica of one assignment. */
@@ -507,7 +509,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
 };
 
 export interface ObjectChange {
-  readonly kind: 'Service' | 'Route' | 'Job';
+  readonly kind: (typeof manifestKinds)[number];
   readonly name: string;
   readonly action: 'created' | 'updated' | 'deleted' | 'unchanged';
 }

@@ -12,6 +12,17 @@ export interface FeatureModel {
   /** Request and response bodies, by their names in the OpenAPI document. */
   readonly bodies?: Schemas;
   readonly responses?: Schemas;
+  /** By their keys in `spec` of a manifest. */
+  readonly sections?: Readonly<Record<string, ManifestSection>>;
+}
+
+export interface ManifestSection {
+  /** The kind of the objects that it creates. */
+  readonly kind: string;
+  /** The feature level from which a manifest may have it. */
+  readonly level: number;
+  /** The CLI parses a manifest and the peer parses the result, so the schema must accept its own output. */
+  readonly schema: z.ZodType;
 }
 
 /** By kind, the feature level from which a command may be in the log. `commandType` exists only for the compiler. */

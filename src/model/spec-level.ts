@@ -2,6 +2,7 @@
 
 import { type CommandBody, commandLevels } from './command.ts';
 import { firstLevel } from './level.ts';
+import { sectionsLevel } from './manifest/sections.ts';
 import type { ServiceSpec } from './objects.ts';
 import type { Placement } from './scheduling/placement-schema.ts';
 import type { Mount } from './services/container-schema.ts';
@@ -83,5 +84,6 @@ export function levelOf(body: CommandBody): number {
   const ofJobs = body.manifests
     .flatMap(({ jobs = [] }) => jobs)
     .reduce((level, { spec }) => Math.max(level, containerLevel(spec)), ofLists);
-  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), ofJobs);
+  const ofSections = body.manifests.map(({ sections }) => sectionsLevel(sections));
+  return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), Math.max(ofJobs, ...ofSections));
 }

@@ -15,6 +15,7 @@ import { resultOf } from '../../model/services/progress.ts';
 import { scaleDefaults } from '../../model/services/scaling.ts';
 import { isOnDemand } from '../../model/services/sleep.ts';
 import type { ServiceDemand } from '../../protocol/agent/traffic.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
 import { stopping } from '../../server/control/plan.ts';
 import type { View } from '../../server/state/view.ts';
 import { scaling } from './autoscaler.ts';
@@ -30,7 +31,7 @@ interface SleeperOptions {
   readonly onError: (error: unknown) => void;
 }
 
-export class Sleeper {
+export class Sleeper implements Controller {
   readonly #options: SleeperOptions;
   #term: number | undefined;
   /** By the uid of a service. */
@@ -49,10 +50,6 @@ export class Sleeper {
 
   stop(): void {
     this.#term = undefined;
-  }
-
-  onChanges(): void {
-    // Each tick looks at everything.
   }
 
   tick(): void {

@@ -12,6 +12,7 @@ import type { Condition } from '../../model/metadata.ts';
 import { acmeSetting } from '../../model/network/acme-options.ts';
 import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { Certificate } from '../../model/objects.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
 import type { KeptTexts } from '../../server/security/kept-texts.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { dnsSetting } from '../dns-records/schema.ts';
@@ -50,7 +51,7 @@ const lookEveryMs = 5_000;
 const proposeAgainMs = 1_000;
 const refusedWaitMs = 60_000;
 
-export class CertificateController {
+export class CertificateController implements Controller {
   readonly #options: CertificateControllerOptions;
   #run: Run | undefined;
   readonly #signer: Signer;

@@ -13,6 +13,7 @@ import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { eventLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Event } from '../../model/objects.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { dnsRecordLimits } from './limits.ts';
 import { addressesFor } from './node-addresses.ts';
@@ -61,7 +62,7 @@ interface Run {
 
 const kindsThatMatter: ReadonlySet<string> = new Set(['Route', 'Node', 'Setting', 'Secret']);
 
-export class DnsRecordController {
+export class DnsRecordController implements Controller {
   readonly #options: DnsRecordControllerOptions;
   #run: Run | undefined;
 

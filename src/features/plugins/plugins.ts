@@ -17,6 +17,7 @@ import type {
   PluginResponse,
   ScoreQuestion,
 } from '../../protocol/plugin-messages.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
 import type { RowChange, View } from '../../server/state/view.ts';
 import { cursorAtEnd, EventFeed } from './event-feed.ts';
 import { pluginLimits } from './limits.ts';
@@ -39,7 +40,7 @@ interface Running {
 
 type Report = Pick<Plugin, 'spec' | 'status'>;
 
-export class Plugins {
+export class Plugins implements Controller {
   readonly #options: PluginsOptions;
   readonly #running = new Map<string, Running>();
   /** By plugin: the earliest time of its next report (G2). */

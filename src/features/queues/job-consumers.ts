@@ -4,10 +4,11 @@
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
 import { hasCapacityForMessage, queuesOf } from '../../model/jobs/triggers.ts';
 import type { ControlOptions } from '../../server/control/control.ts';
+import type { Controller } from '../../server/control/leader-loop.ts';
 
 type Options = Pick<ControlOptions, 'view' | 'propose' | 'soon' | 'onError'>;
 
-export class QueueConsumers {
+export class QueueConsumers implements Controller {
   readonly #options: Options;
   /** Names of jobs. */
   readonly #inFlight = new Set<string>();

@@ -35,6 +35,7 @@ import {
   manifestSchema,
   manifestServiceSchema,
 } from './schema.ts';
+import { sectionsIn } from './sections.ts';
 import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
 /** Leaves room for the command around it. */
@@ -96,12 +97,14 @@ export function readManifests(
     if (!parsed.success) continue;
     const { metadata, spec } = parsed.data;
     const { routes = [], jobs = [] } = spec;
+    const sections = sectionsIn(spec);
     read.push({
       manifest: {
         owner: metadata.name,
         services: spec.services.map(normalised),
         ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
         ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob) }),
+        ...(sections !== undefined && { sections }),
       },
       document,
     });
@@ -181,7 +184,7 @@ function documentsFor(manifests: readonly Manifest[]): object {
 }
 
 /** The document that says what `manifest` holds. */
-export function documentOf({ owner, services, routes, jobs }: Manifest): object {
+export function documentOf({ owner, services, routes, jobs, sections }: Manifest): object {
   return {
     apiVersion: 'orion/v1',
     kind: 'Config',
@@ -192,6 +195,7 @@ export function documentOf({ owner, services, routes, jobs }: Manifest): object 
       ...(jobs !== undefined && {
         jobs: jobs.map(({ name, labels, spec }) => ({ name, labels, ...askedInJob(spec) })),
       }),
+      ...sections,
     },
   };
 }

@@ -16,6 +16,7 @@ import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
 import { sourceSchema } from '../services/source-schema.ts';
 import { manifestRouteSchema } from './route-schema.ts';
+import { sectionShape } from './sections.ts';
 import { splitShellWords } from './shell-words.ts';
 import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
 
@@ -299,6 +300,7 @@ export const manifestSchema = z.strictObject({
         .max(limits.manifestServicesMax)
         .optional()
         .describe('Programs that run to their end: on demand, by a schedule or by a trigger.'),
+      ...sectionShape,
     })
     .describe('What is asked for.'),
 });

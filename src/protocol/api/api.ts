@@ -4,6 +4,7 @@
 
 import { z } from 'zod';
 import type { Origin } from '../../model/command.ts';
+import { manifestKinds } from '../../model/manifest/sections.ts';
 import { timestampSchema } from '../../model/metadata.ts';
 import { serviceSpecSchema } from '../../model/objects.ts';
 import { imageIdSchema } from '../../model/services/image-pin.ts';
@@ -40,7 +41,7 @@ export const listSchema = <T extends z.ZodType>(item: T) =>
 const changesSchema = z
   .array(
     z.strictObject({
-      kind: z.enum(['Service', 'Route', 'Job']),
+      kind: z.enum(manifestKinds),
       name: z.string(),
       action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
     }),

@@ -1,10 +1,11 @@
 // The answer of a dry run, beside the changes: `POST /api/apply?dryRun=true`.
 
 import { z } from 'zod';
+import { manifestKinds } from '../../model/manifest/sections.ts';
 
 export const objectDiff = z
   .strictObject({
-    kind: z.enum(['Service', 'Route', 'Job']).describe('Kind of the object.'),
+    kind: z.enum(manifestKinds).describe('Kind of the object.'),
     name: z.string().describe('Name of the object.'),
     path: z.string().describe('Dotted path of one value in the object, as `spec.replicas`.'),
     before: z.unknown().exactOptional().describe('What stands there now; absent when nothing does.'),

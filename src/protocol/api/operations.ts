@@ -2,9 +2,10 @@
 
 import { z } from 'zod';
 import type { ErrorCode } from '../../lib/errors.ts';
+import { manifestKinds } from '../../model/manifest/sections.ts';
 
 const changeSchema = z.strictObject({
-  kind: z.enum(['Service', 'Route', 'Job']),
+  kind: z.enum(manifestKinds),
   name: z.string(),
   action: z.enum(['created', 'updated', 'deleted', 'unchanged']),
 });

@@ -10,8 +10,19 @@ export type Appliers<Body extends CommandBody> = {
   readonly [Kind in Body['kind']]: (overlay: Overlay, command: CommandOf<Kind>) => CommandResult;
 };
 
+/**
+ * Applies one section of all manifests in the command, and prunes if the command says so. Runs after services, routes and jobs,
+ * and also if no manifest has the section. A refusal discards the whole command.
+ */
+export type SectionApplier = (
+  overlay: Overlay,
+  command: CommandOf<'manifest.apply'>,
+) => Extract<CommandResult, { kind: 'applied' | 'refused' }>;
+
 export interface FeatureState<Body extends CommandBody> {
   readonly appliers: Appliers<Body>;
+  /** By the names of its manifest sections. */
+  readonly sections?: Readonly<Record<string, SectionApplier>>;
   /**
    * Why the role `developer` may not run `command`, or undefined. For rules that depend on the state; the route has the fixed role.
    * The reason is stored in the audit.

@@ -19,6 +19,7 @@ import { dependencyIssues } from './dependencies.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
+import { sectionAppliers } from './registry.ts';
 import { absorbStopMark, acceptRevert, beginRevision, hasSameRevision, keepAsked } from './revision.ts';
 import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
@@ -66,6 +67,11 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   for (const { kind, name, action } of changes) {
     if (action === 'created' && kind !== 'Route')
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
+  }
+  for (const applySection of sectionAppliers) {
+    const result = applySection(overlay, command);
+    if (result.kind === 'refused') return result;
+    changes.push(...result.changes);
   }
   return { kind: 'applied', changes };
 }
@@ -122,7 +128,9 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
 function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
   const [only, ...others] = command.manifests.flatMap(({ services }) => services);
-  const hasMore = command.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined);
+  const hasMore = command.manifests.some(
+    ({ routes, jobs, sections }) => (routes ?? jobs ?? sections) !== undefined,
+  );
   if (only === undefined || others.length > 0 || hasMore || command.prune) {
     return refused('INVALID', 'If-Match and If-None-Match go with one service, and without prune.');
   }

@@ -3,13 +3,18 @@
 import { unreachable } from '../../../lib/assert.ts';
 import { mergeParts } from '../../../lib/merge-parts.ts';
 import type { CommandBody, CommandResult, FeatureCommand } from '../../../model/command.ts';
-import type { Appliers, FeatureState } from '../feature.ts';
+import type { SectionName } from '../../../model/manifest/sections.ts';
+import type { Appliers, FeatureState, SectionApplier } from '../feature.ts';
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
 import type { View } from '../view.ts';
 
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
+
+const sections: Readonly<Record<SectionName, SectionApplier>> = mergeParts(features, 'sections');
+
+export const sectionAppliers: readonly SectionApplier[] = Object.values(sections);
 
 const states: readonly (Pick<FeatureState<FeatureCommand>, 'needsAdmin'> & { readonly appliers: object })[] =
   Object.values(features);

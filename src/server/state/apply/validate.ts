@@ -9,7 +9,11 @@ import type { ObjectRow } from '../row.ts';
 export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
 
 /** Nothing that the command wrote is kept. */
-export function refused(code: ErrorCode, message: string, issues: readonly Issue[] = []): CommandResult {
+export function refused(
+  code: ErrorCode,
+  message: string,
+  issues: readonly Issue[] = [],
+): Extract<CommandResult, { kind: 'refused' }> {
   return { kind: 'refused', code, message, issues };
 }
 
