@@ -115,7 +115,31 @@ interface Ban {
 const replicated = (file: string): boolean => /^(raft|src\/server\/state)\//.test(ruledAs(file));
 const product = (file: string): boolean => !/^(test|bench)\//.test(file);
 
+/** Files that rename for another purpose than replacing a small file. */
+const renamers = [
+  'src/platform/fs/durable-file.ts',
+  'src/server/storage/', // has its own Disk port, which the simulator replaces
+  // These stream more than fits in memory.
+  'src/cli/commands/cluster/backup.ts',
+  'src/features/archives/store.ts',
+  // These rotate logs, or move directories, links and existing files.
+  'agent/directory.ts',
+  'agent/logs/file.ts',
+  'agent/logs/marks.ts',
+  'agent/secrets/secret-files.ts',
+  'agent/sources/versions.ts',
+  'agent/users/memory-directory.ts',
+  'src/cli/install/accounts.ts',
+  'src/cli/install/program.ts',
+  'src/server/offline/restore.ts',
+];
+
 const bans: readonly Ban[] = [
+  {
+    where: (file) => product(file) && !renamers.some((path) => file.startsWith(path)),
+    pattern: /\brename(Sync)?\(/,
+    instead: 'replace a file with src/platform/fs/durable-file.ts, or add a real rename to `renamers`',
+  },
   {
     where: (file) => replicated(file) || /^src\/server\/(control|peer)\//.test(file),
     pattern: /\bDate\.now\(|\bMath\.random\(|\bperformance\.|\bsetTimeout\(|\bsetInterval\(|\bsetImmediate\(/,

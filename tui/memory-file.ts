@@ -1,10 +1,11 @@
 // The file in which the screen remembers itself: `orion/tui.json` in $XDG_STATE_HOME, else in ~/.local/state. It is written
 // beside and renamed; one that cannot be written is no reason to disturb anybody.
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
+import { replaceFile } from '../src/platform/fs/durable-file.ts';
 import { emptyMemory, type Memory, parseMemory } from '../src/views/model/memory.ts';
 
 export function memoryPath(env: Readonly<Record<string, string | undefined>>): string {
@@ -24,9 +25,7 @@ export function readMemory(path: string): Memory {
 export function writeMemory(path: string, memory: Memory): void {
   try {
     makeDirectories(dirname(path), 0o700);
-    const beside = `${path}.${process.pid}`;
-    writeFileSync(beside, `${JSON.stringify(memory, undefined, 2)}\n`, { mode: 0o600 });
-    renameSync(beside, path);
+    replaceFile(path, `${JSON.stringify(memory, undefined, 2)}\n`, { temporary: `${path}.${process.pid}` });
   } catch {
     // A home that cannot be written to: the next start begins as the first one did.
   }

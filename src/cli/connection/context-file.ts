@@ -3,13 +3,14 @@
 // C1. The file has mode 0600 and is replaced atomically. If it is a symbolic link, as in a dotfiles
 //     repository, its target is replaced.
 
-import { readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
 import { type Contexts, noContexts, parseContexts, withContexts } from '../../platform/config/contexts.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { replaceFile } from '../../platform/fs/durable-file.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -48,9 +49,7 @@ export function writeContexts(env: Environment, contexts: Contexts): void {
   try {
     makeDirectories(dirname(file), 0o700);
     const target = text === undefined ? file : realpathSync(file);
-    const beside = `${target}.${process.pid}.new`;
-    writeFileSync(beside, withContexts(text ?? '', contexts), { mode: 0o600 });
-    renameSync(beside, target);
+    replaceFile(target, withContexts(text ?? '', contexts), { temporary: `${target}.${process.pid}.new` });
   } catch (error) {
     throw new OrionError('CONFIG_INVALID', `cannot write the contexts: ${messageOf(error)}`, {
       cause: error,

@@ -4,10 +4,11 @@
 // ORION_TOKEN and ORION_CA take precedence, for scripts. A token names its cluster's CA, so it is sufficient
 // alone.
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { replaceFile } from '../../platform/fs/durable-file.ts';
 import { textOfFile } from '../project/input-text.ts';
 import { contextFileOf, type Environment } from './context-file.ts';
 
@@ -39,9 +40,7 @@ export function keepCredentials(
   const all: ByContext = credentials === undefined ? others : { ...others, [context]: credentials };
   try {
     makeDirectories(dirname(file), 0o700);
-    const beside = `${file}.${process.pid}.new`;
-    writeFileSync(beside, `${JSON.stringify(all, undefined, 2)}\n`, { mode: 0o600 });
-    renameSync(beside, file);
+    replaceFile(file, `${JSON.stringify(all, undefined, 2)}\n`, { temporary: `${file}.${process.pid}.new` });
   } catch (error) {
     throw new OrionError('CONFIG_INVALID', `cannot write ${file}: ${messageOf(error)}`, { cause: error });
   }

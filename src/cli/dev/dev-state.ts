@@ -4,9 +4,10 @@
 // An exited process keeps its last pid, with `running: false`. A process restarted by hand does not belong to
 // `dev`: it is not listed, and does not stop with it.
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrionError } from '../../lib/errors.ts';
+import { replaceFile } from '../../platform/fs/durable-file.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 
 export interface DevProcess {
@@ -66,7 +67,5 @@ function parse(text: string): DevState | undefined {
 }
 
 export function writeDevState(directory: string, state: DevState): void {
-  const file = fileOf(directory);
-  writeFileSync(`${file}.new`, `${JSON.stringify(state, undefined, 2)}\n`);
-  renameSync(`${file}.new`, file);
+  replaceFile(fileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`, { mode: 0o644 });
 }
