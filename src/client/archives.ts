@@ -1,9 +1,9 @@
-// Archives (src/protocol/api/archives.ts) between this program and the peers: of the command line, of agents, and of peers among each other.
+// Transfers archives (src/protocol/api/archives.ts) to and from peers. Used by the CLI, by agents and between peers.
 //
-// A1. An upload goes in pieces, each a request of its own: a peer takes no request that lasts long. Their size follows the speed of the
-//     connection, and they are compressed where that is slow.
-// A2. A transfer that breaks off goes on where it stopped, with any peer, until it has not come forward for `limits.archiveIdleMs`.
-// A3. An upload ends when a majority of the voters hold the archive: from then on it can be applied.
+// A1. An upload is sent in chunks, one request each, because peers refuse long requests. The chunk size adapts to the speed of
+//     the connection, and chunks are compressed on a slow one.
+// A2. An interrupted transfer resumes on any peer, until it has made no progress for `limits.archiveIdleMs`.
+// A3. An upload completes when a majority of the voters hold the archive. Only then can it be applied.
 
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -19,7 +19,7 @@ import { withinMs } from './time-limit.ts';
 export interface ArchiveUpload extends ArchiveName {
   /** The tar file from `offset` on: the same bytes each time. */
   readonly read: (offset: number) => AsyncIterable<Uint8Array>;
-  /** Bytes that a peer has, at first and after each piece. */
+  /** Reports the bytes that a peer has received, at the start and after each chunk. */
   readonly onProgress?: ((received: number) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -30,24 +30,24 @@ export interface ArchiveReading extends ArchiveName {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** For what a peer says at once, in milliseconds. */
+/** Timeout of a status request. */
 const statusMs = 1_000;
-/** For another short answer, in milliseconds. */
+/** Timeout of other short requests. */
 const answerMs = 3_000;
-/** For the answer to a piece, which the peer writes to its disk first, in milliseconds. */
+/** Timeout for a chunk, which the peer writes to disk before it responds. */
 const pieceMs = 30_000;
-/** Silence of a download after which its peer is asked whether it is there, in milliseconds. */
+/** A download that stalls for this long probes its peer. */
 const silenceMs = 5_000;
-/** Between two rounds over all peers, in milliseconds. */
+/** Pause between two rounds over all peers. */
 const roundPauseMs = 250;
 const pieceBytesMin = 64 * 1024;
 const pieceBytesMax = 8 * 1024 * 1024;
-/** A piece that takes longer makes the next one smaller, in milliseconds. */
+/** A chunk that takes longer shrinks the next one. */
 const slowPieceMs = 2_000;
-/** Slower connections get compressed pieces, in bytes per millisecond: any machine compresses faster. */
+/** Slower connections get compressed chunks: any machine compresses faster than this. */
 const slowBytesPerMs = 2 * 1024;
 
-/** Refusals that no other peer would take back. Elsewhere there may be room, or another state of things. */
+/** Errors that another peer would repeat. For the rest, another peer may have free space or newer state. */
 const isFinal = (error: unknown): boolean =>
   isOrionError(error, 'INVALID', 'MALFORMED', 'TOO_LARGE', 'UNAUTHENTICATED', 'FORBIDDEN', 'LOCKED');
 
@@ -60,13 +60,13 @@ export class ArchiveClient {
   readonly #http: Http;
   readonly #endpoints: () => readonly ApiEndpoint[];
 
-  /** `endpoints`: the peers, the best first; asked again for each round. */
+  /** `endpoints` returns the peers, best first. It is called for each round. */
   constructor(http: Http, endpoints: () => readonly ApiEndpoint[]) {
     this.#http = http;
     this.#endpoints = endpoints;
   }
 
-  /** Of the peer that has most of it. Throws what the peers say if none of them answers that. */
+  /** The status on the peer that has the most bytes. Throws the peers' errors if none returns a status. */
   async status(digest: string): Promise<ArchiveStatus> {
     const failures = new Map<string, unknown>();
     const [most] = await this.#holders(digest, failures);
@@ -74,12 +74,11 @@ export class ArchiveClient {
     return most.status;
   }
 
-  /** Of one peer. */
   statusAt(endpoint: ApiEndpoint, digest: string): Promise<ArchiveStatus> {
     return this.#json(endpoint, 'GET', pathOf(digest), { withinMs: statusMs });
   }
 
-  /** All that one peer has. */
+  /** All archives on one peer. */
   async listAt(endpoint: ApiEndpoint): Promise<readonly ArchiveStatus[]> {
     const { items } = await this.#json<{ readonly items: readonly ArchiveStatus[] }>(
       endpoint,
@@ -89,12 +88,12 @@ export class ArchiveClient {
     return items;
   }
 
-  /** Has a peer copy it from another one; answers what it has at once. */
+  /** Makes a peer copy the archive from another. Returns its status without waiting. */
   fetchAt(endpoint: ApiEndpoint, { digest, bytes }: ArchiveName): Promise<ArchiveStatus> {
     return this.#json(endpoint, 'POST', `${pathOf(digest)}/fetch?bytes=${bytes}`, { withinMs: statusMs });
   }
 
-  /** Resolves once a majority of the voters hold it (A3): soon where they do already. Throws STORE_FULL, INVALID, or why no peer takes it. */
+  /** Resolves once a majority of the voters hold the archive (A3). Throws STORE_FULL, INVALID, or the peers' errors. */
   async upload(upload: ArchiveUpload): Promise<void> {
     const { digest, bytes, signal, onProgress } = upload;
     const pieces = new PieceSize();
@@ -104,7 +103,7 @@ export class ArchiveClient {
       if (total > most) forwardMs = performance.now();
       most = Math.max(most, total);
     };
-    /** Peers that did not take it are asked after the others. */
+    /** Peers that failed are tried last. */
     const failures = new Map<string, unknown>();
     for (;;) {
       signal?.throwIfAborted();
@@ -119,7 +118,7 @@ export class ArchiveClient {
           return await this.#copy(next.endpoint, upload, (received) => onForward(bytes + received));
         } catch (error) {
           signal?.throwIfAborted();
-          const isOthers = isOrionError(error, 'INVALID') && next.status.received > 0; // what was there before was wrong
+          const isOthers = isOrionError(error, 'INVALID') && next.status.received > 0; // the bytes of an earlier upload were wrong
           if (isFinal(error) && !isOthers) throw error;
           pieces.onFailure();
           failures.set(next.endpoint.target, error);
@@ -133,7 +132,7 @@ export class ArchiveClient {
     }
   }
 
-  /** The tar file from `offset` on. The reader compares the digest. Throws why no peer gives it (A2). */
+  /** Streams the tar file from `offset`. The caller verifies the digest. Throws if no peer serves it (A2). */
   async *read(reading: ArchiveReading): AsyncGenerator<Uint8Array, void, undefined> {
     const { digest, bytes, offset = 0, signal } = reading;
     let at = offset;
@@ -149,7 +148,7 @@ export class ArchiveClient {
             yield piece;
           }
           if (at >= bytes) return;
-          failures.set(endpoint.target, new Error('it broke off'));
+          failures.set(endpoint.target, new Error('the download was interrupted'));
         } catch (error) {
           signal?.throwIfAborted();
           if (isFinal(error)) throw error;
@@ -161,7 +160,7 @@ export class ArchiveClient {
     }
   }
 
-  /** What peers have of it, most first; the first that has all of it alone. Those that do not answer are in `failures`. */
+  /** The peers' statuses, most bytes first, or only the first complete one. Records unresponsive peers in `failures`. */
   async #holders(digest: string, failures: Map<string, unknown>): Promise<readonly Held[]> {
     const held: Held[] = [];
     await new Promise<void>((resolve) => {
@@ -208,12 +207,12 @@ export class ArchiveClient {
         const isExpected = answer.received === received + piece.length;
         ({ state, received } = answer);
         onReceived(received);
-        if (state === 'complete' || !isExpected) break; // somebody else uploads it, too
+        if (state === 'complete' || !isExpected) break; // another client is uploading it, too
       }
       if (state !== 'complete' && sent === 0) {
         throw new OrionError(
           'INVALID',
-          `The archive ends after ${received} bytes, and should have ${bytes}.`,
+          `The archive has only ${received} of ${bytes} bytes.`,
         );
       }
     }
@@ -287,9 +286,9 @@ const rankOf = ({ state, received }: ArchiveStatus): number =>
 
 const pathOf = (digest: string): string => `/api/archives/${digest}`;
 
-/** That an archive cannot be applied yet, and why. */
+/** The error for an archive that has too few copies to be applied. */
 export function tooFewCopies({ digest, copies, needed, problems }: ArchiveCopies): OrionError {
-  const why = problems.length === 0 ? 'the others still copy it' : problems.join('; ');
+  const why = problems.length === 0 ? 'the others are still copying' : problems.join('; ');
   const message = `The files ${digest.slice(0, 19)}… are on ${copies} of the ${needed} peers that must hold them: ${why}.`;
   return new OrionError('BUSY', message);
 }
@@ -310,7 +309,7 @@ class PieceSize {
   }
 }
 
-/** `source` in pieces of the size that is right when each begins; a single empty one for nothing. */
+/** Splits `source` into chunks of the current size. An empty source yields one empty chunk. */
 async function* piecesOf(
   source: AsyncIterable<Uint8Array>,
   size: PieceSize,

@@ -1,8 +1,8 @@
-// The client of orion's HTTP API, for every platform that has `fetch`: browsers as they are, Node by way of index.ts.
-// Owns: the requests and what their answers mean. Finding a peer that answers is connection.ts's.
+// The client of orion's HTTP API, for any platform with `fetch`. Browsers use it directly, Node through index.ts.
+// Owns: requests and the meaning of their responses. Does not own: finding a peer (connection.ts).
 //
-// C1. Neither this file nor anything that it imports uses `node:` modules or Node's own globals (`test/tidy.test.ts` and
-//     `test/client/browser.test.ts` fail otherwise). What Node does otherwise comes in as a port.
+// C1. Neither this file nor its imports use `node:` modules or Node's globals (`test/tidy.test.ts` and
+//     `test/client/browser.test.ts` check it). Node-specific behaviour is injected.
 
 import type { CertificateBody } from '../features/certificates/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
@@ -54,26 +54,25 @@ import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from
 
 /** Items of one page of {@link OrionClient.listAll}. */
 const pageItems = 500;
-/** Times that a long list begins anew because what it is as of was forgotten meanwhile. */
+/** How often a paged list starts over because its resourceVersion expired. */
 const listTriesMax = 3;
-/** Requests to lock a cluster whose outcome stays unknown. */
+/** Attempts to lock a cluster while the outcome stays unknown. */
 const lockTriesMax = 5;
 
 /**
- * Every method throws an `OrionError` with the code that a peer gave (`src/protocol/api/error-meanings.ts`), with
- * OUTCOME_UNKNOWN for a write that may have been applied, or with UNREACHABLE, which lists what was tried.
- *
- * Reads, and writes of objects, are sent again, to any peer, until one is answered or the deadline has passed: such a
- * write carries an Idempotency-Key, by which the cluster does it once. Changes of members are sent at most once.
+ * Every method throws an `OrionError`: with the code that a peer returned (`src/protocol/api/error-meanings.ts`), with
+ * OUTCOME_UNKNOWN for a write that may have been applied, or with UNREACHABLE, which lists the peers tried.
+ * Reads and object writes are retried on any peer until the deadline. Such a write carries an Idempotency-Key, so the cluster
+ * applies it once. Membership changes are sent at most once.
  */
 export class OrionClient {
-  /** For clients of one platform (index.ts). */
+  /** For platform-specific subclasses (index.ts). */
   protected readonly connect: Connection['connect'];
   readonly #connection: Connection;
   readonly #archives: ArchiveClient;
   readonly #seal: SealSecret | undefined;
 
-  /** `seal`: without it, the peer that is asked seals secrets. */
+  /** Without `seal`, the receiving peer encrypts secrets. */
   constructor(options: ConnectionOptions, http: Http = fetchHttp, seal?: SealSecret) {
     this.#connection = new Connection(options, http);
     this.#archives = new ArchiveClient(http, () => this.#connection.endpoints);
@@ -81,17 +80,17 @@ export class OrionClient {
     this.#seal = seal;
   }
 
-  /** URLs of all peers that are known, the one that answered last first. */
+  /** URLs of all known peers, the most recently used first. */
   get peers(): readonly string[] {
     return this.#connection.peers;
   }
 
-  /** URLs of the cluster's peers as it told last, and of the one that told it; empty before the first request. */
+  /** URLs of the peers that the cluster last reported, and of the reporting peer. Empty before the first request. */
   get clusterPeers(): readonly string[] {
     return this.#connection.clusterPeers;
   }
 
-  /** Of the peer that answered last; null before the first request, and of one that belongs to none. */
+  /** As reported by the last peer used. Null before the first request, or if that peer belongs to no cluster. */
   get clusterId(): string | null {
     return this.#connection.clusterId;
   }
@@ -154,7 +153,7 @@ export class OrionClient {
     return this.#json({ method: 'GET', path: objectPath(collection, name) + queryText({ ...options }) });
   }
 
-  /** As {@link get}; undefined while the object still has `resourceVersion`: it is not sent again then. */
+  /** Like {@link get}, but returns undefined while the object still has `resourceVersion`. */
   async getChanged<C extends Collection>(
     collection: C,
     name: string,
@@ -169,7 +168,7 @@ export class OrionClient {
     return text === '' ? undefined : (JSON.parse(text) as Collections[C]);
   }
 
-  /** Services, settings, and nodes that are down. */
+  /** Deletes an object, such as a service, a setting or a node that is down. */
   async delete(collection: Collection, name: string, options: WriteOptions = {}): Promise<void> {
     const path = objectPath(collection, name);
     await this.#connection.text({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
@@ -180,7 +179,7 @@ export class OrionClient {
     return this.#json({ method: 'PUT', path, ...jsonBody({ data }, options), ...keyOf(options) });
   }
 
-  /** Nobody can read it again. Throws CONFLICT unless the cluster is locked. */
+  /** The value cannot be read back. Throws CONFLICT in an insecure cluster. */
   async putSecret(name: string, secret: string | Uint8Array, options: PutOptions = {}): Promise<Secret> {
     const { mode, secretKey } = await this.security();
     if (secretKey === undefined) {
@@ -195,7 +194,7 @@ export class OrionClient {
     return this.#json({ method: 'PUT', path, ...jsonBody(body, options), ...keyOf(options) });
   }
 
-  /** A certificate for hosts of routes, with its private key: both PEM. Throws CONFLICT unless the cluster is locked. */
+  /** Stores a certificate for route hosts and its private key, both PEM. Throws CONFLICT in an insecure cluster. */
   async putCertificate(name: string, files: CertificateBody, options: PutOptions = {}): Promise<Certificate> {
     const path = objectPath('certificates', name);
     return this.#json({ method: 'PUT', path, ...jsonBody(files, options), ...keyOf(options) });
@@ -227,12 +226,12 @@ export class OrionClient {
     return this.#json({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
   }
 
-  /** Starts every replica anew, as a new revision with the same spec. `pull`: pull the tag again instead of running the pinned image. */
+  /** Restarts every replica, as a new revision with the same spec. `pull` pulls the tag again instead of running the pinned image. */
   async restart(name: string, options: WriteOptions & { readonly pull?: boolean } = {}): Promise<Service> {
     return this.#postService(name, 'restart', options.pull === true ? { pull: true } : {}, options);
   }
 
-  /** Ends every replica; `replicas` stays as it is, until the service is started. */
+  /** Stops every replica until the service is started. `replicas` keeps its value. */
   async stop(name: string, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'stop', {}, options);
   }
@@ -255,7 +254,7 @@ export class OrionClient {
     });
   }
 
-  /** Moves of replicas that would make nodes even. */
+  /** The replica moves that would balance the nodes. */
   async planRebalance(options: ReadOptions = {}): Promise<RebalanceResponse> {
     return this.#json({ method: 'GET', path: `/api/rebalance${queryText({ ...options })}` });
   }
@@ -286,7 +285,7 @@ export class OrionClient {
     return this.#postNode(node, 'uncordon', {}, options);
   }
 
-  /** Moves the replicas of a node to other nodes. Its condition Drained tells how far that is. */
+  /** Moves a node's replicas to other nodes. Its Drained condition reports the progress. */
   async drain(node: string, { deadlineSeconds, ...options }: DrainOptions = {}): Promise<Node> {
     return this.#postNode(node, 'drain', deadlineSeconds === undefined ? {} : { deadlineSeconds }, options);
   }
@@ -300,7 +299,7 @@ export class OrionClient {
     return this.#postNode(node, 'labels', { labels }, options);
   }
 
-  /** Promotes, aborts, pauses or resumes the rollout of a service. Throws CONFLICT when none is under way. */
+  /** Promotes, aborts, pauses or resumes a service's rollout. Throws CONFLICT if none is in progress. */
   async rollout(name: string, action: RolloutAction, options: WriteOptions = {}): Promise<Service> {
     return this.#postService(name, 'rollout', { action }, options);
   }
@@ -311,19 +310,19 @@ export class OrionClient {
     return this.#json({ method: 'GET', path });
   }
 
-  /** What became of a write, by the id that an unknown outcome names. Throws NOT_FOUND while it has not been applied. */
+  /** The outcome of a write, by the id in an OUTCOME_UNKNOWN error. Throws NOT_FOUND until it is applied. */
   async operation(id: string): Promise<OperationView> {
     return this.#json({ method: 'GET', path: `/api/operations/${encodeURIComponent(id)}` });
   }
 
-  /** Who wrote what, newest first. */
+  /** The audit log, newest first. */
   async audit(options: Pick<ListOptions, 'limit' | 'continue'> = {}): Promise<AuditResponse> {
     return this.#json({ method: 'GET', path: `/api/audit${queryText({ ...options })}` });
   }
 
   /**
-   * What changes, as it happens; begins with what there is, unless `from` is given. Goes on by itself with another peer,
-   * with nothing lost and nothing twice; ends by its signal, by leaving the iteration, or by a refusal of the request.
+   * Streams changes, starting with the current objects unless `from` is given. Fails over to another peer without losing or
+   * repeating a change. Ends when the signal aborts, the caller stops iterating, or the request is refused.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<WatchUpdate, void, undefined> {
     return watchObjects(
@@ -363,8 +362,8 @@ export class OrionClient {
   }
 
   /**
-   * The bytes of a backup, as they come: the form is that of `src/protocol/backup.ts`, and only its end says that it is
-   * whole. Throws UNREACHABLE when it breaks off.
+   * Streams a backup in the format of `src/protocol/backup.ts`. Only its final record proves that it is complete. Throws
+   * UNREACHABLE if the stream is interrupted.
    */
   async *backup(signal?: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
     const done = new AbortController();
@@ -373,39 +372,39 @@ export class OrionClient {
       yield* (await this.#connection.stream({ path: '/api/backup', stop, guard: 'peer' })).body;
     } catch (error) {
       if (isOrionError(error)) throw error;
-      const message = 'The backup broke off: its peer went away. Ask again.';
+      const message = 'The backup was interrupted: lost the connection to the peer. Try again.';
       throw new OrionError('UNREACHABLE', message, { cause: error });
     } finally {
       done.abort();
     }
   }
 
-  /** What the cluster has of the files of a service. */
+  /** How much of an archive the cluster has. */
   async archiveStatus(digest: string): Promise<ArchiveStatus> {
-    await this.cluster(); // tells of further peers
+    await this.cluster(); // discovers the other peers
     return this.#archives.status(digest);
   }
 
   /**
-   * Uploads the files of a service as a tar file, and resolves once a manifest may name them: soon where the cluster has them. Goes on where
-   * an upload before stopped. Throws STORE_FULL where peers have no room, and INVALID where the bytes are not those of the digest.
+   * Uploads a service's files as a tar file, and resolves once a manifest can refer to them. Resumes an earlier upload, and skips
+   * what the cluster already has. Throws STORE_FULL if peers lack space, and INVALID if the bytes do not match the digest.
    */
   async uploadArchive(upload: ArchiveUpload): Promise<void> {
     await this.cluster();
     return this.#archives.upload(upload);
   }
 
-  /** The cluster as the first peer that answers knows it. */
+  /** The cluster as seen by the first peer that responds. */
   async cluster(): Promise<ClusterView> {
     return this.#connection.view();
   }
 
-  /** What the leader knows of peers and nodes: disks, lag, load, builds. Throws NOT_FOUND where a peer of the first release answers. */
+  /** The leader's stats for peers and nodes: disks, lag, load, builds. A peer of the first release throws NOT_FOUND. */
   async stats(): Promise<LeaderStats> {
     return this.#json({ method: 'GET', path: '/api/cluster/stats' });
   }
 
-  /** What replicas and nodes use now. Throws NOT_FOUND where the leader is of an earlier version, as the next two do. */
+  /** Current usage of replicas and nodes. This and the next two methods throw NOT_FOUND if the leader is too old. */
   async usage(): Promise<Usage> {
     return this.#json({ method: 'GET', path: '/api/usage' });
   }
@@ -420,7 +419,7 @@ export class OrionClient {
     return this.#json({ method: 'GET', path: `${objectPath('nodes', node)}/usage` });
   }
 
-  /** The answer is the only one that has the token itself. Throws CONFLICT in an open cluster, or when the name is taken. */
+  /** Only this response contains the token. Throws CONFLICT in an insecure cluster, or if the name is taken. */
   async createToken(token: AskedToken): Promise<NewToken> {
     return this.#json({ method: 'POST', path: '/api/tokens', ...jsonBody(token), key: 'new' });
   }
@@ -430,7 +429,7 @@ export class OrionClient {
     return this.#json({ method: 'POST', path: '/api/session/links' });
   }
 
-  /** The name and role that the cluster knows the caller by. */
+  /** The caller's name and role. */
   async whoami(): Promise<WhoAmI> {
     return this.#json({ method: 'GET', path: '/api/whoami' });
   }
@@ -451,7 +450,7 @@ export class OrionClient {
     return this.#json({ method: 'POST', path: `/api/cluster/peers/${encodeURIComponent(id)}/promote` });
   }
 
-  /** Has leadership handed over to the voter called `to`, or to the one that holds most. */
+  /** Transfers leadership to the voter `to`, or to the most up-to-date one. */
   async transferLeadership(to?: string): Promise<TransferResponse> {
     return this.#json({ method: 'POST', path: '/api/cluster/transfer', ...jsonBody({ to }) });
   }
@@ -461,38 +460,38 @@ export class OrionClient {
     return this.#json({ method: 'POST', path: '/api/cluster/pause', ...jsonBody({ seconds }) });
   }
 
-  /** Whether the cluster is locked, and its certificates. */
+  /** Whether the cluster is secure, and its certificates. */
   async security(): Promise<SecurityResponse> {
     return this.#json({ method: 'GET', path: '/api/security' });
   }
 
-  /** A token with which one box can join: with a peer, or with an agent alone. */
+  /** A token with which one machine can join, as a peer or only as an agent. */
   async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteResponse> {
     return this.#json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
   }
 
-  /** Begins to lock an open cluster, or with `finish` ends plain text there. */
+  /** Starts securing an insecure cluster. With `finish`, stops accepting plain text. */
   async lock(how: LockRequest): Promise<SecurityResponse> {
     const request = { method: 'POST', path: '/api/security/lock', ...jsonBody(how) } as const;
     for (let tries = 1; ;) {
       try {
         const answer = await this.#json<SecurityResponse>(request);
-        if (answer.mode !== 'open') return answer; // open: its keys are being made, and a peer waits a second before it says so
+        if (answer.mode !== 'open') return answer; // while keys are generated, a peer waits a second and then reports `open`
       } catch (error) {
-        // The same request again changes nothing.
+        // The request is idempotent.
         if (tries === lockTriesMax || !isOrionError(error, 'OUTCOME_UNKNOWN')) throw error;
         tries += 1;
       }
     }
   }
 
-  /** Replaces the authority of the cluster; with `finish`, forgets what was before the current one. */
+  /** Rotates the cluster's CA. With `finish`, stops trusting earlier CAs. */
   async rotateAuthority({ finish }: { readonly finish: boolean }): Promise<SecurityResponse> {
     const answerMs = limits.rotateMs;
     return this.#json({ method: 'POST', path: '/api/security/rotate', answerMs, ...jsonBody({ finish }) });
   }
 
-  /** Whether the first peer that answers can serve; if not, why. */
+  /** Whether the first peer that responds is ready, and if not, why. */
   async health(): Promise<ReadyResponse> {
     const { body } = await this.#connection.answer('/readyz');
     return JSON.parse(body) as ReadyResponse;

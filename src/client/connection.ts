@@ -1,13 +1,13 @@
-// Requests to whichever peer answers: reads anywhere, writes once.
+// Sends requests to any peer that responds, and makes sure that a write is applied at most once.
 //
-// T1. Every try has a time-out, every request a deadline: a slow or hung peer never hangs its caller.
-// T2. A request goes only to a peer that answered within the last second, one that may not be sent twice only to a peer
-//     that has just answered: one that is off, or paused with its port open, costs a probe, and not a long time-out or an
-//     unknown outcome. Peers are probed in a race (race.ts).
-// T3. A write that was sent and not answered may have been applied. With a key it is sent again, to any peer, since the
-//     cluster knows a write by its key; without one it is OUTCOME_UNKNOWN, and never sent to anyone else.
-// T4. 503 and RATE_LIMITED say that nothing was applied: the next peer is asked, until the deadline.
-// T5. Once an outcome was unknown, only an answer to the same key says more: no refusal to serve does.
+// T1. Every attempt has a timeout and every request a deadline, so a slow or hung peer never hangs the caller.
+// T2. A request goes only to a peer that responded within the last second, and a request that cannot be repeated only to one that
+//     has just responded. A peer that is off, or paused with its port open, then costs a probe instead of a long timeout or an
+//     unknown outcome. Probes race (race.ts).
+// T3. A write without a response may have been applied. With a key it is retried on any peer, because the cluster deduplicates by
+//     key. Without one it fails with OUTCOME_UNKNOWN and is never sent again.
+// T4. 503 and RATE_LIMITED mean that nothing was applied: the next peer is tried, until the deadline.
+// T5. Once an outcome is unknown, only a result for the same key settles it. A refusal to serve does not.
 
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -24,18 +24,18 @@ import { securityOf } from './security.ts';
 import { withinMs } from './time-limit.ts';
 
 export interface ConnectionOptions {
-  /** URLs of peers' APIs, as `http://127.0.0.1:6060`; at least one. Others of the same cluster are found from there. */
+  /** API URLs of one or more peers, such as `http://127.0.0.1:6060`. The client discovers the others. */
   readonly peers: readonly string[];
   /**
-   * The authority of the cluster, whose peers are believed: its certificate as PEM, or the SHA-256 of that in hex. With it every connection
-   * is encrypted. Default: for `https:` what the system trusts. A browser decides itself.
+   * The cluster's CA: its certificate as PEM, or the certificate's SHA-256 in hex. With it, every connection is encrypted.
+   * Default: the system's trust store for `https:` URLs. Browsers ignore it.
    */
   readonly ca?: string | undefined;
-  /** An access token; it is sent over encrypted connections alone. */
+  /** An access token. It is sent only over encrypted connections. */
   readonly token?: string | undefined;
-  /** For one answer of one peer, in milliseconds; above the 2 s within which a peer answers. Default 3,000. */
+  /** Timeout for one response, in milliseconds. Keep it above the 2 s within which a peer responds. Default 3,000. */
   readonly timeoutMs?: number | undefined;
-  /** After which no further peer is asked, in milliseconds. Default 5,000. */
+  /** No further peer is tried after this many milliseconds. Default 5,000. */
   readonly deadlineMs?: number | undefined;
 }
 
@@ -45,20 +45,20 @@ export interface Request {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** For its answer, where that takes longer than others, in milliseconds. */
+  /** A longer timeout for a slow request. */
   readonly answerMs?: number;
   /** How long a peer may hold a long poll, in milliseconds: the deadline is later by as much. */
   readonly waitMs?: number;
-  /** Ends the request. */
+  /** Aborts the request. */
   readonly stop?: AbortSignal | undefined;
-  /** Each peer that is asked, for this or whether it is there. */
+  /** Called for each peer that is probed or sent the request. */
   readonly onTry?: ((peer: string) => void) | undefined;
-  /** Of a write: `new` draws an Idempotency-Key for it, `none` sends it at most once. Anything else is the key. */
+  /** For a write: `new` generates an Idempotency-Key, `none` sends it at most once. Any other value is the key. */
   readonly key?: string;
 }
 
 export interface Stream {
-  /** URL of the peer that it comes from. */
+  /** URL of the peer that serves the stream. */
   readonly peer: string;
   readonly body: AsyncIterable<Uint8Array>;
 }
@@ -66,28 +66,28 @@ export interface Stream {
 export interface StreamRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Ends the tries, and later the stream. */
+  /** Aborts the attempts, and later the stream. */
   readonly stop: AbortSignal;
   /**
-   * Why it ends after a silence: its peer is gone, or (`leader`) another leads than when it began, since what comes by way
-   * of a paused leader comes no more. Default: it does not.
+   * What to check when the stream is silent: that its peer is up, or (`leader`) also that the leader is the same, because a
+   * paused leader relays nothing. Default: no check.
    */
   readonly guard?: 'peer' | 'leader';
   /** As in {@link Request}. */
   readonly onTry?: ((peer: string) => void) | undefined;
 }
 
-/** For the answer to a probe, in milliseconds: a peer that is up answers without asking anyone. */
+/** Timeout of a probe. A peer responds to it without contacting others. */
 const probeMs = 1_000;
-/** What a peer said to a probe is believed for this long, in milliseconds. */
+/** How long the result of a probe stays valid. */
 const freshMs = 1_000;
-/** Silence of a guarded stream after which its peer is asked whether it is there, in milliseconds. */
+/** A guarded stream that is silent for this long probes its peer. */
 const silenceMs = 2_000;
-/** Between two rounds over all peers, in milliseconds; doubled with each in which one of them was busy, up to eight times as long. */
+/** Pause between two rounds over all peers. Doubles after each round with a busy peer, up to eight times this value. */
 const roundPauseMs = 100;
 
 interface Attempts {
-  /** Whether what is sent may be sent again, though nobody knows what became of it. */
+  /** Whether the request is safe to send again after an unknown outcome. */
   readonly canRepeat: boolean;
   readonly stop?: AbortSignal | undefined;
   readonly waitMs?: number | undefined;
@@ -96,7 +96,7 @@ interface Attempts {
 
 interface Contact {
   readonly peer: string;
-  /** When it answered the probe, by the monotonic clock. */
+  /** When the probe succeeded, on the monotonic clock. */
   readonly atMs: number;
   readonly view: ClusterView;
 }
@@ -107,7 +107,7 @@ export class Connection {
   readonly #access: Omit<ApiEndpoint, 'target'>;
   readonly #timeoutMs: number;
   readonly #deadlineMs: number;
-  /** Who answered the last probe, if nothing has failed there since. */
+  /** The peer of the last successful probe, unless it has failed since. */
   #contact: Contact | undefined;
   #clusterId: string | null = null;
 
@@ -119,33 +119,33 @@ export class Connection {
     this.#deadlineMs = options.deadlineMs ?? 5_000;
   }
 
-  /** All peers that are known, the one that answered last first. */
+  /** All known peers, the most recently used first. */
   get peers(): readonly string[] {
     return this.#peers.urls;
   }
 
-  /** The same, to ask each of them. */
+  /** The same peers as endpoints. */
   get endpoints(): readonly ApiEndpoint[] {
     return this.#peers.urls.map((peer) => this.#endpoint(peer));
   }
 
-  /** As the cluster told last; empty before. */
+  /** As last reported by the cluster. Empty before the first request. */
   get clusterPeers(): readonly string[] {
     return this.#peers.told;
   }
 
-  /** Of the peer that answered last; null before, and while that peer knows none. */
+  /** As reported by the last peer used. Null before the first request, or while that peer has none. */
   get clusterId(): string | null {
     return this.#clusterId;
   }
 
-  /** The cluster, as a peer sees it that is asked now. */
+  /** A fresh view of the cluster from one peer. */
   async view(): Promise<ClusterView> {
     this.#contact = undefined;
     return this.#somewhere({ canRepeat: true }, ({ view }) => Promise.resolve(view));
   }
 
-  /** The body of a successful answer; empty for a read whose If-None-Match names what there is. Throws the error that a peer gave, OUTCOME_UNKNOWN or UNREACHABLE. */
+  /** The body of a successful response; empty if If-None-Match matches. Throws the peer's error, OUTCOME_UNKNOWN or UNREACHABLE. */
   async text(request: Request): Promise<string> {
     const isRead = request.method === 'GET';
     const { key = 'none', onTry, stop, waitMs } = request;
@@ -160,13 +160,13 @@ export class Connection {
         return await this.#ask(contact.peer, { ...request, headers });
       } catch (error) {
         if (isRead || isOrionError(error)) throw error;
-        const outcome = `${contact.peer} did not say whether it was applied: look before you do it again.`;
+        const outcome = `${contact.peer} did not confirm the change, but it may have been applied. Check before you retry.`;
         throw new OrionError('OUTCOME_UNKNOWN', outcome, { cause: error }); // T3
       }
     });
   }
 
-  /** The open body of a successful read, however long it goes on; only its start has a time-out. */
+  /** The streaming body of a successful read. Only its start has a timeout. */
   async stream({ path, headers = {}, stop, guard, onTry }: StreamRequest): Promise<Stream> {
     return this.#somewhere({ canRepeat: true, stop, onTry }, async ({ peer, view }) => {
       const ended = new AbortController();
@@ -179,7 +179,7 @@ export class Connection {
         if (guard === undefined) return { peer, body };
         const check = async (): Promise<void> => {
           const { term } = await this.#probe(peer, stop);
-          if (guard === 'leader' && term !== view.term) throw new Error('another peer leads');
+          if (guard === 'leader' && term !== view.term) throw new Error('the leader changed');
         };
         return { peer, body: guarded(body, { afterMs: Math.min(silenceMs, this.#timeoutMs), check, abort }) };
       } finally {
@@ -188,21 +188,18 @@ export class Connection {
     });
   }
 
-  /**
-   * What `open` makes of a connection to a peer that is up. `check` rejects when that peer is gone, or another one leads than when it
-   * was opened.
-   */
+  /** Calls `open` with a peer that is up. `check` rejects if that peer is gone or the leader has changed since. */
   async connect<T>(open: (peer: ApiEndpoint, check: () => Promise<void>) => Promise<T>): Promise<T> {
     return this.#somewhere({ canRepeat: true }, ({ peer, view }) => {
       const check = async (): Promise<void> => {
         const { term } = await this.#probe(peer, new AbortController().signal);
-        if (term !== view.term) throw new Error('another peer leads');
+        if (term !== view.term) throw new Error('the leader changed');
       };
       return open(this.#endpoint(peer), check);
     });
   }
 
-  /** The answer of the first peer that gives any to a GET, whatever its status. */
+  /** The first response of any peer to a GET, whatever its status. */
   async answer(path: string): Promise<{ readonly status: number; readonly body: string }> {
     const failures = new Map<string, unknown>();
     const ask = (peer: string, loser: AbortSignal): Promise<{ status: number; body: string }> =>
@@ -213,14 +210,14 @@ export class Connection {
   }
 
   /**
-   * Tries the peers in turn, round after round, until one settles it or the deadline passed. Where nobody listens there is
-   * one round; who only says nothing in time may be busy, as this machine may be.
+   * Tries the peers in rounds until one gives a final result or the deadline passes. Refused connections get one round. Timeouts
+   * get more, because the peer or this machine may only be busy.
    */
   async #somewhere<T>(options: Attempts, attempt: (contact: Contact) => Promise<T>): Promise<T> {
     const { canRepeat, stop, onTry, waitMs = 0 } = options;
     const startMs = performance.now();
     const failures = new Map<string, unknown>();
-    let round = new Set(this.#peers.urls); // those that still can be asked in this round
+    let round = new Set(this.#peers.urls); // the peers left in this round
     let busyRounds = 0;
     const onFailure = (peer: string, error: unknown): void => {
       round.delete(peer);
@@ -252,7 +249,7 @@ export class Connection {
     }
   }
 
-  /** Somebody of `round` who is up; undefined when nobody is. T2 */
+  /** A peer of `round` that is up, if any (T2). */
   async #reach(
     round: ReadonlySet<string>,
     { canRepeat, onFailure, onTry }: Attempts & { onFailure: (peer: string, error: unknown) => void },
@@ -293,7 +290,6 @@ export class Connection {
     throw new Error('not an orion peer');
   }
 
-  /** `peer`: URL of its API. */
   #endpoint(peer: string): ApiEndpoint {
     return { target: peer, ...this.#access };
   }
@@ -320,10 +316,10 @@ export class Connection {
 const notModified = 304;
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
-/** A key that says what its sender had seen: the cluster can tell whether it still remembers all writes since then. */
+/** The key includes the index that the client has seen, so the cluster can tell whether it still remembers all writes since then. */
 const keyOf = ({ view }: Contact): string => `rv:${view.appliedIndex}:${randomUuid()}`;
 
-/** What `/api/cluster` answers: other servers answer anything, too. */
+/** Validates the response of `/api/cluster`, because the server may not be orion. */
 function parsedView(body: string): ClusterView | undefined {
   try {
     const value = JSON.parse(body) as Partial<ClusterView> | null;

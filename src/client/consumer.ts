@@ -32,7 +32,7 @@ const renewalsPerTimeout = 3;
 export async function consume(queue: QueueClient, handler: Handler, options: ConsumeOptions): Promise<void> {
   const { concurrency = 1, hideSeconds, onError = () => {} } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1) {
-    throw new OrionError('USAGE', `concurrency is a whole number of 1 or more, not ${concurrency}.`);
+    throw new OrionError('USAGE', `concurrency must be an integer of 1 or more, not ${concurrency}.`);
   }
   const fatal = new AbortController();
   const work = async (): Promise<void> => {

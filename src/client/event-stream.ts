@@ -1,4 +1,4 @@
-// Server-sent events as they come, however they are cut on the way (HTML standard, "Server-sent events").
+// Parses server-sent events across any chunk boundaries (HTML standard, "Server-sent events").
 
 export interface ServerEvent {
   /** `message` when the server gives none. */
@@ -7,7 +7,7 @@ export interface ServerEvent {
   readonly data: string;
 }
 
-/** The events of `body`. One that is not complete at the end is none. */
+/** Drops an incomplete event at the end of `body`. */
 export async function* serverEvents(
   body: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<ServerEvent, void, undefined> {

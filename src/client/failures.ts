@@ -1,28 +1,28 @@
-// What the peers said that were asked in vain, and what that adds up to.
+// Classifies the failures of individual peers and combines them into one error.
 
 import { isOrionError, messageOf, OrionError, type ErrorCode } from '../lib/errors.ts';
 
-/** Refusals that somebody else, or the same peer later, may take back: nothing was applied. The weightiest first. */
+/** Temporary refusals: nothing was applied, and a retry may succeed. The most significant comes first. */
 export const passingCodes = ['NO_QUORUM', 'NO_LEADER', 'BUSY', 'RATE_LIMITED'] as const;
 
-/** Nobody else could do better. `canRepeat`: what was sent may be sent again, whatever became of it. */
+/** Whether another peer would fail, too. `canRepeat`: the request is safe to send again. */
 export function isFinal(error: unknown, canRepeat: boolean): boolean {
   if (!isOrionError(error)) return false;
   if (isOrionError(error, 'OUTCOME_UNKNOWN')) return !canRepeat;
   return !isOrionError(error, ...passingCodes);
 }
 
-/** The same peer may do better a moment later: it is busy, or this machine is. */
+/** Whether the same peer may succeed shortly, because it or this machine is busy. */
 export function isPassing(error: unknown, canRepeat: boolean): boolean {
   if (isOrionError(error)) return !isFinal(error, canRepeat);
   return isTimeout(error);
 }
 
-/** `node:http`, which carries the requests to a locked cluster, wraps the time-out in an AbortError. */
+/** `node:http`, which carries requests to a secure cluster, wraps the timeout in an AbortError. */
 const isTimeout = (error: unknown): boolean =>
   error instanceof Error && (error.name === 'TimeoutError' || isTimeout(error.cause));
 
-/** What the peers that answered said, the weightiest of it; those that did not have nothing to add. */
+/** The most significant error that a peer returned. Peers that did not respond are ignored. */
 export function lastWord(failures: ReadonlyMap<string, unknown>): OrionError {
   const codes: readonly ErrorCode[] = ['OUTCOME_UNKNOWN', ...passingCodes];
   const told = [...failures.values()].filter((error) => isOrionError(error));
@@ -30,7 +30,7 @@ export function lastWord(failures: ReadonlyMap<string, unknown>): OrionError {
   return first[0] ?? told[0] ?? unreachable(failures);
 }
 
-/** Nobody answered. */
+/** No peer responded. */
 export function unreachable(failures: ReadonlyMap<string, unknown>): OrionError {
   const tried = [...failures].map(([peer, error]) => `${peer} (${reasonOf(error)})`).join(', ');
   return new OrionError('UNREACHABLE', `No peer answered: tried ${tried}. Is one running there?`);
@@ -41,7 +41,7 @@ function reasonOf(error: unknown): string {
   if (isTimeout(error)) return 'no answer in time';
   const cause = error instanceof Error ? error.cause : undefined;
   if (cause instanceof Error && cause.message === 'bad port')
-    return 'Node calls no such port: choose another';
+    return 'Node's fetch blocks this port; choose another';
   if (cause instanceof Error && 'code' in cause) return String(cause.code);
   return messageOf(cause ?? error);
 }

@@ -1,17 +1,17 @@
-// A stream that may be silent for as long as it likes, unless its peer is gone: a paused peer keeps its connections open.
+// Detects a dead peer behind a silent stream. A paused peer keeps its connections open.
 
 import { SilenceTimer } from './silence.ts';
 
 export interface Guard {
-  /** Silence after which it is looked at, in milliseconds. */
+  /** Silence after which `check` runs. */
   readonly afterMs: number;
-  /** Rejects when the stream will say nothing more. */
+  /** Rejects if the stream is dead. */
   readonly check: () => Promise<void>;
-  /** Ends the stream's request: reading it then fails. */
+  /** Aborts the stream's request, so that reading fails. */
   readonly abort: () => void;
 }
 
-/** `body`; fails with what `check` says after a silence. */
+/** Yields `body`, and throws the error of a failed `check`. */
 export async function* guarded(
   body: AsyncIterable<Uint8Array>,
   { afterMs, check, abort }: Guard,
@@ -21,7 +21,7 @@ export async function* guarded(
   const listen = (): void => {
     if (!isOver) silence.start();
   };
-  // It does not run while the check is on its way.
+  // The timer is stopped while a check is in flight.
   const silence = new SilenceTimer(afterMs, () => {
     check().then(listen, (error: unknown) => {
       failure = error;

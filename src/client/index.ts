@@ -1,5 +1,5 @@
-// `orion/client`: the client as programs in Node use it, the command line and the terminal screen among them.
-// A page in a browser uses client.ts, which this file gives Node's way to send requests.
+// `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
+// client.ts, which browsers use directly.
 
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
@@ -10,7 +10,7 @@ import { OrionClient as Client } from './client.ts';
 import type { ConnectionOptions } from './connection.ts';
 import { objectPath, queryText } from './request-parts.ts';
 
-// What programs name themselves.
+// The public API.
 export { isOrionError, OrionError } from '../lib/errors.ts';
 export type {
   Assignment,
@@ -43,7 +43,7 @@ export class OrionClient extends Client {
     });
   }
 
-  /** Runs a program in the folder and environment of a replica. */
+  /** Runs a program in a replica's directory and environment. */
   async exec(
     service: string,
     command: readonly string[],
@@ -53,19 +53,19 @@ export class OrionClient extends Client {
     return this.#tunnel(service, request as TunnelRequest, options);
   }
 
-  /** Connects with a port of a replica, by its name or number. */
+  /** Connects to a replica's port, by name or number. */
   async forward(service: string, port: string, options: ReplicaOptions = {}): Promise<Tunnel> {
     return this.#tunnel(service, { kind: 'forward', port }, options);
   }
 
-  /** `output` is a tar file of what is at `path`, as seen from the folder of a replica. */
+  /** `output` is a tar file of `path`, which is relative to the replica's directory. */
   async readFiles(service: string, path: string, options: ReplicaOptions = {}): Promise<Tunnel> {
     return this.#tunnel(service, { kind: 'read', path }, options);
   }
 
   /**
-   * Takes a tar file with one entry at its top as `input`. `output` says `folder` if there is one at `path`, into which the entry goes;
-   * otherwise it gets that path, and must have its last part as its name.
+   * `input` takes a tar file with one top-level entry. If `path` is a directory, `output` is `folder` and the entry goes into it.
+   * Otherwise the entry is written to `path`, and must be named like its last component.
    */
   async writeFiles(service: string, path: string, options: ReplicaOptions = {}): Promise<Tunnel> {
     return this.#tunnel(service, { kind: 'write', path }, options);

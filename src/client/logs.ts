@@ -1,8 +1,7 @@
-// Lines of logs, over as many connections as it takes: one that follows goes on with another peer, or leader.
+// Streams log lines. A followed stream resumes on another peer or leader.
 //
-// F1. A line is yielded once: after a break the lines that were seen are told by their time, and by how many of that
-//     time there were.
-// F2. What a replica wrote during the break comes, too, up to the longest tail that a peer gives.
+// F1. Each line is yielded once. After an interruption, lines already seen are recognised by their timestamp and their count.
+// F2. Lines written during the interruption are delivered, up to the longest tail that a peer serves.
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { limits } from '../lib/limits.ts';
@@ -14,13 +13,13 @@ import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';
 
 export interface LogsOptions {
-  /** Go on with new lines until `signal` or the end of the iteration, over lost connections, too. Default false. */
+  /** Keep streaming, across lost connections, until `signal` aborts or the iteration ends. Default false. */
   readonly follow?: boolean | undefined;
   /** Lines of each replica to begin with. Default 100, or 10,000 if lines are selected. */
   readonly tail?: number | undefined;
   /** What earlier runs and replaced replicas wrote, as far as nodes keep it. Not with `follow`. Default false. */
   readonly previous?: boolean | undefined;
-  /** What proxies answered for the service; `index` then tells the nodes apart. Default false. */
+  /** The proxies' access log for the service. `index` then identifies the node. Default false. */
   readonly access?: boolean | undefined;
   /** Only this replica. */
   readonly replica?: number | undefined;
@@ -30,24 +29,24 @@ export interface LogsOptions {
   readonly until?: string | undefined;
   /** Only lines with this text, or that match an expression between slashes: `/time(d )?out/`. */
   readonly grep?: string | undefined;
-  /** `grep` takes upper and lower case for the same. Default false. */
+  /** Makes `grep` case-insensitive. Default false. */
   readonly ignoreCase?: boolean | undefined;
-  /** Only JSON lines at least as serious, and lines that name no level. */
+  /** Only JSON lines of this level or higher, and lines without a level. */
   readonly level?: LogLevel | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The stream broke off, and is taken up again; with what happened. */
+  /** Called with the cause when the stream is interrupted and will resume. */
   readonly onBreak?: ((error: unknown) => void) | undefined;
 }
 
-/** Opens the stream, with `tail` lines of each replica before the end; undefined: as many as the peer gives. */
+/** Opens the stream with the last `tail` lines of each replica, or the peer's default. */
 export type OpenLogs = (tail: number | undefined, stop: AbortSignal) => Promise<AsyncIterable<Uint8Array>>;
 
-/** Without success for this long a broken stream is given up, in milliseconds. */
+/** How long to try to resume an interrupted stream. */
 const resumeMs = 30_000;
-/** Between two tries to take it up again, in milliseconds. */
+/** Pause between those attempts. */
 const resumePauseMs = 250;
 
-/** Throws UNREACHABLE when the stream breaks off for good, and whatever a peer answers to the request. */
+/** Throws UNREACHABLE if the stream cannot be resumed, or the error that a peer returns. */
 export async function* readLogs(
   open: OpenLogs,
   options: LogsOptions,
@@ -86,7 +85,7 @@ export async function* readLogs(
   }
 }
 
-/** Each peer that a stream comes from says what is missing. */
+/** Every new connection reports the missing replicas again. */
 function isToldAgain({ index, missing }: LogLine, told: Set<string>): boolean {
   if (missing === undefined) return false;
   const key = `${index} ${missing.node} ${missing.since}`;
@@ -97,6 +96,6 @@ function isToldAgain({ index, missing }: LogLine, told: Set<string>): boolean {
 
 function brokenOff(error: unknown): OrionError {
   if (isOrionError(error)) return error;
-  const message = 'The stream of logs broke off: its peer or the leader went away. Ask again.';
+  const message = 'The log stream was interrupted: lost the connection to the peer or the leader. Try again.';
   return new OrionError('UNREACHABLE', message, { cause: error });
 }

@@ -1,23 +1,20 @@
-// What callers of the client may ask for, beside what a request is about.
+// Options of the client's methods.
 
 export interface ReadOptions {
-  /** The object as it was at this resourceVersion, as far back as the cluster remembers; else EXPIRED. */
+  /** Reads the object as of this resourceVersion. Throws EXPIRED if the cluster no longer has that version. */
   readonly at?: string | undefined;
-  /**
-   * `stale`: what the asked peer has, at once and also without a quorum. Default: linearizable, nothing acknowledged
-   * before is missing.
-   */
+  /** `stale` reads the peer's local state, even without a quorum. Default: linearizable, so every acknowledged write is visible. */
   readonly consistency?: 'stale' | undefined;
 }
 
 export interface ListOptions extends ReadOptions {
-  /** Items of one answer, 1 to 500. Default: all of them. */
+  /** Items per page, 1 to 500. Default: all. */
   readonly limit?: number | undefined;
-  /** From the answer before: goes on where that was cut off, as of the same resourceVersion. */
+  /** The token of the previous page. Continues the list at the same resourceVersion. */
   readonly continue?: string | undefined;
-  /** As `a=b,c!=d,e in (x,y),!f`. */
+  /** For example `a=b,c!=d,e in (x,y),!f`. */
   readonly labelSelector?: string | undefined;
-  /** As `spec.node=pi-1,status.state!=running`. */
+  /** For example `spec.node=pi-1,status.state!=running`. */
   readonly fieldSelector?: string | undefined;
 }
 
@@ -25,9 +22,8 @@ export interface WriteOptions {
   /** The resourceVersion that the object must have still, or `*`: it must exist. */
   readonly ifMatch?: string | undefined;
   /**
-   * Names this write, so that it is done once however often it is sent: 1 to 128 visible ASCII characters. Default: a
-   * new one, under which the client itself sends it again when it gets no answer. A key of your own is for a program
-   * that may start again in between.
+   * Makes the cluster apply this write once, however often it is sent: 1 to 128 visible ASCII characters. By default the client
+   * generates one for its own retries. Pass your own to deduplicate across restarts of your program.
    */
   readonly idempotencyKey?: string | undefined;
 }
@@ -39,14 +35,14 @@ export interface PutOptions extends WriteOptions {
 
 export interface ApplyOptions extends WriteOptions {
   readonly format: 'yaml' | 'json';
-  /** Tells what would change, and changes nothing. Default false. */
+  /** Reports what would change without changing it. Default false. */
   readonly dryRun?: boolean;
   /** Deletes what the same owner applied before and no longer lists. Default false. */
   readonly prune?: boolean;
 }
 
 export interface UndoOptions extends WriteOptions {
-  /** Which revision shall run again. Default: the one before the current one. */
+  /** The revision to roll back to. Default: the previous one. */
   readonly revision?: number | undefined;
 }
 
@@ -58,7 +54,7 @@ export interface UnbindOptions extends WriteOptions {
 }
 
 export interface DrainOptions extends WriteOptions {
-  /** After which the replicas that are left are stopped. Default: as before, or never. */
+  /** Remaining replicas are stopped after this time. Default: the existing deadline, or none. */
   readonly deadlineSeconds?: number | undefined;
 }
 
@@ -70,7 +66,7 @@ export interface AddPeerOptions {
   readonly raft: string;
   /** Default `voter`. */
   readonly as?: 'voter' | 'learner';
-  /** It takes the place of the peer of that id, whose disk is lost. Default false. */
+  /** Replaces the peer with this id, whose disk is lost. Default false. */
   readonly replace?: boolean;
 }
 

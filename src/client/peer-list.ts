@@ -1,7 +1,7 @@
-// Which peers there are, and which to ask first: those that the caller named, and those that the cluster tells of.
+// The known peers, configured and discovered, in the order in which to try them.
 //
-// L1. Peers that the caller named are never forgotten: the others may know addresses that nobody reaches from here.
-// L2. A peer elsewhere does not send anyone to this machine's own ports: its loopback addresses are not ours.
+// L1. Configured peers are never dropped: the addresses that the cluster reports may be unreachable from here.
+// L2. Loopback addresses reported by a remote peer are ignored: they would lead to this machine.
 
 import { addressOfUrl, isLoopback } from '../lib/address.ts';
 import { OrionError } from '../lib/errors.ts';
@@ -11,7 +11,6 @@ const peersMax = 64;
 
 export class PeerList {
   readonly #named: readonly string[];
-  /** In the order in which they are to be asked. */
   #urls: readonly string[];
   #told: readonly string[] = [];
 
@@ -22,12 +21,12 @@ export class PeerList {
     if (this.#named.length === 0) throw new OrionError('USAGE', 'Name at least one peer.');
   }
 
-  /** The one that answered last first, those that failed last. */
+  /** The most recently successful peer first, failed peers last. */
   get urls(): readonly string[] {
     return this.#urls;
   }
 
-  /** What the cluster told last of where its peers are, and whoever told it; empty before. */
+  /** The peers that the cluster last reported, and the reporting peer. Empty at first. */
   get told(): readonly string[] {
     return this.#told;
   }
@@ -40,7 +39,7 @@ export class PeerList {
     if (this.#urls.at(-1) !== url) this.#urls = [...this.#urls.filter((one) => one !== url), url];
   }
 
-  /** The peer at `from` says that the cluster's peers serve at `urls`. */
+  /** Records the `urls` that the peer at `from` reported. */
   learn(from: string, urls: readonly string[]): void {
     const told = urls.filter((url) => isUsable(url) && (isLocal(from) || !isLocal(url))).map(normalised); // L2
     this.#told = [...new Set(told.includes(from) ? told : [from, ...told])];

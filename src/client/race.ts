@@ -1,8 +1,8 @@
-// A race between peers: the first one that answers is taken.
+// Races peers and takes the first response.
 //
-// Why not all at once: nearly always the first one answers, and the others should not be bothered.
+// Requests are staggered because the first peer nearly always responds, which spares the others.
 
-/** Before the next peer is asked while the one before still says nothing, in milliseconds. */
+/** How long to wait for one peer before also trying the next. */
 const apartMs = 300;
 
 export interface Winner<T> {
@@ -11,8 +11,8 @@ export interface Winner<T> {
 }
 
 /**
- * Asks `peers` in their order: the next one 300 ms after the one before, or at once when that one fails. Resolves with
- * the first answer, and aborts the signal of the others; undefined when all have failed, each told to `onFailure`.
+ * Tries `peers` in order, 300 ms apart or as soon as one fails. Resolves with the first response and aborts the others, or with
+ * undefined if all fail. Reports each failure to `onFailure`.
  */
 export function firstResponse<T>(
   peers: readonly string[],

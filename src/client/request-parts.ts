@@ -1,4 +1,4 @@
-// Paths, queries, headers and bodies of requests, from what callers ask for.
+// Builds the paths, queries, headers and bodies of requests.
 
 import type { Collection } from '../model/kinds.ts';
 import type { PutOptions, WriteOptions } from './options.ts';
@@ -21,7 +21,7 @@ export function conditions({ ifMatch, ifNoneMatch }: PutOptions): Record<string,
   };
 }
 
-/** Of a write that the cluster knows by its key. */
+/** The idempotency key of a write. */
 export const keyOf = ({ idempotencyKey }: WriteOptions): { readonly key: string } => ({
   key: idempotencyKey ?? 'new',
 });

@@ -1,4 +1,4 @@
-// The authority whose peers the client believes, as its caller names it.
+// Parses the client's `ca` option.
 
 import type { Security } from '../lib/endpoint.ts';
 import { OrionError } from '../lib/errors.ts';
@@ -15,6 +15,6 @@ export function securityOf(ca: string | undefined): Security | undefined {
   if (sha256.test(hash)) return { authorities: [hash] };
   throw new OrionError(
     'USAGE',
-    'The authority of a cluster is named by its certificate as PEM, or by its SHA-256 in hex.',
+    'The cluster CA must be a certificate in PEM format, or its SHA-256 in hex.',
   );
 }

@@ -1,11 +1,11 @@
-// A wait for silence: a timer that begins anew with each sign of life.
+// An idle timer that restarts on activity.
 
 export class SilenceTimer {
   readonly #ms: number;
   readonly #onSilence: () => void;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Calls `onSilence` when nothing was heard for `ms` milliseconds after {@link start}. */
+  /** Calls `onSilence` after `ms` milliseconds without activity, once started with {@link start}. */
   constructor(ms: number, onSilence: () => void) {
     this.#ms = ms;
     this.#onSilence = onSilence;
@@ -19,7 +19,7 @@ export class SilenceTimer {
     }, this.#ms);
   }
 
-  /** Begins anew, if it runs. */
+  /** Restarts the timer if it is running. */
   heard(): void {
     if (this.#timer !== undefined) this.start();
   }

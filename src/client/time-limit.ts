@@ -1,12 +1,9 @@
-// A bound on how long somebody is waited for.
+// Runs an operation with a timeout.
 //
-// Why not `AbortSignal.any([stop, AbortSignal.timeout(ms)])`: nothing holds the second signal then, and once it is collected as
-// garbage its timer goes with it (Node 20): whoever waited waits for ever.
+// Why not `AbortSignal.any([stop, AbortSignal.timeout(ms)])`: on Node 20 the second signal can be garbage-collected together with
+// its timer, and the caller then waits forever.
 
-/**
- * Resolves as `act` does, whose signal aborts after `ms` milliseconds (with a `TimeoutError`, as `AbortSignal.timeout` has it), and
- * with `stop`.
- */
+/** Calls `act` with a signal that aborts with `stop`, or with a `TimeoutError` after `ms` milliseconds. */
 export async function withinMs<T>(
   ms: number,
   act: (signal: AbortSignal) => Promise<T>,

@@ -1,13 +1,10 @@
-// Changes of objects, over as many connections as it takes.
+// Watches objects for changes, across reconnections.
 //
-// W1. No change is lost and none comes twice: a broken stream is taken up behind the last index that was yielded, on
-//     whichever peer answers.
-// W2. What the cluster does not remember any more (410) becomes a RESET: what there is now, in place of what was known.
-//     So does a beginning without `from`.
-// W3. A stream that says nothing for `silenceMs` is given up, though its connection stands: its peer may be paused.
-// W4. It ends by its signal or by a refusal that no peer would take back (a selector that is none), and never because
-//     nobody is there.
-// W5. Objects of a kind that a later version has are passed over.
+// W1. No change is lost or repeated: an interrupted stream resumes on any peer after the last index yielded.
+// W2. An expired position (410) yields a RESET with the current objects. So does a start without `from`.
+// W3. A stream that is silent for `silenceMs` is dropped even if its connection is open: its peer may be paused.
+// W4. A watch ends only by its signal or a permanent refusal, such as an invalid selector; never because no peer is reachable.
+// W5. Objects of kinds from a later version are skipped.
 
 import { isOrionError, messageOf } from '../lib/errors.ts';
 import { isKind, type ObjectKind } from '../model/kinds.ts';
@@ -24,19 +21,19 @@ import { SilenceTimer } from './silence.ts';
 export interface WatchOptions {
   /** Default: the kinds of the first release, which every peer knows. */
   readonly kinds?: readonly ObjectKind[] | undefined;
-  /** Changes after this resourceVersion. Default: what there is now as a RESET, then what changes. */
+  /** Yields changes after this resourceVersion. Default: a RESET with the current objects, then changes. */
   readonly from?: string | undefined;
-  /** Id of the cluster that `from` belongs to: from another one, what there is comes as a RESET. Default: whichever answers. */
+  /** The id of the cluster that `from` belongs to. Another cluster yields a RESET. Default: the first that responds. */
   readonly cluster?: string | undefined;
-  /** As `a=b,c!=d,e in (x,y),!f`. */
+  /** For example `a=b,c!=d,e in (x,y),!f`. */
   readonly labelSelector?: string | undefined;
-  /** As `spec.node=pi-1,status.state!=running`. */
+  /** For example `spec.node=pi-1,status.state!=running`. */
   readonly fieldSelector?: string | undefined;
-  /** Also what the cluster measures, each second. Default false. */
+  /** Also yields the cluster's stats each second. Default false. */
   readonly stats?: boolean | undefined;
-  /** After which a silent stream is given up, in milliseconds. Default 4,000 with `stats`, else 20,000. */
+  /** A silent stream is dropped after this many milliseconds. Default 4,000 with `stats`, otherwise 20,000. */
   readonly silenceMs?: number | undefined;
-  /** Each peer that is tried, with why the stream before ended, and each whose stream stands. */
+  /** Called for each peer that is tried, with the reason why the previous stream ended, and for each that connects. */
   readonly onPeer?: ((event: WatchPeer) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -49,7 +46,7 @@ export interface WatchPeer {
 }
 
 export type WatchUpdate =
-  /** What there is, of every kind that is watched. Whatever was known before is void. */
+  /** All current objects of the watched kinds. Replaces all earlier state. */
   | { readonly type: 'RESET'; readonly resourceVersion: string; readonly items: readonly OrionObject[] }
   /** What one index changed, in order. */
   | {
@@ -57,24 +54,24 @@ export type WatchUpdate =
       readonly resourceVersion: string;
       readonly changes: WatchChanges['changes'];
     }
-  /** Everything up to here has come. */
+  /** All changes up to this version have been delivered. */
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string }
   | { readonly type: 'STATS'; readonly stats: Stats };
 
 export interface Snapshot {
   readonly items: readonly OrionObject[];
-  /** As of which index the objects of each kind are. */
+  /** The index at which each kind was listed. */
   readonly versions: ReadonlyMap<string, string>;
 }
 
 export interface WatchSource {
   open(request: StreamRequest): Promise<Stream>;
-  /** All objects of the kinds that are watched. `isFirst`: better old than none. */
+  /** All objects of the watched kinds. With `isFirst`, stale data is better than none. */
   snapshot(isFirst: boolean, onTry: (peer: string) => void): Promise<Snapshot>;
   clusterId(): string | null;
 }
 
-/** Between two tries, in milliseconds: the shortest, doubled with each failure up to the longest. */
+/** The pause between attempts doubles with each failure, from the minimum to the maximum. */
 const pauseMinMs = 50;
 const pauseMaxMs = 800;
 
@@ -102,7 +99,7 @@ class Watch {
   /** The cluster that `#from` belongs to. */
   #clusterId: string | null = null;
   #reason: string | undefined;
-  /** In a row. */
+  /** Consecutive failures. */
   #failures = 0;
 
   constructor(source: WatchSource, options: WatchOptions) {
@@ -171,7 +168,7 @@ class Watch {
       }
     } catch (error) {
       if (!silence.signal.aborted || this.#stop.aborted) throw error;
-      throw new Error(`nothing was heard for ${silenceMs} ms`, { cause: error }); // W3
+      throw new Error(`no data received for ${silenceMs} ms`, { cause: error }); // W3
     } finally {
       timer.stop();
       silence.abort(); // closes the connection
@@ -194,7 +191,7 @@ class Watch {
     return `/api/watch?${query.toString()}`;
   }
 
-  /** The message that an event stands for; undefined for one that a later version sends. */
+  /** Undefined for an event type of a later version. */
   #take({ event, data }: ServerEvent): WatchUpdate | undefined {
     switch (event) {
       case 'change':
@@ -222,13 +219,13 @@ class Watch {
   }
 }
 
-/** Another peer, or the same one later, may do better. */
+/** Errors after which a retry may succeed. */
 const passing = ['UNREACHABLE', 'SLOW_WATCHER', 'INTERNAL', ...passingCodes] as const;
 
 const isAfter = (version: string, floor: string | undefined): boolean =>
   floor === undefined || Number(version) > Number(floor);
 
-/** `body`, with a call for each piece that comes. */
+/** Yields `body` and reports each chunk. */
 async function* heard(
   body: AsyncIterable<Uint8Array>,
   onPiece: () => void,

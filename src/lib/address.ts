@@ -30,7 +30,7 @@ export const isLoopback = (host: string): boolean =>
 /** True for hosts that mean every interface: one listens on them, but nobody reaches a peer by them. */
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
-/** True for an address that somebody can be reached at. */
+/** Whether a client can connect to the address. */
 export function isDialable(address: Address | undefined): boolean {
   return address !== undefined && address.port > 0;
 }
@@ -48,5 +48,8 @@ export function apiAddress(url: string): Address | undefined {
   return isDialable(address) ? address : undefined;
 }
 
-/** Names of interfaces of containers and virtual machines on this box: nobody calls it by their addresses, and they come and go. */
+/**
+ * Interfaces of containers and virtual machines. Their addresses are transient, and clients do not use them to reach this
+ * machine.
+ */
 export const virtualInterface = /^(docker|br-|veth|virbr|cni|flannel|podman|lxc)/;

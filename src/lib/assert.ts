@@ -1,5 +1,5 @@
-// Assertions: facts that only a bug can break. They stay on in production: a control plane that goes on
-// after its own invariant broke can lose what it acknowledged; one that stops is replaced by its quorum.
+// Assertions: facts that only a bug can break. They stay on in production, because a peer that continues with a broken invariant
+// can lose acknowledged writes, while the quorum covers for one that crashes.
 
 class AssertionError extends Error {
   override readonly name = 'AssertionError';

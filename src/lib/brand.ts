@@ -1,5 +1,5 @@
 // Branded types: numbers and strings of different meaning that the compiler keeps apart.
-// Made only at gateways (decoding, configuration, tests); everything inside passes them on.
+// Made only at the edges (decoding, configuration, tests); everything inside passes them on.
 
 import { assert } from './assert.ts';
 

@@ -9,11 +9,11 @@ export interface Clock {
   /** Milliseconds since 1970 (UTC). May jump either way. */
   wallMs(): number;
   /**
-   * Calls `callback` once after `delayMs`; the answer cancels it. `periodic`: the caller repeats this, and lets the clock move the call by up
-   * to half the delay. Such calls then share their wake-ups, each of which costs an idle peer more than the work does.
+   * Calls `callback` once after `delayMs`, and returns a function that cancels it. `periodic` lets the clock shift a repeating
+   * call by up to half the delay, so that such calls share wake-ups, which cost an idle peer more than the work does.
    */
   after(delayMs: number, callback: () => void, pace?: 'periodic'): () => void;
-  /** Calls `callback` once whatever input is at hand by now has been taken: what makes a batch of a burst. */
+  /** Calls `callback` once pending input has been processed, so that a burst becomes one batch. */
   soon(callback: () => void): void;
 }
 

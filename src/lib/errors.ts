@@ -1,12 +1,12 @@
-// Expected failures, as opposed to bugs. Each has a stable code, and a message with the place and the remedy.
-// What a code means over HTTP is one table in src/server/api/errors.ts; the exit codes of the CLI are one in src/cli/exit.ts.
+// Expected failures, as opposed to bugs. Each has a stable code, and a message that says what failed and how to fix it.
+// src/server/api/errors.ts maps codes to HTTP statuses, and src/cli/exit.ts to exit codes.
 
 export type ErrorCode =
-  // What a caller got wrong.
+  // Caller errors.
   | 'MALFORMED'
   | 'UNAUTHENTICATED'
   | 'FORBIDDEN'
-  // Plain text to a cluster that speaks TLS alone.
+  // A plain-text request to a secure cluster.
   | 'LOCKED'
   | 'NOT_FOUND'
   | 'METHOD_NOT_ALLOWED'
@@ -19,9 +19,9 @@ export type ErrorCode =
   | 'LEVEL_TOO_LOW'
   // A manifest names files that no peer has.
   | 'MISSING_ARCHIVE'
-  // Peers have no room for files of services.
+  // Peers have no space for archives.
   | 'STORE_FULL'
-  // A change of members that cannot be made now.
+  // A membership change that is not possible now.
   | 'CHANGE_IN_PROGRESS'
   | 'ALREADY_MEMBER'
   | 'REMOVED'
@@ -34,21 +34,21 @@ export type ErrorCode =
   | 'UNSUPPORTED_MEDIA_TYPE'
   | 'INVALID'
   | 'USAGE'
-  // The cluster cannot do it now: certainly not applied.
+  // Temporarily unavailable; the change was not applied.
   | 'NO_LEADER'
   | 'NO_QUORUM'
   | 'BUSY'
   // It may have been applied.
   | 'OUTCOME_UNKNOWN'
-  // A controller's or gateway's command that the state has moved past.
+  // A controller's or dispatcher's command was based on outdated state.
   | 'STALE'
-  // What is asked for is older than the cluster remembers.
+  // The requested version is older than the retained history.
   | 'EXPIRED'
   // A watcher that does not keep up.
   | 'SLOW_WATCHER'
-  // A client that finds nobody.
+  // The client reached no peer.
   | 'UNREACHABLE'
-  // A peer that cannot go on with what is on its disk.
+  // A peer cannot use its data directory.
   | 'DIRECTORY_LOCKED'
   | 'FORMAT_TOO_NEW'
   | 'FORMAT_TOO_OLD'
@@ -59,7 +59,7 @@ export type ErrorCode =
   | 'CONFIG_INVALID'
   | 'INTERNAL';
 
-/** One thing wrong with an input: where it stands, and what would be right. */
+/** One problem in an input: its location and how to fix it. */
 export interface Issue {
   /** Dotted path from the root of the document, as in `spec.services[0].replicas`; empty for the whole. */
   readonly path: string;
@@ -71,10 +71,10 @@ export interface Issue {
 export class OrionError extends Error {
   override readonly name = 'OrionError';
   readonly code: ErrorCode;
-  /** Every problem at once, so that nobody mends a file one error at a time. */
+  /** All problems at once, so that a file can be fixed in one pass. */
   readonly issues: readonly Issue[];
 
-  /** `message` says what happened and, in the same breath, what to do about it. */
+  /** `message` says what failed and what to do about it. */
   constructor(
     code: ErrorCode,
     message: string,
@@ -91,10 +91,10 @@ export function isOrionError(error: unknown, ...codes: readonly ErrorCode[]): er
   return error instanceof OrionError && (codes.length === 0 || codes.includes(error.code));
 }
 
-/** Codes of a proposal that failed for now: a later one may pass. */
+/** Codes of a temporary failure: a later proposal may succeed. */
 export const passingCodes = ['NO_LEADER', 'NO_QUORUM', 'BUSY', 'OUTCOME_UNKNOWN'] as const;
 
-/** What a caught value says, for a log line or a person. */
+/** The message of a caught value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,6 @@
 // Binary search.
 
-/** The first position whose item `holds`; those before do not, those behind all do. */
+/** The first index at which `holds` is true. It must be false for all items before that, and true for all after. */
 export function firstWhere<T>(items: readonly T[], holds: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;

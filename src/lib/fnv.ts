@@ -1,4 +1,4 @@
-// FNV-1a, 32 bits: for what every machine and browser derives from a name in the same way. Nothing secret rests on it.
+// 32-bit FNV-1a, for values that every machine and browser must derive from a name alike. Not for security.
 
 export function fnv1a(text: string): number {
   let hash = 0x811c9dc5;

@@ -1,4 +1,4 @@
-// Holds work back while each turn of the event loop brings more, and then does all of it.
+// Batches work while each turn of the event loop adds more, then runs all of it.
 
 import type { Clock } from './clock.ts';
 

@@ -24,7 +24,7 @@ export function hmacSha256(key: string | Uint8Array, data: Uint8Array): Buffer {
   return createHmac('sha256', key).update(data).digest();
 }
 
-/** Compares in a time that does not tell where the texts differ. */
+/** Compares in constant time. */
 export function isSameSecret(a: string, b: string): boolean {
   return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }
@@ -39,7 +39,7 @@ export function randomId(): string {
   return randomUUID().replaceAll('-', '');
 }
 
-/** SHA-256 over what comes in pieces. */
+/** Incremental SHA-256. */
 export class Sha256 {
   readonly #hash: Hash;
 
@@ -51,12 +51,12 @@ export class Sha256 {
     this.#hash.update(bytes);
   }
 
-  /** Goes on by itself from here. */
+  /** An independent copy of the current state. */
   copy(): Sha256 {
     return new Sha256(this.#hash.copy());
   }
 
-  /** 32 bytes. Nothing comes after it. */
+  /** 32 bytes. Finalises the hash. */
   digest(): Buffer {
     return this.#hash.digest();
   }

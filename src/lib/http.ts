@@ -1,5 +1,4 @@
-// HTTP requests to an endpoint, with nothing but `fetch`: every request of the client in a browser begins here.
-// Encryption is the browser's. What Node does otherwise is in node-http.ts.
+// HTTP requests to an endpoint using only `fetch`, for browsers, which also handle TLS. Node uses node-http.ts.
 
 import { type ApiEndpoint, authorization } from './endpoint.ts';
 
@@ -10,7 +9,7 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array<ArrayBuffer>;
-  /** Ends the request, and later the answer. */
+  /** Aborts the request, and later the response. */
   readonly signal: AbortSignal;
 }
 
@@ -21,15 +20,15 @@ interface TextResponse {
 
 export interface StreamResponse {
   readonly status: number;
-  /** Throws when the answer breaks off. */
+  /** Throws if the response is interrupted. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** How requests are sent. No redirect is followed. Both reject with what the connection has to say. */
+/** The HTTP transport. It follows no redirects, and rejects with the connection's error. */
 export interface Http {
-  /** The whole answer. */
+  /** Buffers the whole response. */
   text(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextResponse>;
-  /** The answer to a GET as soon as its head is there. */
+  /** Sends a GET and resolves as soon as the headers arrive. */
   stream(endpoint: ApiEndpoint, request: Omit<HttpRequest, 'method' | 'body'>): Promise<StreamResponse>;
 }
 
@@ -61,7 +60,7 @@ async function* piecesOf(body: Response['body']): AsyncGenerator<Uint8Array, voi
       yield value;
     }
   } finally {
-    reader.cancel().catch(() => undefined); // of a stream that broke off: the reader knows already
+    reader.cancel().catch(() => undefined); // a failed stream has already thrown to the reader
   }
 }
 

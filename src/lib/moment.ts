@@ -1,4 +1,4 @@
-// A moment as people name it: how long ago, or the time.
+// Parses a point in time, relative or absolute.
 
 import { OrionError } from './errors.ts';
 
@@ -18,7 +18,7 @@ export function parseMoment(text: string, what: string, nowMs: number): number {
   const timeMs =
     ago === undefined && rfc3339.test(text) ? Date.parse(text) : Math.floor(nowMs) - (ago ?? Number.NaN);
   if (timeMs >= 0) return timeMs;
-  const message = `"${what}" is how long ago, as 30s, 10m, 2h or 7d, or a time as 2026-01-31T14:30:00Z, not "${text}".`;
+  const message = `"${what}" must be an age such as 30s, 10m, 2h or 7d, or a time such as 2026-01-31T14:30:00Z, not "${text}".`;
   throw new OrionError('MALFORMED', message);
 }
 

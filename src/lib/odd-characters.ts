@@ -1,5 +1,5 @@
-// Characters that look like another one or like nothing: copied from web pages, word processors and chats, they break files in ways
-// that nobody can see. They are named where a file is refused, or will hardly do what it says.
+// Finds invisible and look-alike characters. Pasted from web pages, word processors or chats, they break files invisibly, so
+// errors and warnings name them.
 
 /**
  * Spaces other than the ordinary one, line separators, format and control characters; typographic quotation marks. Joiners behind
@@ -24,11 +24,11 @@ const names: Readonly<Record<string, string>> = {
 };
 
 export interface OddCharacter {
-  /** Where it stands in the text, from 0. */
+  /** Zero-based position in the text. */
   readonly index: number;
   /** `a no-break space (U+00A0)` */
   readonly name: string;
-  /** What to do about it where it is not meant: `write an ordinary space`. */
+  /** The hint, such as `write an ordinary space`. */
   readonly remedy: string;
   readonly isQuote: boolean;
 }

@@ -1,5 +1,4 @@
-// A pacer: work that many ask for at once is done for a few milliseconds, and then everything else of the event loop has its turn. While
-// there is time, work is done at once. Its order never changes.
+// Runs queued work in order for a few milliseconds, then yields to the event loop. Work runs immediately while the slice lasts.
 
 import type { Clock } from './clock.ts';
 
@@ -7,7 +6,7 @@ export class Pacer {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'soon'>;
   readonly #turnMs: number;
   readonly #waiting: (() => void)[] = [];
-  /** Of the turn that has begun. */
+  /** End of the current slice. */
   #endMs: number | undefined;
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'soon'>, turnMs: number) {

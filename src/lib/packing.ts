@@ -1,14 +1,13 @@
-// Values as msgpack, in bytes of their own.
-// Why: msgpackr answers with a view into a buffer that it goes on filling, and that is as large as the largest value it ever had. A few
-// bytes that are kept, in the cache of the log or in the queue of a socket, then keep megabytes. Node's pool of small buffers would
-// save 0.5 µs a value, and could make a queue hold many times its bound.
+// Encodes values as msgpack into their own buffers. msgpackr returns a view into a shared buffer as large as its largest value so
+// far, so a few bytes in the log cache or a socket queue would retain megabytes. Node's buffer pool would save 0.5 µs per value,
+// but could make a queue hold many times its limit.
 
 import { type Packr, RESERVE_START_SPACE, RESET_BUFFER_MODE } from 'msgpackr';
 
-/** What msgpackr's buffer is set back to behind a larger value, in bytes. */
+/** The size to which msgpackr's buffer is reset after a larger value. */
 const bufferBytes = 64 * 1024;
 
-/** The bytes of `value` behind `reservedBytes` (below 256) that the caller fills; nothing else shares their memory. */
+/** Encodes `value` after `reservedBytes` (below 256) that the caller fills. The result shares no memory. */
 export function pack(packr: Packr, value: unknown, reservedBytes = 0): Buffer {
   const view = packr.pack(value, RESERVE_START_SPACE + RESET_BUFFER_MODE + reservedBytes);
   const bytes = Buffer.allocUnsafeSlow(view.length);

@@ -1,3 +1,3 @@
-// The signal by which an agent hears that its machine shuts down: it stops its services, and the cluster replaces them.
+// The signal that notifies an agent of a machine shutdown. The agent stops its replicas, and the cluster replaces them.
 
 export const shutdownSignal = 'SIGUSR2';

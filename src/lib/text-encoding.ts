@@ -1,5 +1,5 @@
-// Bytes of a text file as text: UTF-8, or UTF-16 where a byte-order mark says so. Anything else is named, never guessed: read in the
-// wrong encoding, a text becomes another one.
+// Decodes a text file as UTF-8, or as UTF-16 if it has that byte-order mark. Other encodings are reported, never guessed, because
+// a wrong guess silently changes the text.
 
 export type DecodedText =
   | {
@@ -62,7 +62,7 @@ function isUnmarkedUtf16(bytes: Uint8Array): boolean {
   return Math.max(even, odd) > pairs * 0.7 && Math.min(even, odd) < pairs * 0.1;
 }
 
-/** The first byte that no character of UTF-8 has in its place, in words. `bytes` have one. */
+/** Describes the first invalid UTF-8 byte. `bytes` must contain one. */
 function strayByte(bytes: Buffer): string {
   const text = bytes.toString('utf8');
   let offset = 0;

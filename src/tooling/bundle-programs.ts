@@ -1,7 +1,8 @@
 // Bundles the compiled programs.ts, and all that it imports, into dist/bundle, as a step of `npm run build`. Node spends time and memory
 // on every module, and a peer has a thousand of them. The step is skipped, without loading vite, while its inputs are unchanged.
 //
-// P1. A bundled module sees its own place in dist/ as `import.meta`, so it finds the workers and programs beside it. These are not bundled.
+// P1. A bundled module keeps its original path in dist/ as `import.meta`, so it finds the unbundled workers and programs next to
+//     it.
 // P2. Code is not minified, and a comment names the file of each part: stack traces stay readable.
 
 import { createHash } from 'node:crypto';

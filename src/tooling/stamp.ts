@@ -1,5 +1,4 @@
-// Writes down which build this is, as a step of `npm run build`: a digest of the program's files, so that two builds of one
-// version differ (src/platform/build.ts).
+// Build step: records a digest of the program's files, so that two builds of one version differ (src/platform/build.ts).
 
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
