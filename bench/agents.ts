@@ -1,5 +1,5 @@
-// How a cluster settles that has many agents: three real peers, simulated agents over real WebSockets, ten replicas a node. First
-// all replicas are asked for in one apply; then the leader is killed, and one more for each node is asked for.
+// Convergence with many agents: three real peers, simulated agents over real WebSockets, ten replicas per node. One
+// apply requests all replicas; then the leader is killed, and one more replica per node is requested.
 
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';

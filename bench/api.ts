@@ -1,5 +1,5 @@
-// Writes through the API: how many a second, and how long each takes, at growing numbers of connections. Every target
-// runs all the time and is measured in turn, so that ratios are of one machine at one moment.
+// Write throughput and latency of the API at increasing numbers of connections. All targets keep running and are
+// measured alternately, so that ratios compare the same machine under the same conditions.
 
 import { renderTable } from '../src/cli/output/table.ts';
 import { startBare } from './bare-target.ts';

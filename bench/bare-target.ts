@@ -1,4 +1,4 @@
-// The bare reference as a target: three processes, a leader by decree.
+// The bare reference as a target: three processes with a fixed leader.
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

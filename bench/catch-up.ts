@@ -1,4 +1,4 @@
-// An empty peer that joins: how fast it gets the state, and what that costs those who write meanwhile.
+// How fast an empty peer catches up, and what that costs concurrent writers.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renderTable } from '../src/cli/output/table.ts';

@@ -1,6 +1,6 @@
-// What health checks cost an agent: the processor time of this process and of the shells that start commands for it, with the checks of
-// many replicas, less the same without them. Both are measured in turns. One server answers for all replicas. What a command does after
-// its start is not counted.
+// The CPU time that health checks cost an agent and the shells that start commands for it: alternating runs with and
+// without the checks of many replicas. One server responds for all replicas. The work of a command after its start is
+// not counted.
 
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Child processes of a benchmark: started, waited for by a condition, and ended with the benchmark.
+// Starts the child processes of a benchmark, waits until they are ready, and stops them with the benchmark.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// Figures of orion and etcd for the same cases, as a table with their ratios.
+// Prints the results of orion and etcd for the same cases, with their ratios.
 
 import { renderTable } from '../src/cli/output/table.ts';
 

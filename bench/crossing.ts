@@ -1,5 +1,5 @@
-// What it would cost to run the Raft driver on a thread of its own: each write would cross to that thread and back. Here
-// a worker answers at once; the figures are the time of a crossing and back, and how many a second there are room for.
+// Estimates the cost of running the Raft driver on its own thread, where each write would cross to that thread and
+// back. Measures round-trip time and throughput to a worker that replies at once.
 
 import { once } from 'node:events';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';

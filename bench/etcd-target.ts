@@ -1,4 +1,4 @@
-// etcd as a target, where it is installed: three members, the JSON gateway. A measure, not a dependency.
+// etcd as a target, if it is installed: three members, through the JSON gateway.
 
 import { spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// How long nothing can be written when a leader goes, by the way in which it goes, as clients see it that write to the
-// other members all the time: the longest time between two successes, from the blow until another leads.
+// Write downtime for each way of losing the leader. Clients write to the other members continuously; the result is the
+// longest gap between two successes, from the fault until there is a new leader.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renderTable } from '../src/cli/output/table.ts';
@@ -105,7 +105,7 @@ async function longestPause(
 ): Promise<number> {
   const deadlineMs = performance.now() + giveUpMs;
   while (!(await isFollowedUp())) {
-    if (performance.now() > deadlineMs) throw new Error(`nobody else led within ${giveUpMs} ms`);
+    if (performance.now() > deadlineMs) throw new Error(`no new leader within ${giveUpMs} ms`);
     await sleep(askMs);
   }
   const followedUpMs = performance.now();

@@ -1,5 +1,5 @@
-// One service writes as much as it can, up to 100 MB/s, while others write a line now and then: how late their lines come, how large the
-// logs of the node become, what memory its agent takes, and for how long the agent does nothing else.
+// One service logs as fast as it can, up to 100 MB/s, while others log occasionally. Measures the delay of their lines,
+// the size of the node's logs, and the memory and longest stall of the agent.
 
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -87,7 +87,7 @@ async function followAll(api: string, signal: AbortSignal): Promise<void> {
     if (line.skipped === undefined) lines += 1;
     else skipped += line.skipped;
   }
-  process.stderr.write(`somebody who read the flood got ${lines} lines, and was told of ${skipped} others\n`);
+  process.stderr.write(`a reader of the flood got ${lines} lines, and ${skipped} were reported as skipped\n`);
 }
 
 async function measure(

@@ -1,4 +1,4 @@
-// The data directory of a peer with a long life: as many entries as asked for, written and flushed as a peer does it.
+// Builds the data directory of a long-lived peer, writing and flushing entries as a peer does.
 
 import {
   asClusterId,

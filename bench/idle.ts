@@ -1,4 +1,4 @@
-// What an idle peer costs: memory and processor time in an open and a locked cluster of three, without agents. All clusters run side
+// What an idle peer costs: memory and CPU time in an open and a locked cluster of three, without agents. All clusters run side
 // by side, so that builds are compared on one machine at one moment.
 
 import { resolve } from 'node:path';

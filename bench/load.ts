@@ -1,4 +1,4 @@
-// The load generator, a process of its own: N connections, each sends its next write when the last one was answered.
+// The load generator, a separate process: N connections, each sends its next write when the last one was answered.
 // Raw sockets and requests encoded beforehand, so that the client takes as little as possible of the machine that it
 // measures.
 //

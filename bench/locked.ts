@@ -1,4 +1,4 @@
-// What encryption costs: an open and a locked cluster side by side, measured in turn, so that ratios are of one machine at one moment.
+// The cost of encryption: an insecure and a secure cluster run side by side and are measured alternately.
 
 import { renderTable } from '../src/cli/output/table.ts';
 import { measure } from './failover.ts';

@@ -1,5 +1,5 @@
-// How long the replicas of a lost box are missing: from the loss until each of them answers on another box. Three boxes on a
-// network of their own (test/hosts), each with a peer, an agent and two replicas; a client in another box asks.
+// Time from the loss of a machine until all its replicas respond on other machines. Three machines on a private network
+// (test/hosts) each run a peer, an agent and two replicas; the client runs on a fourth.
 
 import { renderTable } from '../src/cli/output/table.ts';
 import { present } from '../src/lib/assert.ts';

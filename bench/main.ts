@@ -1,5 +1,5 @@
-// What is measured, against whom: `npm run bench -- NAME [COUNT] [COUNT]`. Tables on standard output, then one JSON line a row;
-// progress on standard error.
+// Runs a benchmark: `npm run bench -- NAME [COUNT] [COUNT]`. Prints tables and then one JSON line per row to standard
+// output, and progress to standard error.
 
 import { benchAgents } from './agents.ts';
 import { benchApi } from './api.ts';
@@ -89,5 +89,5 @@ if (bench === undefined) {
   await bench.run();
   const percent = Math.round(stolenShare() * 100);
   if (percent > 0)
-    process.stderr.write(`The host of this machine withheld ${percent} % of the processor time (steal).\n`);
+    process.stderr.write(`The host of this machine withheld ${percent} % of the CPU time (steal).\n`);
 }

@@ -1,5 +1,6 @@
-// orion beside PM2: the first start of many services, the restart of one that was killed, and the memory of what keeps them while one
-// writes 1 GB. Both run the same program, which notes when it listens. PM2 comes from npm, into a folder that goes with the benchmark.
+// Compares orion with PM2: the first start of many services, the restart of a killed one, and the memory of the
+// supervisor while one service logs 1 GB. Both run the same program, which records when it listens. PM2 is installed
+// from npm into a temporary directory.
 
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

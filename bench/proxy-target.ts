@@ -1,4 +1,4 @@
-// The HTTP front of orion's proxy as a process of its own, with one replica behind it.
+// The HTTP front of orion's proxy as a separate process, with one replica behind it.
 //
 // usage: node dist/bench/proxy-target.js, with {@link ProxyTargetOptions} in JSON on standard input.
 

@@ -99,7 +99,7 @@ async function measure(
   const args = ['-t', '1', '-c', String(connections), '-d', `${seconds}s`, '--latency', url];
   const output = await outputFor(startChild('wrk', args), '');
   const count = Number(/(\d+) requests in/.exec(output)?.[1]);
-  if (count === 0) throw new Error(`${url} answered nothing in ${seconds} s: try more seconds`);
+  if (count === 0) throw new Error(`${url} served no requests in ${seconds} s: try more seconds`);
   if (/Non-2xx|(?:connect|read|write) [1-9]/.test(output)) throw new Error(output);
   const [, value, unit] = /99%\s+([\d.]+)(us|ms|s)/.exec(output) ?? [];
   const toMs = { us: 0.001, ms: 1, s: 1_000 }[unit as 'us'];

@@ -1,4 +1,4 @@
-// A process that starts the peer of a data directory, alone in its cluster, and says how long that took and what memory.
+// Starts a single-peer cluster from a data directory, and prints the time and memory that it took.
 
 import { randomUUID } from 'node:crypto';
 import { raftDefaults } from '../raft/config.ts';

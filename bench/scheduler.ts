@@ -1,4 +1,4 @@
-// How fast the leader plans when one apply asks for all replicas. Each run has a process of its own (scheduler-run.ts), so that it does not
+// How fast the leader plans when one apply asks for all replicas. Each run has a separate process (scheduler-run.ts), so that it does not
 // collect the garbage of the others.
 
 import { execFileSync } from 'node:child_process';

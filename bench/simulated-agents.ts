@@ -1,6 +1,6 @@
-// Simulated agents, to be run as a process of its own: `simulated-agents.js COUNT URL…`. Each holds a real session with the
-// leader and reports every replica that it is told of as running, or as stopped, without starting anything.
-// A number on standard input makes them report that many restarts a second from then on.
+// Simulated agents, run as a separate process: `simulated-agents.js COUNT URL…`. Each holds a real session with the
+// leader and reports its assigned replicas as running or stopped, without starting anything.
+// A number on standard input makes them report that many restarts per second from then on.
 
 import { WebSocket } from 'ws';
 import {

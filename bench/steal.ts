@@ -1,4 +1,4 @@
-// How much processor time the host of a virtual machine withheld from it. Such time slows down whatever is measured.
+// How much CPU time the host of a virtual machine withheld from it. Such time slows down whatever is measured.
 
 import { existsSync, readFileSync } from 'node:fs';
 

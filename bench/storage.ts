@@ -1,4 +1,4 @@
-// What storage does by itself, without a cluster: restarts behind a long history, a state sent and installed, synced writes.
+// Storage without a cluster: restart after a long history, sending and installing a snapshot, and synced writes.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -72,7 +72,7 @@ async function inTemp<T>(work: (directory: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** In a process of its own, as a restart is. */
+/** In a separate process, as a restart is. */
 async function measureRestart(directory: string, history: History): Promise<Row['figures']> {
   await writeHistory(directory, history);
   const child = startChild(process.execPath, [join(import.meta.dirname, 'restart.js'), directory]);

@@ -1,4 +1,4 @@
-// orion and etcd side by side, for the benchmarks of reads and watches: the same requests in the words of each.
+// Adapters that send equivalent requests to orion and etcd, for the read and watch benchmarks.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
@@ -75,7 +75,7 @@ export function ask(port: number, { method, path, body }: WriteRequest): Promise
   return new Promise((resolve, reject) => {
     httpRequest({ host: '127.0.0.1', port, method, path, headers, agent }, (answer) => {
       if ((answer.statusCode ?? 500) < 300) resolve(answer);
-      else reject(new Error(`${method} ${path} was answered with ${answer.statusCode}`));
+      else reject(new Error(`${method} ${path} returned ${answer.statusCode}`));
     })
       .on('error', reject)
       .end(body);

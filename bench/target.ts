@@ -1,4 +1,4 @@
-// What is measured: a three-member store behind HTTP, ours or another, that can be asked to take a small value.
+// A benchmark target: a three-member store that accepts small values over HTTP.
 
 import type { Security } from '../src/lib/endpoint.ts';
 import { hash128 } from '../src/lib/hash.ts';

@@ -1,6 +1,7 @@
-// What the terminal screen keeps: hours of a busy cluster of 2,000 replicas in minutes, through the model and the painting, and
-// the heap after each tenth of it. Replicas are replaced, services come and go, events are dropped, peers fail over, and somebody
-// walks through the views meanwhile; what is on the screen at the end is a thousandth of what went by.
+// Memory growth of the terminal UI. Replays hours of a busy cluster of 2,000 replicas in minutes, through the model and
+// the renderer, and measures the heap after each tenth. Replicas are replaced, services come and go, events are
+// dropped, peers fail over and a simulated user switches views; the final state is a thousandth of the data that passed
+// through.
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

@@ -1,5 +1,5 @@
-// A peer that is none: it serves lists and a watch of a simulated cluster, as large and as busy as the screen is measured
-// with. It runs in the bench's own process, so that what is measured is the screen alone.
+// A fake peer that serves lists and a watch of a simulated cluster. It runs in the benchmark's process, so that only
+// the terminal UI is measured.
 
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';

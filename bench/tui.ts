@@ -1,5 +1,5 @@
-// What the terminal screen costs, and how fast it answers: 2,000 replicas on 100 nodes with 200 changes a second, then
-// with none; and its first paint beside a bare Node's first byte, while the only peer never answers.
+// Cost and responsiveness of the terminal UI: 2,000 replicas on 100 nodes, with 200 changes per second and then none.
+// Also compares its first paint, while the only peer never responds, with the first byte of a bare Node process.
 
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -79,7 +79,7 @@ async function benchRun(
   times.sort((a, b) => a - b);
   const when = `${changes} changes a second: `;
   return [
-    { what: `${when}processor time each second`, milliseconds: eachSecond },
+    { what: `${when}CPU time each second`, milliseconds: eachSecond },
     {
       what: `${when}from a key to what it shows, p50`,
       milliseconds: times[Math.floor(times.length * 0.5)] ?? 0,
@@ -118,7 +118,7 @@ async function benchStart(directory: string): Promise<readonly Row[]> {
   mute.close();
   return [
     { what: "a bare Node's first word", milliseconds: median(node) },
-    { what: 'the first screen, with a peer that never answers', milliseconds: median(screen) },
+    { what: 'the first screen, with a peer that never responds', milliseconds: median(screen) },
   ];
 }
 

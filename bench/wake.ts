@@ -1,4 +1,4 @@
-// Scale to zero: the time to the first answer of a sleeping service, paired with that of the same program started by hand.
+// Scale to zero: time to the first response of a sleeping service, compared with the same program started by hand.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 // Watch fan-out of orion and etcd, measured in turn: 1, 100 and 1,000 watchers of the same objects on the leader, each with a
 // connection of its own. A writer sends its next write when all watchers have its last one, so no backlog builds up.
-// An event is one write at one watcher. Its delay counts from the sending of the write, and processor time includes the write.
+// An event is one write at one watcher. Its delay counts from the sending of the write, and CPU time includes the write.
 
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';

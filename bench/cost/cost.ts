@@ -1,4 +1,4 @@
-// What one write costs on the leader and on a follower: processor time, system calls and allocations, in total and by component.
+// What one write costs on the leader and on a follower: CPU time, system calls and allocations, in total and by component.
 // Given another build, both clusters run side by side and are loaded in turn, and ratios are taken pair by pair.
 //
 // The totals come from runs without a profiler. The shares of the components come from one more run for each profiler.

@@ -1,4 +1,4 @@
-// What the kernel counts for a process, over all of its threads. Unlike wall time, these figures mean something on a busy machine.
+// What the kernel counts for a process, over all of its threads. Unlike wall time, these counters are meaningful on a busy machine.
 
 import { processorUse, readsAndWrites } from '../process-use.ts';
 

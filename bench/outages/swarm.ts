@@ -1,6 +1,6 @@
 // Three managers of Docker Swarm. A write creates a config.
 // Each daemon has its own mounts, so that it finds no Docker or containerd of this machine and leaves no files there. Its API gives
-// root access, and so listens only on a socket in the private folder of the run.
+// root access, and so listens only on a socket in the private directory of the run.
 
 import { writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';

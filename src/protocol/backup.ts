@@ -1,12 +1,12 @@
-// A backup as bytes: the state of a cluster at one index, in one file that tells whether it is whole.
-// Owns: the form. Does not own: where the chunks come from, what becomes of them.
+// The backup format: the state of a cluster at one index, in one self-verifying file.
 //
-// U1. What was cut short, or changed by one bit, never passes for a backup: the end says so with a hash over all before it.
-// U2. Written and read as a stream: neither side holds more than one chunk.
+// U1. A truncated or corrupted file is never accepted: it ends with a hash of everything before.
+// U2. It is written and read as a stream: neither side holds more than one chunk.
 //
-// Form: `ORIONBAK`, then frames, each a u32 length (little endian) and so many bytes. The first is the header, as JSON. Each
-// of the others is a chunk of rows: u32 number (from 0), u32 CRC-32 of what follows, rows. A length of 0 ends them. Then come the archives
-// that the header lists, if any, in frames of their own; and last the SHA-256 of everything before.
+// Layout: `ORIONBAK`, then frames, each a u32 length (little endian) and that many bytes. The first is the header, as
+// JSON. Each of the others is a chunk of rows: u32 number (from 0), u32 CRC-32 of what follows, rows. A length of 0
+// ends them. The archives that the header lists, if any, follow in separate frames, and last the SHA-256 of everything
+// before.
 
 import { messageOf, OrionError } from '../lib/errors.ts';
 import { Sha256 } from '../lib/hash.ts';
@@ -97,7 +97,7 @@ export async function* readBackup(
 ): AsyncGenerator<BackupPart, void, undefined> {
   const input = new Input(source);
   if ((await input.take(magic.length)).toString('latin1') !== magic)
-    throw damaged(0, 'this is no backup of orion');
+    throw damaged(0, 'this is not an orion backup');
   const header = headerOf(await input.frame());
   yield { kind: 'header', header };
   for (let number = 0; ; number += 1) {
@@ -121,8 +121,8 @@ export async function* readBackup(
   const expected = input.hash();
   const at = input.at;
   const found = await input.take(hashBytes);
-  if (!found.equals(expected)) throw damaged(at, 'its hash is not that of its content');
-  if (!(await input.isAtEnd())) throw damaged(input.at, 'something stands behind its end');
+  if (!found.equals(expected)) throw damaged(at, 'the hash does not match the content');
+  if (!(await input.isAtEnd())) throw damaged(input.at, 'there is data after its end');
   yield { kind: 'end', bytes: input.at };
 }
 
@@ -146,7 +146,7 @@ function headerOf(bytes: Buffer): BackupHeader {
     counts.every((count) => Number.isSafeInteger(count) && Number(count) >= 0) &&
     texts.every((text) => typeof text === 'string') &&
     [header?.archives ?? [], header?.lost ?? []].every(isArchives);
-  if (!isHeader) throw damaged(magic.length, 'its header is not one');
+  if (!isHeader) throw damaged(magic.length, 'the header is invalid');
   return header as BackupHeader;
 }
 

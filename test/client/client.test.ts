@@ -188,9 +188,7 @@ test('a peer that is slow to answer, and alone, is asked again', async () => {
 
 test('who is no orion is said to be none', async () => {
   const { url } = await peer((_, response) => response.writeHead(500).end('<html>'));
-  expect((await failure(new OrionClient({ peers: [url] }).list('nodes'))).message).toContain(
-    'no answer of orion',
-  );
+  expect((await failure(new OrionClient({ peers: [url] }).list('nodes'))).message).toContain('status 500');
 });
 
 test('health is what the first peer that answers says, ready or not', async () => {

@@ -177,7 +177,7 @@ test('merge keys take what a map has not itself, the first source first', () => 
 `;
   expect(parseManifests(text, 'yaml')[0]?.services[1]?.spec.env).toEqual({ V: 'own', A: '1', Z: '1' });
   // What is wrong is told where it stands, once for each service that takes it.
-  const problem = 'not the name of a variable, which has letters, digits and _ alone: write z_z';
+  const problem = 'a variable name may contain only letters, digits and _: write z_z';
   expect(problemsOf(text.replace('Z: 007', 'z-z: 1'))).toEqual([
     `10: env.z-z: ${problem}`,
     `10: spec.services[1].env.z-z: ${problem}`,
@@ -196,27 +196,27 @@ test.each([
   ['ports: ["127.0.0.1:80:80/tcp"]', 'ports[0]: write { publish: 80 } if the program reads PORT'],
   ['ports: [81/tcp]', 'ports[0]: write 81'],
   ['ports: [http]', 'ports[0]: write the number of a port, or { name: http } for one that the agent chooses'],
-  ['ports: { http: 8080 }', 'ports: it is a list: write - { name: http, port: 8080 }'],
-  ['ports: { name: web }', 'ports: it is a list: write - { name: web }'],
+  ['ports: { http: 8080 }', 'ports: must be a list: write - { name: http, port: 8080 }'],
+  ['ports: { name: web }', 'ports: must be a list: write - { name: web }'],
   ['env: [KEY]', 'env[0]: write KEY: VALUE; nothing is taken from the environment of a shell'],
   ['env: [{ name: KEY, value: x }]', 'env[0]: write KEY: "x"'],
   ['env: ["A=\'x\'"]', "env[0]: the quotes would be part of the value: write A: 'x'"],
   ['env: [A=1, A=2]', 'env[1]: A stands twice'],
-  ['env: { A: }', 'env.A: it is empty: write "" for an empty text, or remove it'],
-  ['env: { A: [1] }', 'env.A: a variable is text: write it in quotes'],
+  ['env: { A: }', 'env.A: it is empty: write "" for an empty string, or remove it'],
+  ['env: { A: [1] }', 'env.A: must be a string: write it in quotes'],
   ['env: x', 'env: a map of keys and values is expected here, not a text'],
-  [
-    'env: { my-key: x }',
-    'env.my-key: not the name of a variable, which has letters, digits and _ alone: write my_key',
-  ],
+  ['env: { my-key: x }', 'env.my-key: a variable name may contain only letters, digits and _: write my_key'],
   ['environment: { A: x }', 'environment: unknown key; did you mean env?'],
-  ['args: --port 8080', 'args: it is a list: write args: ["--port","8080"]'],
-  ['args: [echo a: b]', 'args[0]: a word is a text: write it in quotes'],
+  ['args: --port 8080', 'args: must be a list: write args: ["--port","8080"]'],
+  ['args: [echo a: b]', 'args[0]: must be a string: write it in quotes'],
   [
     'resources: { memory: 512M }',
     'resources.memory: a size is whole bytes, or a number with Ki, Mi, Gi or Ti: write 512Mi',
   ],
-  ['resources: { cpu: "0,5" }', 'resources.cpu: a number of cores, as 0.5, or thousandths of one, as 500m'],
+  [
+    'resources: { cpu: "0,5" }',
+    'resources.cpu: a number of cores, such as 0.5, or thousandths of one, such as 500m',
+  ],
   ['files: [{ setting: a, path: ~/x }]', 'files[0].path: ~ is not resolved: write the absolute path'],
 ])('%s is refused with the form to write', (field, problem) => {
   expect(problemsOf(`${head}${server}      ${field}\n`)).toEqual([`10: ${problem}`]);
@@ -323,7 +323,7 @@ test.each([
   } catch (error) {
     message = isOrionError(error, 'INVALID') ? error.message : '';
   }
-  expect(message).toContain(`This is ${kind}. orion reads manifests of its own; orion init writes one`);
+  expect(message).toContain(`This is ${kind}. orion has its own manifest format; orion init writes one`);
   const [, form = ''] = message.split('looks like this:\n');
   const [manifest] = parseManifests(form.replace('- name', '- path: /srv\n        name'), 'yaml');
   expect(manifest?.services.map((service) => service.name)).toEqual([name]);
@@ -336,6 +336,6 @@ test.each([
   ['a Procfile', 'web: node server.js\nworker: node worker.js\n'],
 ])('%s is named, with the command that imports it', (kind, text) => {
   expect(() => parseManifests(text, 'yaml')).toThrow(
-    `This is ${kind}. Make a manifest of it: orion import FILE > orion.yaml`,
+    `This is ${kind}. Convert it to a manifest: orion import FILE > orion.yaml`,
   );
 });

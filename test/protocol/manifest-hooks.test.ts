@@ -69,18 +69,15 @@ test.each([
     'afterDeploy: https://a.test/b',
     '11: afterDeploy: it would be a command: write { http: "https://a.test/b" }',
   ],
-  ['afterDeploy: {}', '11: afterDeploy[0]: it needs exactly one of command and http'],
+  ['afterDeploy: {}', '11: afterDeploy[0]: requires exactly one of command and http'],
   [
     'afterDeploy: { command: a, http: "http://a.test" }',
-    '11: afterDeploy[0]: it needs exactly one of command and http',
+    '11: afterDeploy[0]: requires exactly one of command and http',
   ],
-  [
-    'afterDeploy: { http: example.org }',
-    '11: afterDeploy[0].http.url: a URL begins with http:// or https://',
-  ],
+  ['afterDeploy: { http: example.org }', '11: afterDeploy[0].http.url: must begin with http:// or https://'],
   [
     'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${settings.key}" } } }',
-    '11: afterDeploy[0].http: settings stand in env alone: give the service a variable that holds it, and write ${NAME} here',
+    '11: afterDeploy[0].http: settings can only be used in env: give the service a variable that holds it, and write ${NAME} here',
   ],
   [
     'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${secrets.key}" } } }',

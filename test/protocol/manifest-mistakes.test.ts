@@ -60,7 +60,7 @@ test.each([
 });
 
 test('settings stand in env and files alone, and are spelled in one way', () => {
-  const where = '${settings.db-password} is filled in within env and files alone';
+  const where = '${settings.db-password} is only substituted in env and files';
   const remedy = 'pass it as a variable, env: { DB_PASSWORD: "${settings.db-password}" }';
   const args = ['a', '${settings.db-password}'];
   expect(warningsOf({ command: 'a', args })).toEqual([`args[1]: ${where}: ${remedy}`]);

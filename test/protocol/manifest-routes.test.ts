@@ -64,10 +64,10 @@ test('an error page is a file for the command line, and text for the API', () =>
 
 test.each([
   ['{}', ': exactly one of service and redirect is needed'],
-  ['{ redirect: "https://a.example", strip: true }', '.strip: only a route to a service has it'],
-  ['{ service: web, path: api/* }', '.path: a path begins with a slash: write /api'],
+  ['{ redirect: "https://a.example", strip: true }', '.strip: only allowed on a route to a service'],
+  ['{ service: web, path: api/* }', '.path: must begin with a slash: write /api'],
   ['{ service: web, path: /api/* }', '.path: everything below a path belongs to it: write /api'],
-  ['{ service: web, path: /a/../b }', '.path: no part of a path is empty, . or ..'],
+  ['{ service: web, path: /a/../b }', '.path: path segments must not be empty, . or ..'],
   [
     '{ service: web, host: "a.example:80" }',
     '.host: a host is a name, as shop.example.org or *.example.org, without scheme, port and path: write a.example',
@@ -88,7 +88,7 @@ test.each([
   ['{ service: web, headers: { x: "a\\nb" } }', '.headers.x: a header has one line, of visible characters'],
   [
     '{ service: web, headers: { Content-Length: 5 } }',
-    '.headers.Content-Length: nodes set this header themselves: it says how a message ends',
+    '.headers.Content-Length: nodes set this header themselves: it controls message framing',
   ],
   [
     '{ service: web, canary: { service: web, percent: 5 } }',

@@ -47,10 +47,10 @@ test('the normal form parses to the same', () => {
 });
 
 test.each([
-  ['health: { ready: {} }', 'health.ready: it needs exactly one of http, tcp, command, message'],
+  ['health: { ready: {} }', 'health.ready: requires exactly one of http, tcp, command, message'],
   [
     'health: { ready: { http: /a, tcp: http } }',
-    'health.ready: it needs exactly one of http, tcp, command, message',
+    'health.ready: requires exactly one of http, tcp, command, message',
   ],
   [
     'health: { live: { tcp: db } }',
@@ -58,17 +58,20 @@ test.each([
   ],
   [
     'health: { ready: { message: up, failures: 2 } }',
-    'health.ready.failures: only repeated checks have it: the program sends its message once',
+    'health.ready.failures: only allowed on repeated checks: the program sends its message once',
   ],
   [
     'health: { live: { http: /, port: db } }',
     'health.live.port: the service has no port of this name: it has http, admin',
   ],
-  ['health: { live: { tcp: http, headers: { A: b } } }', 'health.live.headers: only a check by http has it'],
+  [
+    'health: { live: { tcp: http, headers: { A: b } } }',
+    'health.live.headers: only allowed on an http check',
+  ],
   ['health: { live: { message: up } }', 'health.live.message: it is sent once, so it fits `ready` only'],
   ['health: { ready: { http: healthz } }', 'health.ready.http: a path that begins with /, as /healthz'],
   ['rollout: { surge: 0 }', 'rollout: nothing could be replaced: surge or unavailable must be above 0'],
-  ['rollout: { canary: { replicas: 1 } }', 'rollout.canary: it needs exactly one of seconds and manual'],
+  ['rollout: { canary: { replicas: 1 } }', 'rollout.canary: requires exactly one of seconds and manual'],
 ])('%s is refused with its place', (fields, issue) => {
   expect(issuesOf(fields)).toEqual([issue]);
 });

@@ -58,7 +58,7 @@ export type CertificateBody = z.infer<typeof certificateBodySchema>;
 const certificateSchema = z.strictObject({
   kind: z.literal('Certificate').describe('What sort of object it is.'),
   metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
-  spec: certificateSpecSchema.describe('What is asked for.'),
+  spec: certificateSpecSchema.describe('The desired state.'),
   status: z
     .strictObject({
       ...certificateStatusShape,

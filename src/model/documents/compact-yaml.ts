@@ -1,5 +1,5 @@
-// A value as YAML that takes little room: what stands in it several times is written once, and named by aliases. A manifest whose
-// services share an anchor would otherwise outgrow a request once its aliases are written out.
+// Serialises a value as compact YAML, with aliases for repeated parts. Otherwise a manifest whose services share an
+// anchor could exceed the request size once its aliases are expanded.
 
 /** Shorter parts are repeated: an anchor and its aliases would take as much. */
 const sharedCharsMin = 12;

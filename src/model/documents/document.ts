@@ -1,9 +1,9 @@
-// Text into values: YAML or JSON as a person or a program wrote it, with the line of whatever is wrong in it.
+// Parses YAML or JSON, and reports errors with their line.
 //
-// D1. Whatever the text, the outcome is a value or a MALFORMED error: deep nesting and alias bombs included. (The
-//     library recurses. A stack that overflows inside a regular expression ends the process, hence `nestingMax`.)
-// D2. The work is linear in the text, and bounded. (The library's own check for duplicate keys is quadratic, hence the
-//     one here, and each of its errors is dear, hence the bounds on tokens.)
+// D1. Any text gives a value or a MALFORMED error, including deep nesting and alias bombs. (The library recurses, and a
+//     stack overflow inside a regular expression kills the process, hence `nestingMax`.)
+// D2. The work is bounded and linear in the text. (The library's check for duplicate keys is quadratic, so this file
+//     has its own. Each library error is expensive, so the number of tokens is limited.)
 
 import { Composer, type Document, isScalar, Lexer, LineCounter, Parser, type Scalar, visit } from 'yaml';
 import { type Issue, isOrionError, messageOf, OrionError } from '../../lib/errors.ts';

@@ -1,6 +1,6 @@
-// Where a text stops being JSON (RFC 8259), for whoever has to mend it: what JSON.parse says of that changes from version to
-// version, and often names no place; and which keys stand twice, of which JSON.parse takes the last without a word. Nothing is
-// recursive, and each character is looked at once.
+// Finds the position of a JSON syntax error (RFC 8259), and duplicate keys. The messages of JSON.parse vary between
+// versions and often have no position, and it silently keeps the last duplicate. The scan is a single pass without
+// recursion.
 
 import { unreachable } from '../../lib/assert.ts';
 import type { Issue } from '../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// The fields of a request's body, judged by their schema.
+// Validates the fields of a request body against a schema.
 
 import type { z } from 'zod';
 import { type Issue, OrionError } from '../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// Values of a document as they were read, before any schema has judged them.
+// Parsed values of a document, before schema validation.
 
 export type Raw = Readonly<Record<string, unknown>>;
 

@@ -1,9 +1,9 @@
-// A YAML document as a value, with aliases and merge keys (`<<`) resolved, and the place of everything in it.
+// Converts a YAML document to a value, resolving aliases and merge keys (`<<`), and records the position of each part.
 //
-// V1. The value is a tree: an anchor that is used twice is there twice, and nothing in it is shared.
-// V2. How large that tree gets is counted while it is made, and bounded: what an alias costs is what it stands for, so that a hundred
-//     services may share one anchor, and aliases that multiply are refused after a moment.
-// V3. No part of it lies deeper than `nestingMax`, whether by brackets or by aliases: whatever reads the value may recurse.
+// V1. The value is a tree: an anchor that is used twice is copied, and nothing is shared.
+// V2. The size of the tree is limited while it is built. An alias costs as much as its target, so a hundred services
+//     may share an anchor, but aliases that multiply are rejected quickly.
+// V3. Nesting, by brackets or by aliases, never exceeds `nestingMax`, so consumers may recurse.
 
 import {
   type Alias,

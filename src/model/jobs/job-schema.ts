@@ -16,8 +16,10 @@ export const jobShape = {
     .min(1)
     .max(jobLimits.expressionsMax)
     .optional()
-    .describe('Cron expressions, as `0 3 * * *` or `@daily`; of six fields, the first is for seconds.'),
-  timeZone: z.string().optional().describe('Time zone of the schedule, as Europe/Berlin. Absent: UTC.'),
+    .describe(
+      'Cron expressions, such as `0 3 * * *` or `@daily`. With six fields, the first is for seconds.',
+    ),
+  timeZone: z.string().optional().describe('Time zone of the schedule, such as Europe/Berlin. Absent: UTC.'),
   overlap: z
     .enum(['allow', 'forbid', 'replace'])
     .optional()
@@ -27,7 +29,7 @@ export const jobShape = {
   onIsolation: z
     .enum(['keep', 'stop'])
     .optional()
-    .describe('Whether runs go on when their node loses contact. Absent: stop, unless runs may overlap.'),
+    .describe('Whether runs continue when their node loses contact. Absent: stop, unless runs may overlap.'),
   startWithinSeconds: seconds.optional().describe('How late the run of a tick may start. Absent: no limit.'),
   retries: z
     .int()
@@ -35,7 +37,7 @@ export const jobShape = {
     .max(jobLimits.retriesMax)
     .optional()
     .describe(
-      "Further attempts after one that failed, or whose result is unknown. Absent: 0, or those of a queue's message.",
+      "Retries after an attempt fails or its result is unknown. Absent: 0, or those of a queue's message.",
     ),
   timeoutSeconds: seconds.optional().describe('An attempt that takes longer is stopped, and fails.'),
   parallel: z
@@ -48,7 +50,7 @@ export const jobShape = {
     .array(nameSchema)
     .max(32)
     .optional()
-    .describe('Starts a run each time that all of these jobs have succeeded.'),
+    .describe('Starts a run whenever all of these jobs have succeeded.'),
   keep: z
     .int()
     .min(1)
@@ -71,8 +73,8 @@ const missedTickSchema = z.strictObject({
 });
 
 const periodSchema = z.strictObject({
-  from: timestamp.describe('Its first moment.'),
-  to: timestamp.describe('Its last moment.'),
+  from: timestamp.describe('Start of the period.'),
+  to: timestamp.describe('End of the period.'),
 });
 
 export const jobStatusSchema = z.strictObject({
@@ -112,8 +114,8 @@ export const runSpecSchema = z.strictObject({
   startedBy: z
     .strictObject({
       kind: z.enum(['user', 'schedule', 'after', 'hook', 'queue']).describe('The kind of cause.'),
-      name: z.string().optional().describe('The token, the run that succeeded, the hook or the queue.'),
-      id: z.string().optional().describe('The delivery of the hook, or the message of the queue.'),
+      name: z.string().optional().describe('The token, the run that succeeded, the webhook or the queue.'),
+      id: z.string().optional().describe('The webhook delivery, or the message of the queue.'),
     })
     .describe('Who started it.'),
   tick: timestamp.optional().describe('The tick of the schedule that it belongs to.'),
@@ -131,7 +133,7 @@ const resultShape = {
   reason: z
     .string()
     .optional()
-    .describe('One word in capitals, as CRASHED, TIMED_OUT, NODE_DOWN, TOO_LATE, UNPLACED or OVERLAP.'),
+    .describe('One word in capitals, such as CRASHED, TIMED_OUT, NODE_DOWN, TOO_LATE, UNPLACED or OVERLAP.'),
   message: z.string().optional().describe('One sentence: how it ended, or why it waits.'),
   startedAt: timestamp.optional().describe('When its command started, by the clock of the node.'),
   finishedAt: timestamp.optional().describe('When it ended.'),

@@ -1,4 +1,4 @@
-// Manifests for people: without what applies anyway.
+// Shortens manifests for display by omitting defaults.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { manifestServiceSchema } from './schema.ts';

@@ -1,5 +1,4 @@
-// Files that people hand to orion and that are another program's: named as what they are, with the form that orion reads, instead of
-// a list of unknown keys.
+// Recognises the files of other tools, so that the error names the format instead of listing unknown keys.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { namePattern } from '../names.ts';
@@ -41,9 +40,9 @@ const importable = new Set(['a Compose file', 'an ecosystem file of PM2', 'a Pro
 /** What to do with a file that is `kind`: the form that orion reads, with the name of the first service if `value` tells it. */
 export function formFor(kind: string, value?: unknown): string {
   if (importable.has(kind)) {
-    return `This is ${kind}. Make a manifest of it: orion import FILE > orion.yaml`;
+    return `This is ${kind}. Convert it to a manifest: orion import FILE > orion.yaml`;
   }
-  return `This is ${kind}. orion reads manifests of its own; orion init writes one, and each service looks like this:
+  return `This is ${kind}. orion has its own manifest format; orion init writes one, and each service looks like this:
   apiVersion: orion/v1
   kind: Config
   metadata: { name: my-app }

@@ -1,8 +1,8 @@
-// Short forms of a manifest, as people write them, put into the long form that the schema judges and the cluster stores.
+// Expands the short forms of a manifest into the long form, which the schema validates and the cluster stores.
 //
-// S1. A form is taken where it can mean one thing only. Where it could mean two, the error gives the form to write.
-// S2. The long form stays as it is, so that the manifest of an older build means the same.
-// S3. What has no short form, or is wrong in some other way, is left to the schema.
+// S1. A short form is accepted only if it is unambiguous. Otherwise the error shows the form to write.
+// S2. The long form is never changed, so a manifest written for an older build keeps its meaning.
+// S3. All other input, valid or not, is left to the schema.
 
 import type { Issue } from '../../lib/errors.ts';
 import type { SourceDocument } from '../documents/document.ts';
@@ -75,13 +75,13 @@ class Forms {
     const path = ['spec', 'services'];
     if (isRaw(spec['services'])) {
       const [name = 'web'] = Object.keys(spec['services']);
-      this.#refuse(path, `it is a list: write each service as - name: ${name}`);
+      this.#refuse(path, `must be a list: write each service as - name: ${name}`);
     }
     const { services, routes, jobs } = spec;
     if (isRaw(jobs))
       this.#refuse(
         ['spec', 'jobs'],
-        `it is a list: write each job as - name: ${Object.keys(jobs)[0] ?? 'backup'}`,
+        `must be a list: write each job as - name: ${Object.keys(jobs)[0] ?? 'backup'}`,
       );
     return {
       ...long,
@@ -197,7 +197,7 @@ class Forms {
     if (!Array.isArray(value)) return this.#text(value, path);
     return value.map((given: unknown, at) => {
       const word = this.#text(given, [...path, at]);
-      if (typeof word !== 'string') this.#refuse([...path, at], 'a word is a text: write it in quotes');
+      if (typeof word !== 'string') this.#refuse([...path, at], 'must be a string: write it in quotes');
       return word;
     });
   };
@@ -206,7 +206,7 @@ class Forms {
     if (typeof value !== 'string') return this.#words(value, path);
     const split = splitShellWords(value);
     const words = split.kind === 'words' ? split.words : [value];
-    this.#refuse(path, `it is a list: write args: ${JSON.stringify(words)}`);
+    this.#refuse(path, `must be a list: write args: ${JSON.stringify(words)}`);
     return value;
   };
 
@@ -217,7 +217,7 @@ class Forms {
       const one = 'name' in value || 'port' in value ? value : { name, port };
       const { name: its = 'http', port: number } = one;
       const fixed = typeof number === 'number' ? `, port: ${number}` : '';
-      this.#refuse(path, `it is a list: write - { name: ${String(its)}${fixed} }`);
+      this.#refuse(path, `must be a list: write - { name: ${String(its)}${fixed} }`);
       return value;
     }
     if (value === undefined) return value;

@@ -90,23 +90,23 @@ function actionIssues(action: unknown): readonly RuleIssue[] {
   if (!isRaw(action)) return [];
   const { command, http } = action;
   if ((command === undefined) === (http === undefined)) {
-    return [{ path: [], message: 'it needs exactly one of command and http' }];
+    return [{ path: [], message: 'requires exactly one of command and http' }];
   }
   if (!isRaw(http)) return [];
   const { url, method, body, headers } = http;
   const issues: RuleIssue[] = [];
   if (typeof url === 'string' && !isAddress(url)) {
-    issues.push({ path: ['http', 'url'], message: 'a URL begins with http:// or https://' });
+    issues.push({ path: ['http', 'url'], message: 'must begin with http:// or https://' });
   }
   if (body !== undefined && (method === 'GET' || method === 'HEAD')) {
-    issues.push({ path: ['http', 'body'], message: `a request by ${method} has none` });
+    issues.push({ path: ['http', 'body'], message: `a ${method} request cannot have a body` });
   }
   const texts = [url, body, ...(isRaw(headers) ? Object.values(headers) : [])];
   const names = (opening: string): boolean =>
     texts.some((text) => typeof text === 'string' && text.includes(opening));
   if (names('${settings.')) {
     const message =
-      'settings stand in env alone: give the service a variable that holds it, and write ${NAME} here';
+      'settings can only be used in env: give the service a variable that holds it, and write ${NAME} here';
     issues.push({ path: ['http'], message });
   }
   if (names('${secrets.')) {

@@ -1,5 +1,5 @@
-// Fields of a service that name something beside the manifest: `source` and `envFile`. The command line, which can read it, puts in their
-// place what they stand for, before the manifest is judged.
+// `source` and `envFile` refer to local files. The CLI replaces them with what they refer to before the manifest is
+// validated.
 
 import { isOrionError, type Issue } from '../../lib/errors.ts';
 import type { SourceDocument } from '../documents/document.ts';

@@ -1,9 +1,9 @@
-// orion.yaml: what people write, checked and normalised into what commands carry.
+// Validates orion.yaml and normalises it into the form that commands carry.
 //
-// M1. Nothing is accepted that has no effect: an unknown key is an error with its path and line.
-// M2. All problems are told at once.
-// M3. The normal form is itself a manifest: `renderManifests` gives text that parses to the same.
-// M4. No string holds what a process or the log cannot: NUL, or half of a surrogate pair.
+// M1. Input without an effect is rejected: an unknown key is an error with its path and line.
+// M2. All errors are reported at once.
+// M3. The normal form is itself a manifest: the output of `renderManifests` parses to the same value.
+// M4. No string contains NUL or an unpaired surrogate, which a process or the log cannot represent.
 
 import type { z } from 'zod';
 import { isOrionError, type Issue, OrionError } from '../../lib/errors.ts';

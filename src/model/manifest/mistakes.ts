@@ -1,5 +1,4 @@
-// Likely mistakes in services that are valid: what they say is possible, and hardly what somebody means. They are warnings, each with
-// its remedy, and refuse nothing.
+// Warnings about services that are valid but probably not what the author meant. Each has a hint; none blocks an apply.
 
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
 import type { Manifest, ManifestService } from '../command.ts';
@@ -88,7 +87,7 @@ function unresolved(text: string): string | undefined {
   const [whole, name = ''] = reference.exec(text) ?? [];
   if (whole === undefined) return settingTypo(text);
   const variable = /^[a-z]/.test(name) ? name.toUpperCase().replaceAll('-', '_') : 'VALUE';
-  return `${whole} is filled in within env and files alone: pass it as a variable, env: { ${variable}: "${whole}" }`;
+  return `${whole} is only substituted in env and files: pass it as a variable, env: { ${variable}: "${whole}" }`;
 }
 
 function settingTypo(text: string): string | undefined {

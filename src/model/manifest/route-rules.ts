@@ -1,4 +1,4 @@
-// What a route of a manifest must hold: host names, paths and addresses, and fields that exclude each other. Messages name the remedy.
+// Validates the host names, paths, addresses and mutually exclusive fields of a route in a manifest.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from './service-rules.ts';
@@ -16,11 +16,11 @@ export function hostProblem(host: string): string | undefined {
 
 export function pathProblem(path: string): string | undefined {
   const plain = `/${path.replace(/\/?\*+$/, '').replace(/^\/+/, '')}`;
-  if (!path.startsWith('/')) return `a path begins with a slash: write ${plain}`;
+  if (!path.startsWith('/')) return `must begin with a slash: write ${plain}`;
   if (path.endsWith('*')) return `everything below a path belongs to it: write ${plain}`;
-  if (/[?#]/.test(path)) return 'a path ends before ? and #';
+  if (/[?#]/.test(path)) return 'must not contain ? or #';
   if (!/^[\w\-.~!$&'()+,;=:@%/]*$/.test(path)) return 'a path is written as in a URL, with %20 for a space';
-  if (/\/\/|\/\.{1,2}(\/|$)/.test(path)) return 'no part of a path is empty, . or ..';
+  if (/\/\/|\/\.{1,2}(\/|$)/.test(path)) return 'path segments must not be empty, . or ..';
   return undefined;
 }
 
@@ -54,7 +54,7 @@ export function routeIssues(route: Raw): readonly RuleIssue[] {
     add(undefined, 'exactly one of service and redirect is needed');
   if (redirect !== undefined && service === undefined) {
     for (const field of serviceFields)
-      if (route[field] !== undefined) add(field, 'only a route to a service has it');
+      if (route[field] !== undefined) add(field, 'only allowed on a route to a service');
   }
   if (tls === 'auto' && host === undefined)
     add('tls', 'a certificate needs a name: add a host, or write the name of a certificate');

@@ -24,10 +24,10 @@ const headerName = z
   .string()
   .regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, 'not the name of a header')
   .refine((name) => !ownHeaders.test(name), {
-    message: 'nodes set this header themselves: it says how a message ends',
+    message: 'nodes set this header themselves: it controls message framing',
   });
 const headerValue = z
-  .string('a header is text: write it in quotes')
+  .string('must be a string: write it in quotes')
   .regex(/^[\t\x20-\x7e\x80-\xff]*$/, 'a header has one line, of visible characters');
 
 const headers = withoutProto.pipe(z.record(headerName, headerValue));
@@ -36,7 +36,7 @@ const flag = z.boolean().optional();
 export const manifestRouteSchema = z.strictObject({
   name: nameSchema
     .optional()
-    .describe('Name of the route in the cluster. Absent: it follows from host and path.'),
+    .describe('Name of the route in the cluster. Absent: derived from host and path.'),
   host: describedAs(stored.host, checked(hostProblem).optional()),
   path: describedAs(stored.path, checked(pathProblem).default('/')),
   service: stored.service,
@@ -58,7 +58,7 @@ export const manifestRouteSchema = z.strictObject({
       message: `an error page has at most ${modelLimits.errorPageCharsMax} characters`,
     })
     .optional()
-    .describe('HTML that is sent when no replica answers. For `orion apply`, the path of a file with it.'),
+    .describe('HTML to send when no replica responds. With `orion apply`, the path of an HTML file.'),
   maintenance: describedAs(stored.maintenance, flag),
 });
 

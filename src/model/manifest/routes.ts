@@ -1,4 +1,4 @@
-// `spec.routes` of a manifest: from what people write to what commands carry, and back.
+// Converts `spec.routes` of a manifest to the form that commands carry, and back.
 
 import { isOrionError, type Issue } from '../../lib/errors.ts';
 import type { ManifestRoute } from '../command.ts';

@@ -1,6 +1,6 @@
-// What joins several fields of a manifest, and so cannot stand in its schema.
-// Judged on the raw value, whatever else is wrong with it, so that all problems are told at once; a field of the wrong
-// type is the schema's to tell of, and passed over here.
+// Cross-field rules of a manifest, which its schema cannot express.
+// They run on the raw value even if it has other errors, so that all errors are reported at once. Fields of the wrong
+// type are skipped here; the schema reports them.
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -170,8 +170,7 @@ function duplicateIssues(
   const issues: Issue[] = [];
   for (const [index, item] of items.entries()) {
     if (!isRaw(item) || item['name'] === undefined) continue;
-    if (seen.has(item['name']))
-      issues.push(issueAt(document, [...path, index, 'name'], 'this name stands twice'));
+    if (seen.has(item['name'])) issues.push(issueAt(document, [...path, index, 'name'], 'duplicate name'));
     seen.add(item['name']);
   }
   return issues;

@@ -1,5 +1,5 @@
 // The schema of orion.yaml: the permitted values, the default and the meaning of each key.
-// `orion explain config` and the OpenAPI document show the descriptions. Rules that concern several keys are in manifest-rules.ts.
+// `orion explain config` and the OpenAPI document show the descriptions. Cross-field rules are in rules.ts.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -20,7 +20,7 @@ import { sectionShape } from './sections.ts';
 import { splitShellWords } from './shell-words.ts';
 import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
 
-const commandForm = 'a text, or a list of texts: [node, server.js]';
+const commandForm = 'a string, or a list of strings: [node, server.js]';
 
 const commandSchema = z
   .union([z.string(), z.array(textSchema).min(1, 'a command names at least a program')], {
@@ -43,8 +43,8 @@ const commandSchema = z
 const envValueSchema = z.union([z.string(), z.number(), z.boolean()], {
   error: ({ input }) =>
     input === null
-      ? 'it is empty: write "" for an empty text, or remove it'
-      : 'a variable is text: write it in quotes',
+      ? 'it is empty: write "" for an empty string, or remove it'
+      : 'must be a string: write it in quotes',
 });
 
 export const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
@@ -52,14 +52,14 @@ export const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
     const name = String(input)
       .replaceAll(/\W/g, '_')
       .replace(/^(?=\d)/, '_');
-    return `not the name of a variable, which has letters, digits and _ alone: write ${name}`;
+    return `a variable name may contain only letters, digits and _: write ${name}`;
   },
 });
 
 const envSchema = withoutProto.pipe(z.record(envNameSchema, envValueSchema));
 
 const cpuSchema = z
-  .number('a number of cores, as 0.5, or thousandths of one, as 500m')
+  .number('a number of cores, such as 0.5, or thousandths of one, such as 500m')
   .min(0)
   .max(1_000_000)
   .refine((cores) => Math.abs(cores * 1_000 - Math.round(cores * 1_000)) < 1e-6, {
@@ -97,7 +97,7 @@ const manifestActionsSchema = z
 export const manifestPortSchema = z.strictObject({
   ...stored.ports.element.shape,
   publish: describedAs(publishedPortSchema.shape.port, publishedPortSchema.shape.port),
-  protocol: z.enum(['tcp', 'udp']).optional().describe('What replicas speak on this port. Absent: tcp.'),
+  protocol: z.enum(['tcp', 'udp']).optional().describe('Protocol of this port. Absent: tcp.'),
 });
 
 /** Podman takes mounts as texts with commas between their parts. */
@@ -110,7 +110,7 @@ export const manifestMountSchema = z.strictObject({
   source: describedAs(mountSchema.shape.source, mountPathSchema),
   target: describedAs(
     mountSchema.shape.target,
-    mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'a folder below /' }),
+    mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'must be a directory below /' }),
   ),
   readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
   shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
@@ -119,22 +119,22 @@ export const manifestMountSchema = z.strictObject({
 export const manifestServiceSchema = z.strictObject({
   name: nameSchema.describe('Name of the service in the cluster: no other manifest may use it.'),
   path: textSchema
-    .refine((path) => path.startsWith('/'), { message: 'the path is absolute, on the node' })
+    .refine((path) => path.startsWith('/'), { message: 'must be an absolute path on the node' })
     .describe(
-      'Working directory on the node, absolute. The command line resolves it against the file, whose folder is the default.',
+      'Working directory on the node, absolute. The CLI resolves it relative to the manifest, whose directory is the default.',
     ),
   source: describedAs(
     stored.source,
     z
       .union([z.string(), sourceSchema], {
-        error: 'a folder, or the URL of a git repository with #REVISION',
+        error: 'a directory, or the URL of a git repository with #REVISION',
       })
       .optional()
       .transform((source, context) => {
         if (typeof source !== 'string') return source;
         // The command line has put an archive in its place.
         const message =
-          'a folder is packed by `orion apply`; over the API, upload its archive and write { digest, bytes }';
+          'a directory is packed by `orion apply`; over the API, upload its archive and write { digest, bytes }';
         context.addIssue({ code: 'custom', message });
         return z.NEVER;
       }),
@@ -149,9 +149,7 @@ export const manifestServiceSchema = z.strictObject({
   entry: describedAs(stored.entry, textSchema.min(1).optional()),
   command: commandSchema
     .optional()
-    .describe(
-      'Program and arguments, never through a shell; a text is split once by the quoting rules of the shell.',
-    ),
+    .describe('Program and arguments, run without a shell. A string is split by shell quoting rules.'),
   args: describedAs(stored.args, z.array(textSchema).default([])),
   replicas: stored.replicas.max(limits.replicasMax).default(1),
   everyNode: stored.everyNode,
@@ -164,10 +162,10 @@ export const manifestServiceSchema = z.strictObject({
   env: envSchema
     .default({})
     .describe(
-      'Variables of the environment, as a map or a list of KEY=value. Numbers and booleans are taken as written. `${settings.NAME}` anywhere in a value stands for that setting, `${secrets.NAME}` for that secret, `$${settings.` and `$${secrets.` for the text itself.',
+      'Environment variables, as a map or a list of KEY=value. Numbers and booleans are taken as written. `${settings.NAME}` anywhere in a value stands for that setting, `${secrets.NAME}` for that secret, `$${settings.` and `$${secrets.` for the literal text.',
     ),
   envFile: z
-    .union([z.string(), z.array(z.string())], { error: 'the path of a file, or a list of such' })
+    .union([z.string(), z.array(z.string())], { error: 'the path of a file, or a list of paths' })
     .optional()
     .transform((file, context) => {
       if (file === undefined) return undefined;
@@ -177,7 +175,7 @@ export const manifestServiceSchema = z.strictObject({
       return z.NEVER;
     })
     .describe(
-      'A file with further variables, as .env, relative to the manifest; of several, the last one counts. `env` takes precedence.',
+      'A file with more variables, such as .env, relative to the manifest. With several files, the last one wins. `env` takes precedence.',
     ),
   files: z
     .array(
@@ -186,12 +184,12 @@ export const manifestServiceSchema = z.strictObject({
         secret: nameSchema
           .optional()
           .describe('Name of the secret that the file holds, instead of a setting.'),
-        path: filePathSchema.describe('Absolute, or below `path`. Its directory exists.'),
+        path: filePathSchema.describe('Absolute, or below `path`. Its directory must exist.'),
       }),
     )
     .default([])
     .describe(
-      'Settings and secrets that are written to files, readable by their owner alone, before each start of a replica.',
+      'Settings and secrets that are written to files, readable only by their owner, before each start of a replica.',
     ),
   resources: describedAs(
     stored.resources,
@@ -215,7 +213,7 @@ export const manifestServiceSchema = z.strictObject({
       })
       .prefault({}),
   ),
-  labels: labels.default({}).describe('For selectors.'),
+  labels: labels.default({}).describe('Labels, for use in selectors.'),
   placement: describedAs(
     stored.placement,
     z
@@ -233,7 +231,7 @@ export const manifestServiceSchema = z.strictObject({
       .strictObject({
         signal: stored.stop.shape.signal
           .optional()
-          .describe("How a replica is asked to stop. Absent: its image's STOPSIGNAL, or SIGTERM."),
+          .describe("Signal that stops a replica. Absent: its image's STOPSIGNAL, or SIGTERM."),
         graceSeconds: stored.stop.shape.graceSeconds.default(10),
       })
       .prefault({}),
@@ -272,23 +270,23 @@ export const manifestJobSchema = z.strictObject({
 });
 
 export const manifestSchema = z.strictObject({
-  apiVersion: z.literal('orion/v1').describe('The form of this file.'),
+  apiVersion: z.literal('orion/v1').describe('Version of the manifest format.'),
   kind: z.literal('Config').describe('A list of services, routes to them, and jobs.'),
   metadata: z
     .strictObject({
       name: nameSchema.describe(
         'Owner of the services, routes and jobs below: no other manifest touches them.',
       ),
-      description: z.string().optional().describe('For people.'),
+      description: z.string().optional().describe('Free text; orion does not interpret it.'),
     })
-    .describe('Whose services these are.'),
+    .describe('Identifies the manifest.'),
   spec: z
     .strictObject({
       services: z
         .array(manifestServiceSchema)
         .max(limits.manifestServicesMax)
         .describe(
-          'What shall run. `[]` with --prune removes all that this owner applied before. Optional beside `jobs`.',
+          'The services to run. `[]` with --prune removes all that this owner applied before. Optional if there are `jobs`.',
         ),
       routes: z
         .array(manifestRouteSchema)
@@ -299,8 +297,8 @@ export const manifestSchema = z.strictObject({
         .array(manifestJobSchema)
         .max(limits.manifestServicesMax)
         .optional()
-        .describe('Programs that run to their end: on demand, by a schedule or by a trigger.'),
+        .describe('Programs that run to completion: on demand, on a schedule or by a trigger.'),
       ...sectionShape,
     })
-    .describe('What is asked for.'),
+    .describe('The desired state.'),
 });

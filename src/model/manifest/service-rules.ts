@@ -1,4 +1,4 @@
-// Rules of a manifest that join fields of `health`, `rollout` and `everyNode` with each other and with the rest of the service.
+// Cross-field rules for `health`, `rollout` and `everyNode`.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { checkDefaults, checkMethods } from '../services/health.ts';
@@ -24,7 +24,7 @@ function checkIssues(check: Raw, service: Raw, isReadyCheck: boolean): readonly 
   const methods = checkMethods.filter((method) => check[method] !== undefined);
   const [method, second] = methods;
   if (method === undefined || second !== undefined) {
-    return [{ path: [], message: `it needs exactly one of ${checkMethods.join(', ')}` }];
+    return [{ path: [], message: `requires exactly one of ${checkMethods.join(', ')}` }];
   }
   const issues: RuleIssue[] = [];
   const ports = (Array.isArray(service['ports']) ? service['ports'] : []).filter(isRaw);
@@ -43,7 +43,7 @@ function checkIssues(check: Raw, service: Raw, isReadyCheck: boolean): readonly 
   }
   for (const field of ['port', 'headers']) {
     if (method !== 'http' && check[field] !== undefined) {
-      issues.push({ path: [field], message: 'only a check by http has it' });
+      issues.push({ path: [field], message: 'only allowed on an http check' });
     }
   }
   if (method === 'message') {
@@ -56,7 +56,7 @@ function checkIssues(check: Raw, service: Raw, isReadyCheck: boolean): readonly 
       if (check[field] !== undefined) {
         issues.push({
           path: [field],
-          message: 'only repeated checks have it: the program sends its message once',
+          message: 'only allowed on repeated checks: the program sends its message once',
         });
       }
     }
@@ -75,12 +75,12 @@ export function rolloutIssues({ rollout }: Raw): readonly RuleIssue[] {
     });
   }
   if (isRaw(canary) && (canary['seconds'] === undefined) === (canary['manual'] === undefined)) {
-    issues.push({ path: ['rollout', 'canary'], message: 'it needs exactly one of seconds and manual' });
+    issues.push({ path: ['rollout', 'canary'], message: 'requires exactly one of seconds and manual' });
   }
   if (isRaw(canary) && strategy === 'recreate') {
     issues.push({
       path: ['rollout', 'canary'],
-      message: 'recreate replaces all replicas at once: remove one of both',
+      message: 'recreate replaces all replicas at once: remove one of the two',
     });
   }
   return issues;
@@ -91,10 +91,13 @@ export function everyNodeIssues(service: Raw): readonly RuleIssue[] {
   if (everyNode !== true) return [];
   const issues: RuleIssue[] = [];
   if (replicas !== undefined) {
-    issues.push({ path: ['replicas'], message: 'everyNode decides how many there are: remove one of both' });
+    issues.push({
+      path: ['replicas'],
+      message: 'everyNode decides how many there are: remove one of the two',
+    });
   }
   if (isRaw(placement) && placement['spreadBy'] !== undefined) {
-    const message = 'everyNode leaves nothing to spread: remove one of both';
+    const message = 'everyNode leaves nothing to spread: remove one of the two';
     issues.push({ path: ['placement', 'spreadBy'], message });
   }
   return issues;

@@ -1,5 +1,5 @@
-// A command line as words, by the quoting rules of the POSIX shell (XCU 2.2) and nothing else of it: no variables, no
-// globs, no operators. `$HOME`, `*` and `|` are characters like any other, since no shell ever sees them.
+// Splits a command line into words by POSIX shell quoting (XCU 2.2). There are no variables, globs or operators:
+// `$HOME`, `*` and `|` are ordinary characters, since no shell runs the command.
 
 export type ShellWords =
   | { readonly kind: 'words'; readonly words: readonly string[] }

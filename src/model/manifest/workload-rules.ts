@@ -1,4 +1,4 @@
-// What each runtime needs and takes of a service's fields, and what it is if a manifest does not say.
+// The fields that each runtime requires and accepts, and the default runtime.
 
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuntimeName } from '../services/runtime-names.ts';
@@ -25,11 +25,11 @@ export function workloadIssues(service: Raw): readonly RuleIssue[] {
     issues.push({ path: ['build'], message: 'only files from `source` are built' });
   }
   if (hasOwnFiles(service) && typeof path === 'string' && path.split('/').includes('..')) {
-    issues.push({ path: ['path'], message: 'it lies within the source or image: write it without ..' });
+    issues.push({ path: ['path'], message: 'must be within the source or image: write it without ..' });
   }
   for (const [at, port] of (Array.isArray(ports) ? ports : []).entries()) {
     if (!isRaw(port) || port['target'] === undefined || runtime === 'container') continue;
-    const message = 'only containers have ports of their own: use port or publish';
+    const message = 'only containers have their own ports: use port or publish';
     issues.push({ path: ['ports', at, 'target'], message });
   }
   return issues;

@@ -1,8 +1,9 @@
-// What every proxy knows of the cluster: rows by key, which the leader derives from the state (src/server/dispatcher/network.ts) and sends to all agents.
-// An agent keeps them on disk and hands them to the proxy of its machine (proxy-link.ts).
+// The routing data of the proxies: keyed rows that the leader derives from the state (src/server/dispatcher/network.ts)
+// and sends to all agents. An agent stores them on disk and passes them to the proxy of its machine (proxy-link.ts).
 //
-// N1. The rows are the same for all nodes, so that a change is put into words once. What only some may read is in secrets, sealed for each agent.
-// N2. A replica is in the rows while it is ready. It leaves them before it gets its stop signal.
+// N1. All nodes get the same rows, so a change is serialised once. Restricted data is in secrets, sealed for each
+//     agent.
+// N2. A replica is in the rows while it is ready. It is removed before it gets its stop signal.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -92,17 +93,17 @@ export const nodeProxySchema = z.strictObject({
     .min(1)
     .max(65_535)
     .optional()
-    .describe('Where it takes connections from other proxies. Absent: nowhere.'),
+    .describe('Address at which it accepts connections from other proxies. Absent: none.'),
   dns: z
     .string()
     .max(64)
     .optional()
-    .describe('Address of its name server, with a port unless that is 53. Absent: there is none.'),
+    .describe('Address of its DNS server, with a port unless that is 53. Absent: there is none.'),
   problems: z
     .array(z.string().max(limits.proxyProblemChars))
     .max(limits.proxyProblemsMax)
     .optional()
-    .describe('What it cannot serve, and what helps. Absent: nothing.'),
+    .describe('What it cannot serve, and how to fix that. Absent: nothing.'),
 });
 
 /** Absent fields: there is no proxy. */

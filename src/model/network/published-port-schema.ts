@@ -9,6 +9,6 @@ export const publishedPortSchema = z.strictObject({
     .min(1)
     .max(65_535)
     .optional()
-    .describe('Port of every node that is passed on to ready replicas. Absent: none.'),
-  protocol: z.literal('udp').optional().describe('What replicas speak on this port. Absent: TCP.'),
+    .describe('Port of every node that is forwarded to ready replicas. Absent: none.'),
+  protocol: z.literal('udp').optional().describe('Protocol of this port. Absent: TCP.'),
 });

@@ -1,8 +1,9 @@
 // Ports of services that the proxy of every node listens on: `publish` of a manifest's ports.
 //
-// P1. A manifest has it at each port. A stored service has it apart, by the name of the port, because replicas do not run it: a change
-//     replaces none of them, and makes no revision.
-// Without zod: the command line, which starts in a moment, uses these functions.
+// P1. A manifest sets it on each port. A stored service keeps it separately, by port name, because it is not part of
+//     the workload: changing it replaces no replica and creates no revision.
+//
+// This file does not load zod, because the CLI uses it at startup.
 
 import type { ServiceSpec } from '../objects.ts';
 

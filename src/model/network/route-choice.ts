@@ -1,7 +1,8 @@
-// Which route answers a request. The proxies and `orion why URL` go by the same rules.
+// Selects the route for a request. The proxies and `orion why URL` share these rules.
 //
-// C1. The exact host comes first, then `*.` with what follows, then routes for every host. A host that has routes of its own gets no others.
-// C2. Of those routes, the one with the longest path.
+// C1. An exact host wins over a wildcard (`*.`), which wins over routes without a host. A host with its own routes
+//     never falls back to others.
+// C2. Among those routes, the longest path wins.
 
 import type { Route } from '../objects.ts';
 

@@ -1,4 +1,4 @@
-// Routes by what people know of them: host and path.
+// Names routes by their host and path.
 
 import { fnv1a } from '../../lib/fnv.ts';
 import type { RouteSpec } from './route-schema.ts';

@@ -1,4 +1,4 @@
-// The schema of a route, stored and in manifests: which service answers requests for a host and a path, and how.
+// The schema of a route, stored and in manifests: which service gets the requests for a host and a path, and how.
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
@@ -9,26 +9,26 @@ export const routeSpecSchema = z.strictObject({
     .string()
     .optional()
     .describe(
-      'Host name, as shop.example.org or *.example.org. Absent: every host that has no route of its own.',
+      'Host name, such as shop.example.org or *.example.org. Absent: every host that no other route names.',
     ),
   path: z
     .string()
     .describe('Requests for this path and everything below it. The longest path takes precedence.'),
   service: nameSchema
     .optional()
-    .describe('The service that answers. Exactly one of `service` and `redirect`.'),
+    .describe('The service that gets the requests. Exactly one of `service` and `redirect`.'),
   port: nameSchema.optional().describe('Name of its port. Absent: its first.'),
   tls: z
     .string()
     .describe(
       'auto: a certificate that the cluster gets and renews; off: plain HTTP; or the name of a certificate.',
     ),
-  strip: z.literal(true).optional().describe('The service does not see `path` in front of its own paths.'),
-  redirect: z.string().optional().describe('URL to which clients are sent instead.'),
+  strip: z.literal(true).optional().describe('Removes the `path` prefix before forwarding the request.'),
+  redirect: z.string().optional().describe('URL to redirect clients to.'),
   headers: z
     .record(z.string(), z.string())
     .optional()
-    .describe('Headers of every answer. An empty value removes one that the service sends.'),
+    .describe('Headers to set on every response. An empty value removes one that the service sends.'),
   requestHeaders: z
     .record(z.string(), z.string())
     .optional()
@@ -38,27 +38,27 @@ export const routeSpecSchema = z.strictObject({
   auth: nameSchema
     .optional()
     .describe(
-      'Name of a secret with lines USER:PASSWORD: only these users get an answer (HTTP basic authentication).',
+      'Name of a secret with lines USER:PASSWORD: only these users are admitted (HTTP basic authentication).',
     ),
   allow: z
     .array(z.string())
     .min(1)
     .optional()
-    .describe('Addresses of clients, as 10.0.0.0/8; others are refused.'),
-  bodyMax: z.int().min(0).optional().describe('Bytes of a request body at most. Absent: no limit.'),
+    .describe('Allowed client addresses, such as 10.0.0.0/8; others are refused.'),
+  bodyMax: z.int().min(0).optional().describe('Maximum size of a request body, in bytes. Absent: no limit.'),
   timeoutSeconds: z
     .int()
     .min(1)
     .max(86_400)
     .optional()
     .describe(
-      'For which the service may be silent. Absent: 60. WebSockets and event streams may be silent for longer.',
+      'How long the service may send nothing. Absent: 60. WebSockets and event streams may be silent for longer.',
     ),
   sticky: z
     .literal(true)
     .optional()
     .describe('A client stays with one replica, by a cookie, while that is ready.'),
-  compress: z.literal(true).optional().describe('Text is compressed for clients that accept that.'),
+  compress: z.literal(true).optional().describe('Compresses text responses for clients that accept it.'),
   canary: z
     .strictObject({
       service: nameSchema.describe('The other service.'),
@@ -66,11 +66,8 @@ export const routeSpecSchema = z.strictObject({
     })
     .optional()
     .describe('Another service that gets a part of the clients.'),
-  errorPage: z
-    .string()
-    .optional()
-    .describe('HTML that is sent instead of an answer when no replica answers.'),
-  maintenance: z.literal(true).optional().describe('Every request is answered with 503 and `errorPage`.'),
+  errorPage: z.string().optional().describe('HTML to send when no replica responds.'),
+  maintenance: z.literal(true).optional().describe('Responds to every request with 503 and `errorPage`.'),
 });
 
 export type RouteSpec = z.infer<typeof routeSpecSchema>;

@@ -1,7 +1,7 @@
-// Where a service is reached from programs on the same node: an address of its own on loopback, the same on every node.
-// The proxy of the node listens there (proxy/), DNS tells it, and services get it as ORION_URL_<SERVICE>.
+// Each service has a loopback address, the same on every node, at which local programs reach it. The node's proxy
+// listens there, DNS resolves to it, and services get it as ORION_URL_<SERVICE>.
 //
-// Two services have the same address about once in 15 million pairs. Then the proxy says which ports it cannot serve.
+// About one pair of services in 15 million collides. The proxy then reports the ports that it cannot serve.
 
 import { fnv1a } from '../../lib/fnv.ts';
 

@@ -1,12 +1,12 @@
-// Nodes that the scheduler avoids for a service: a replica could not start there for a reason of the node, as a missing
-// folder or a port that a foreign program holds.
+// Nodes that the scheduler avoids for a service, because a replica could not start there for a local reason, such as a
+// missing directory or a port in use.
 //
-// They stand in a condition of the service, one line for each node, so that the next leader and `orion why` know of them too.
-// Why no field of its own: conditions are text of the leader, which every released build applies alike.
+// They are recorded in a condition of the service, one line per node, so that the next leader and `orion why` see them.
+// Why not a field: conditions are text written by the leader, which every released build applies identically.
 //
-// A1. A record counts for the revision in which it was made: a new revision tries every node again.
-// A2. A record ends after `limits.nodeAvoidMs`, and at most `limits.nodesAvoidedMax` are kept: a replica that starts nowhere
-//     stays where it is by then, and is reported as failed.
+// A1. A record applies only to its revision: a new revision tries every node again.
+// A2. A record expires after `limits.nodeAvoidMs`, and at most `limits.nodesAvoidedMax` are kept. A replica that starts
+//     nowhere then stays on its current node, and is reported as failed.
 
 import { limits } from '../../lib/limits.ts';
 import { modelLimits } from '../limits.ts';

@@ -1,7 +1,7 @@
-// What the agent of a node has to support for a service: agents of different builds run services side by side.
+// The capabilities that a service needs from an agent, since agents of different builds run side by side.
 //
-// F1. An agent is told only of fields that it takes. Without the others it would run the replica, and silently ignore what they ask.
-// F2. So the scheduler places a service only where the agent supports every field that the service uses (fit.ts).
+// F1. An agent is sent only fields that it supports. It would run the replica and silently ignore the others.
+// F2. The scheduler therefore places a service only where the agent supports every field that it uses (fit.ts).
 
 import type { Capability } from '../capabilities.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';

@@ -1,4 +1,4 @@
-// What an agent finds out about its machine beside cores and memory: its processors for graphics, its disks, its runtimes.
+// What an agent detects about its machine besides cores and memory: GPUs, disks and runtimes.
 
 import { z } from 'zod';
 
@@ -7,9 +7,9 @@ export const gpuSchema = z.strictObject({
     .string()
     .max(128)
     .describe(
-      'By which replicas get it: the UUID of one from NVIDIA, otherwise its device file, as /dev/dri/renderD128.',
+      'How replicas address it: the UUID for NVIDIA, otherwise the device file, such as /dev/dri/renderD128.',
     ),
-  vendor: z.enum(['nvidia', 'amd', 'intel', 'other']).describe('Who made it.'),
+  vendor: z.enum(['nvidia', 'amd', 'intel', 'other']).describe('Its vendor.'),
   model: z.string().max(128).describe('Its name.'),
   memory: z.int().min(0).describe('Bytes; 0 if that is not known.'),
 });
@@ -17,7 +17,7 @@ export const gpuSchema = z.strictObject({
 /** What changes all the time. */
 export const gpuUsageSchema = z.strictObject({
   id: z.string().max(128),
-  load: z.number().min(0).max(1).optional().describe('Part of its time in which it works.'),
+  load: z.number().min(0).max(1).optional().describe('Share of the time that it is busy.'),
   memory: z.int().min(0).optional().describe('Bytes in use.'),
   celsius: z.number().optional().describe('Its temperature.'),
 });
@@ -25,24 +25,24 @@ export const gpuUsageSchema = z.strictObject({
 export const diskFactsSchema = z.strictObject({
   path: z.string().max(1_024).describe('Where it is mounted.'),
   bytes: z.int().min(0).describe('Its size.'),
-  kind: z.enum(['ssd', 'hdd', 'other']).describe('Whether it turns.'),
+  kind: z.enum(['ssd', 'hdd', 'other']).describe('Whether it is a spinning disk.'),
 });
 
 export const runtimeVersionSchema = z.strictObject({
-  name: z.string().max(64).describe('Of the runtime, as in a manifest.'),
-  version: z.string().max(64).describe('As the runtime says it.'),
+  name: z.string().max(64).describe('Name of the runtime, as in a manifest.'),
+  version: z.string().max(64).describe('The version that the runtime reports.'),
 });
 
 export const engineProblemCharsMax = 1_024;
 
 export const machineFactsSchema = z.strictObject({
-  arch: z.string().max(32).describe('Of its processor, as x64 or arm64.'),
+  arch: z.string().max(32).describe('CPU architecture, such as x64 or arm64.'),
   gpus: z.array(gpuSchema).max(64),
   disks: z.array(diskFactsSchema).max(64),
   runtimes: z
     .array(runtimeVersionSchema)
     .max(64)
-    .describe('Each version of each runtime; the version that is taken when none is asked for comes first.'),
+    .describe('Each version of each runtime; the default version comes first.'),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),
 });

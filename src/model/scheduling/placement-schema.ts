@@ -20,13 +20,13 @@ export const placementSchema = z.strictObject({
     .string()
     .optional()
     .describe(
-      'A node must match this label selector, as `disk in (ssd, nvme), !slow`: all terms must hold. Terms: `a`, `!a`, `a=b`, `a!=b`, `a in (b,c)`, `a notin (b,c)`.',
+      'A node must match this label selector, such as `disk in (ssd, nvme), !slow`: all terms must hold. Terms: `a`, `!a`, `a=b`, `a!=b`, `a in (b,c)`, `a notin (b,c)`.',
     ),
   spreadBy: z
     .string()
     .optional()
     .describe(
-      'A label of nodes, as `zone`: replicas are spread over its values first, then over nodes by `strategy`.',
+      'A node label, such as `zone`: replicas are spread over its values first, then over nodes by `strategy`.',
     ),
   plugin: nameSchema
     .optional()
@@ -34,12 +34,7 @@ export const placementSchema = z.strictObject({
       'A scheduling plugin of cluster.toml. The node with its highest score is chosen; `strategy` breaks ties.',
     ),
   apart: z.boolean().optional().describe('Never two replicas of the service on one node.'),
-  gpus: z
-    .int()
-    .min(1)
-    .max(64)
-    .optional()
-    .describe('Graphics processors that each replica has for itself. Absent: none.'),
+  gpus: z.int().min(1).max(64).optional().describe('GPUs reserved for each replica. Absent: none.'),
 });
 
 export type Placement = z.infer<typeof placementSchema>;

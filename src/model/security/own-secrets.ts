@@ -1,4 +1,5 @@
-// Names under which keys of the cluster itself are among its secrets. No secret of a user has such a name, and no agent gets one of these.
+// Reserved secret names for the cluster's own keys. Users cannot use these names, and agents never receive these
+// secrets.
 
 /** The account with a public certificate authority (src/features/certificates/controller.ts). */
 export const accountSecret = 'acme/account';

@@ -1,4 +1,4 @@
-// Roles of callers in a locked cluster. Each may do everything that the ones before it may.
+// Roles of callers in a secure cluster. Each includes the permissions of those before it.
 
 export const roles = ['readonly', 'developer', 'admin'] as const;
 

@@ -1,8 +1,9 @@
 // Secrets in services: `${secrets.NAME}` in a value of `env`, and files whose content is a secret.
 //
-// S1. A manifest has them among the other variables and files. A stored service has them apart, in `secrets`: services that were stored
-//     before there were secrets mean the same as then, and old agents are never given one that uses secrets.
-// S2. Nothing here knows what a secret says. A process beside the replica puts texts and secrets together (agent/secrets/opener-main.ts).
+// S1. A manifest mixes them with other variables and files. A stored service keeps them separately in `secrets`, so
+//     services stored by older builds keep their meaning, and old agents never get a service that uses secrets.
+// S2. This code never sees the value of a secret. A helper process substitutes the values
+//     (agent/secrets/opener-main.ts).
 
 import { present } from '../../lib/assert.ts';
 import type { Issue } from '../../lib/errors.ts';

@@ -1,7 +1,7 @@
-// Records of the security of a cluster that is not open (records.ts). From level 2 on.
+// The security records of a secure cluster (records.ts), from feature level 2.
 //
-// Private keys stand here only sealed (src/platform/pki/sealing.ts). So a backup contains everything, and opens only with the credentials of a
-// peer, or with the recovery key.
+// Private keys are stored only in sealed form (src/platform/pki/sealing.ts). A backup is therefore complete, but can be
+// opened only with the credentials of a peer or the recovery key.
 
 import type { EndedSessionsRow } from './sessions.ts';
 

@@ -1,11 +1,11 @@
-// The schema of what a service says of its container, and of the folders that containers and WebAssembly programs get.
+// The schema of a service's container options, and of the mounts of containers and WebAssembly programs.
 
 import { z } from 'zod';
 
 export const mountSchema = z.strictObject({
   source: z.string().describe('Absolute path on the node.'),
-  target: z.string().describe('Absolute path where the program finds it.'),
-  readOnly: z.literal(true).optional().describe('The program cannot change it. Absent: it can.'),
+  target: z.string().describe('Absolute path at which the program sees it.'),
+  readOnly: z.literal(true).optional().describe('Mounts it read-only. Absent: writable.'),
   shared: z
     .literal(true)
     .optional()
@@ -18,7 +18,7 @@ export const containerSchema = z.strictObject({
   pull: z
     .enum(['always', 'never'])
     .optional()
-    .describe('When the image is fetched. Absent: when the node does not have it.'),
+    .describe('When to pull the image. Absent: when the node does not have it.'),
   credentials: z
     .string()
     .optional()

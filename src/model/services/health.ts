@@ -1,6 +1,6 @@
-// Health checks: what an agent asks a replica, to learn whether it serves (`ready`) and whether it must be started again (`live`).
+// Health checks: `ready` decides whether a replica gets traffic, `live` whether it is restarted.
 //
-// A stored check holds only what differs from `checkDefaults`, so that a manifest that spells a default out asks for nothing new.
+// A stored check holds only what differs from `checkDefaults`, so spelling out a default in a manifest is not a change.
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
@@ -34,21 +34,19 @@ const checkShape = {
     .optional()
     .describe('Headers of the request, for `http`.'),
   everySeconds: seconds.optional().describe('Time between two checks; 5 if absent.'),
-  timeoutSeconds: seconds
-    .optional()
-    .describe('After which a check without an answer has failed; 2 if absent.'),
+  timeoutSeconds: seconds.optional().describe('Timeout of one check; 2 if absent.'),
   failures: z
     .int()
     .min(1)
     .max(100)
     .optional()
-    .describe('Failures in a row until the result changes; 3 if absent.'),
+    .describe('Consecutive failures before the result changes; 3 if absent.'),
   successes: z
     .int()
     .min(1)
     .max(100)
     .optional()
-    .describe('Successes in a row until the result changes; 1 if absent.'),
+    .describe('Consecutive successes before the result changes; 1 if absent.'),
 };
 
 export const checkSchema = z.strictObject(checkShape);
@@ -59,9 +57,7 @@ export const healthSchema = z.strictObject({
   ready: checkSchema
     .optional()
     .describe('Whether the replica serves. While it fails, the replica is not in the ready set.'),
-  live: checkSchema
-    .optional()
-    .describe('Whether the replica works. If it fails, the replica is started again.'),
+  live: checkSchema.optional().describe('Whether the replica works. If it fails, the replica is restarted.'),
   startSeconds: z
     .int()
     .min(1)

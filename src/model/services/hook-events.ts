@@ -1,4 +1,4 @@
-// How the end of a hook is told: one event for each run, with the last lines that it wrote.
+// The event that reports each run of a hook, with its last lines of output.
 
 import { eventLimits } from '../../lib/limits.ts';
 import type { Event } from '../objects.ts';

@@ -11,13 +11,13 @@ import { limits } from '../../lib/limits.ts';
 import { modelLimits } from '../limits.ts';
 
 const requestSchema = z.strictObject({
-  url: z.string().describe('Where the request goes, by http or https.'),
+  url: z.string().describe('URL of the request, http or https.'),
   method: z.enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']).optional().describe('POST if absent.'),
   headers: z
     .record(z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'not the name of a header'), z.string().max(4_096))
     .optional()
     .describe('Headers of the request.'),
-  body: z.string().optional().describe('Absent: JSON that tells what happened.'),
+  body: z.string().optional().describe('Absent: JSON that describes the event.'),
 });
 
 export const hookActionSchema = z.strictObject({
@@ -25,7 +25,9 @@ export const hookActionSchema = z.strictObject({
     .array(z.string())
     .min(1)
     .optional()
-    .describe('Program and arguments, run in the folder and environment of the replica. Exit code 0 passes.'),
+    .describe(
+      'Program and arguments, run in the directory and environment of the replica. Exit code 0 passes.',
+    ),
   http: requestSchema
     .optional()
     .describe('A request. It passes with a status from 200 to 299. `${NAME}` stands for a variable.'),
@@ -34,8 +36,8 @@ export const hookActionSchema = z.strictObject({
     .min(0.1)
     .max(86_400)
     .optional()
-    .describe('After which a try is ended and has failed; 60 if absent.'),
-  retries: z.int().min(0).max(100).optional().describe('Tries after the first one failed; 0 if absent.'),
+    .describe('Timeout of one attempt; 60 if absent.'),
+  retries: z.int().min(0).max(100).optional().describe('Retries after a failure; 0 if absent.'),
 });
 
 const actions = z.array(hookActionSchema).min(1).max(modelLimits.hookActionsMax);
@@ -56,17 +58,17 @@ export const methodDefault = 'POST';
 
 /** A run of `afterDeploy` or `onFailure` whose end is not known. */
 export const hookRunSchema = z.strictObject({
-  id: z.string().describe('Follows from the service, its revision and the hook.'),
+  id: z.string().describe('Derived from the service, its revision and the hook.'),
   hook: z.enum(['afterDeploy', 'onFailure']).describe('Which hook.'),
   revision: z.int().min(1).describe('Revision whose rollout was complete, or has failed.'),
   reason: z.string().optional().describe('Why the rollout failed.'),
   actions: actions.describe('What it runs, one after the other.'),
   node: z.string().optional().describe('Where it runs. Absent: it waits for a replica that can run it.'),
-  assignment: z.string().optional().describe('In the environment of which replica it runs.'),
+  assignment: z.string().optional().describe('The replica in whose environment it runs.'),
   isUnknown: z
     .literal(true)
     .optional()
-    .describe('Its node was down: its end is told if the node comes back, but it is not started any more.'),
+    .describe('Its node was down: its result is reported if the node returns, but it is not started again.'),
 });
 
 /** How a run ended. */

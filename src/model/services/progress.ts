@@ -1,5 +1,5 @@
-// The words in which a rollout is told: the condition Progressing of a service, and the result of its revisions.
-// Shared by the reconciler, which says how it goes, and apply, which begins revisions and notes what becomes of them.
+// The reasons and messages of a rollout: the Progressing condition of a service, and the result of its revisions. The
+// reconciler uses them to report progress, and apply to start revisions and record their outcome.
 
 import type { Condition } from '../metadata.ts';
 import type { RevisionRow } from '../records.ts';

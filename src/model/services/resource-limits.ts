@@ -7,12 +7,12 @@ import { bytesOf } from '../quantity.ts';
 
 /** As the cluster stores them; at least one is there. */
 export const resourceLimitsSchema = z.strictObject({
-  cpu: z.number().min(0.01).optional().describe('Cores that a replica may use; it runs slower instead.'),
+  cpu: z.number().min(0.01).optional().describe('Cores that a replica may use; beyond that it is throttled.'),
   memory: z
     .int()
     .min(1024 ** 2)
     .optional()
-    .describe('Bytes that a replica may use. One that needs more is killed and started again.'),
+    .describe('Bytes that a replica may use. One that needs more is killed and restarted.'),
 });
 export type ResourceLimits = z.infer<typeof resourceLimitsSchema>;
 

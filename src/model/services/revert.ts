@@ -1,4 +1,4 @@
-// Where a failed rollout goes back to. Apply and the controllers use the same function, so that they agree.
+// Chooses the revision to which a failed rollout reverts. Apply and the controllers share it, so that they agree.
 
 import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';

@@ -11,11 +11,11 @@ export const rolloutPolicySchema = z.strictObject({
     .enum(['rolling', 'recreate'])
     .optional()
     .describe(
-      'rolling: replicas are replaced step by step; recreate: all old replicas end before a new one starts.',
+      'rolling: replicas are replaced step by step; recreate: all old replicas stop before a new one starts.',
     ),
   surge: count
     .optional()
-    .describe('New replicas that may run beside the old ones that they replace; 1 if absent.'),
+    .describe('New replicas that may run alongside the old ones that they replace; 1 if absent.'),
   unavailable: count
     .optional()
     .describe('Replicas that may be missing during the rollout: their old one stops first; 0 if absent.'),
@@ -35,7 +35,10 @@ export const rolloutPolicySchema = z.strictObject({
   canary: z
     .strictObject({
       replicas: z.int().min(1).max(1_000).describe('How many replicas the new revision gets first.'),
-      seconds: seconds.min(1).optional().describe('How long they must be ready before the rollout goes on.'),
+      seconds: seconds
+        .min(1)
+        .optional()
+        .describe('How long they must be ready before the rollout continues.'),
       manual: z.literal(true).optional().describe('The rollout waits for `orion rollout promote`.'),
     })
     .optional()

@@ -1,10 +1,10 @@
-// The progress of a service's rollout, read from its conditions and assignments.
+// The progress of a service's rollout, derived from its conditions and assignments.
 //
 // R1. A rollout is waiting until a controller has seen the spec.
-// R2. One crash is no failure: the agent tries again. A replica that crashes again and again, cannot be started at all, or
-//     shall not be started again, has failed. So has one that runs at most once and of which nothing is known.
-// R3. Only the condition Progressing tells whether a rollout has failed. The result of the revision is recorded from the same condition,
-//     so that all readers learn of a failure at the same time.
+// R2. A single crash is not a failure, since the agent retries. A replica has failed if it crashes repeatedly, cannot
+//     start, must not be restarted, or runs at most once and has an unknown outcome.
+// R3. Only the Progressing condition decides whether a rollout has failed. The result of the revision is recorded from
+//     it, so all readers see a failure at the same time.
 
 import type { Assignment, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';

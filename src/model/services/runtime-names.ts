@@ -1,4 +1,4 @@
-// Names of runtimes. Without zod: the command line, which starts in a moment, uses them.
+// Names of runtimes. This file does not load zod, because the CLI uses it at startup.
 
 /** Those that the first release knows: at feature level 1 there are no others. */
 export const firstRuntimes = ['node', 'bun', 'deno', 'command'] as const;

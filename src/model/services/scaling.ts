@@ -1,4 +1,4 @@
-// `scale` of a service: how many replicas there are follows its load.
+// `scale` of a service: the autoscaling policy.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -11,8 +11,8 @@ const replicas = z.int().min(0).max(limits.replicasMax);
 const windowSeconds = z.int().min(0).max(3_600);
 
 export const scaleSchema = z.strictObject({
-  min: replicas.describe('Replicas at least. With 0, the service sleeps while it is not used.'),
-  max: z.int().min(1).max(limits.replicasMax).describe('Replicas at most.'),
+  min: replicas.describe('Minimum number of replicas. With 0, the service sleeps while it is not used.'),
+  max: z.int().min(1).max(limits.replicasMax).describe('Maximum number of replicas.'),
   warm: replicas
     .optional()
     .describe('Started replicas in reserve, on top of `min` or of what the load needs.'),
@@ -39,7 +39,7 @@ export const scaleSchema = z.strictObject({
     .positive()
     .max(1_000_000)
     .optional()
-    .describe('Requests through the proxies that a replica should answer on average.'),
+    .describe('Requests through the proxies that a replica should serve on average.'),
   queue: nameSchema.optional().describe('The queue whose messages the service processes.'),
   queueLength: z
     .int()

@@ -7,11 +7,11 @@ export const staticSchema = z.strictObject({
     .string()
     .optional()
     .describe(
-      'File that answers paths without a file of their own, as index.html for a single-page application. Absent: 404.',
+      'File to serve for paths that match no file, such as index.html for a single-page application. Absent: 404.',
     ),
   maxAgeSeconds: z
     .int()
     .min(0)
     .optional()
-    .describe('How long browsers may keep files without asking. Absent: they ask each time.'),
+    .describe('How long browsers may cache files. Absent: they revalidate each time.'),
 });

@@ -1,4 +1,4 @@
-// Where the access log of a service stands in the directory of an agent. The proxy writes it, and the agent keeps it small.
+// The location of a service's access log in the agent's directory. The proxy writes it, and the agent limits its size.
 
 export const accessLogDirectory = 'access';
 

@@ -1,7 +1,7 @@
-// What an agent keeps in its directory, one schema a file: read again after a restart, perhaps by a later version.
+// Schemas of the files in an agent's directory. They are read after a restart, possibly by a later version.
 //
-// D1. `identity.json` and `desired.json` are durable before anyone acts on them; so is a replica's record before its
-//     process is started (`launching`), so that no process is ever without a record.
+// D1. `identity.json` and `desired.json` are durable before the agent acts on them. A replica's record is durable
+//     before its process starts (`launching`), so every process has a record.
 
 import { z } from 'zod';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';

@@ -1,9 +1,9 @@
-// The messages between agents and the gateway over `/ws`, each a JSON text.
-// The gateway sends the desired state as sets of assignments; no message starts or stops a replica by itself.
+// The JSON messages between agents and the dispatcher over `/ws`.
+// The dispatcher sends the desired state as sets of assignments; no message starts or stops a replica by itself.
 //
-// A1. An agent persists the highest (epoch, term, version) that it has accepted, and refuses a lower one.
-// A2. Reports carry a sequence for each assignment, rising over restarts of the agent; newest wins.
-// A3. Any message may be lost with its connection: on a new one the agent reports everything again.
+// A1. An agent persists the highest (epoch, term, version) that it has accepted, and rejects lower ones.
+// A2. Reports carry a sequence number per assignment that increases across agent restarts; the newest wins.
+// A3. Any message may be lost with its connection. After reconnecting, the agent reports everything again.
 
 import { z } from 'zod';
 import { labelsSchema } from '../../model/metadata.ts';

@@ -1,4 +1,4 @@
-// How serious a line of a log is, if it is JSON and says so: pino, bunyan, winston, and what writes `severity`.
+// Reads the severity of a JSON log line, in the formats of pino, bunyan, winston and loggers that write `severity`.
 
 export const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const;
 

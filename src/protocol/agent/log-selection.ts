@@ -1,4 +1,4 @@
-// Which lines of a log a reader asks for. Agents with `logQueries` apply it, so that nothing else crosses the network.
+// Log filters. Agents with `logQueries` apply them, so that only matching lines cross the network.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';

@@ -1,5 +1,4 @@
-// Lines of a service's replicas on their way from agents to readers: the port between the API, which serves readers,
-// and the gateway, which holds the agents.
+// Log lines on their way from agents to clients: the interface between the API and the dispatcher.
 
 import type { OrionError } from '../../lib/errors.ts';
 import type { LogSelection } from './log-selection.ts';

@@ -1,4 +1,5 @@
-// By which a leader knows that an agent has the current rows already (network.ts): after an election, thousands of rows need not be sent again.
+// A digest of the routing rows, from which a leader sees that an agent is up to date. It avoids resending thousands of
+// rows after an election.
 
 import { hash128 } from '../../lib/hash.ts';
 

@@ -1,15 +1,18 @@
-// What an agent and the proxy of its machine tell each other over a local socket: one JSON text on each line.
+// The JSON lines between an agent and the proxy of its machine, over a local socket.
 //
-// L1. Agents on one machine share a proxy. Each attaches its node, and all have rows from the same cluster; the newest count.
-// L2. The proxy goes on when an agent ends or dies, with what it was told last.
-// L3. When an agent of another build attaches, and none of the proxy's own build is connected, the proxy starts the program of that agent
-//     and gives it its listening sockets. Then it ends its connections to agents: they connect again, to the same socket.
-// L4. The proxy also listens at the `socket` of each attached agent, and again whenever that file is deleted.
-// L5. A proxy that runs as another user than its agent never opens the agent's directory. It gets its keys and its relay port with `attach`,
-//     and sends its access logs to the agent.
+// L1. Agents on one machine share a proxy. Each attaches its node; all have rows from the same cluster, and the newest
+//     win.
+// L2. The proxy keeps serving its last rows when an agent exits or crashes.
+// L3. When an agent of another build attaches and none of the proxy's own build is connected, the proxy starts that
+//     agent's program and passes it the listening sockets. It then closes its agent connections, and the agents
+//     reconnect to the same socket.
+// L4. The proxy also listens on the `socket` of each attached agent, and listens again if that file is deleted.
+// L5. A proxy that runs as a different user from its agent never opens the agent's directory. It receives its keys and
+//     its relay port with `attach`, and sends its access logs to the agent.
 //
-// The proxy is started as `node PROGRAM SOCKET`, where SOCKET is the path of that socket (src/platform/net/sole-socket.ts) in a directory that only this user
-// may enter. It writes its log to standard output, and ends at once if another proxy answers there.
+// The proxy is started as `node PROGRAM SOCKET`, where SOCKET is the path of that socket
+// (src/platform/net/sole-socket.ts) in a directory private to this user. It logs to standard output, and exits at once
+// if another proxy is listening there.
 
 import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';

@@ -1,5 +1,5 @@
-// Which lines of logs were seen before their stream broke off, when a new one begins somewhat earlier: of each replica the time of its
-// last line, and how many lines of that time there were.
+// Deduplicates log lines when an interrupted stream resumes slightly earlier. For each replica it keeps the time of the
+// last line, and the number of lines with that time.
 
 import type { LogLine } from './logs.ts';
 

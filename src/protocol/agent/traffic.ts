@@ -1,4 +1,4 @@
-// What goes through the proxies, counted by service: for metrics, `orion top` and scaling.
+// Traffic through the proxies, counted by service: for metrics, `orion top` and scaling.
 
 import { z } from 'zod';
 

@@ -1,4 +1,5 @@
-// Binary frames of a tunnel (tunnel.ts): the first byte says what the rest is. Without zod: the command line loads it at its start.
+// Binary frames of a tunnel (tunnel.ts); the first byte is the type. No zod here, because the CLI loads this file at
+// startup.
 
 import { limits } from '../../lib/limits.ts';
 

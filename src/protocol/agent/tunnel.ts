@@ -1,11 +1,12 @@
-// A connection from a client to something on a node: a program that runs beside a replica, one of its ports, its files.
-// Its messages are frames (tunnel-frames.ts). A side that gets what it does not know ends the tunnel.
+// A connection from a client to a replica: a command in its environment, one of its ports, or its files.
+// Messages are frames (tunnel-frames.ts). Either side closes the tunnel on an unknown message.
 //
-// T1. The client's first message is text: a `TunnelRequest`. After that, all messages are frames.
-// T2. Each hop passes frames on as fast as the next one takes them: nothing is queued without a bound.
-// T3. The last frame from the node is `exit` or `error`. A tunnel that ends without it broke off.
-// T4. Before a `write`, the node says in one frame of `output` whether `path` is a folder (`folder`), or something new (empty): the tar
-//     file has one entry at its top, which lands in that folder, or else beside `path`, and then has the last part of it as its name.
+// T1. The client's first message is text: a `TunnelRequest`. All later messages are frames.
+// T2. Each hop applies backpressure, so no queue is unbounded.
+// T3. The last frame from the node is `exit` or `error`. A tunnel that closes without one was interrupted.
+// T4. Before a `write`, the node reports in one `output` frame whether `path` is a directory (`folder`) or not (empty).
+//     The tar file has one top-level entry. It is unpacked into that directory, or else next to `path`, and must then
+//     be named like the last part of `path`.
 
 import { z } from 'zod';
 

@@ -12,10 +12,10 @@ const disk = z.int().min(0).describe('bytes in use on the disk with the data dir
 const lagMs = z
   .number()
   .min(0)
-  .describe('of a Node program: the longest that a timer was late lately, in milliseconds');
+  .describe('for Node programs: the recent maximum event loop lag, in milliseconds');
 
 const replicaShape = {
-  index: z.int().min(0).describe('which replica it is, from 0'),
+  index: z.int().min(0).describe('replica index, from 0'),
   assignment: z.string().describe('name of its assignment'),
   node: z.string().describe('where it runs'),
 };
@@ -23,13 +23,11 @@ const replicaShape = {
 const replicaUsageSchema = z.strictObject({
   service: z.string(),
   ...replicaShape,
-  restarts: z.int().min(0).describe('how often it was started again'),
-  cpu: cpu.exactOptional().describe('cores in use; absent: not known yet, or its agent does not tell'),
-  memory: memory.exactOptional().describe('bytes in use; absent as cpu'),
+  restarts: z.int().min(0).describe('number of restarts'),
+  cpu: cpu.exactOptional().describe('cores in use; absent: not known yet, or its agent does not report it'),
+  memory: memory.exactOptional().describe('bytes in use; absent if cpu is'),
   eventLoopLagMs: lagMs.exactOptional(),
-  limits: resourceLimitsSchema
-    .exactOptional()
-    .describe('what it may use at most; absent: as much as there is'),
+  limits: resourceLimitsSchema.exactOptional().describe('its limits; absent: unlimited'),
 });
 export type ReplicaUsage = z.infer<typeof replicaUsageSchema>;
 
@@ -42,7 +40,7 @@ const nodeUsageSchema = z.strictObject({
     .array(gpuUsageSchema)
     .readonly()
     .exactOptional()
-    .describe('what its graphics processors do; absent: it has none, or its agent does not tell'),
+    .describe('usage of its GPUs; absent: it has none, or its agent does not report it'),
   capacity: z
     .strictObject({
       cpu: z.number().min(0),
@@ -50,12 +48,12 @@ const nodeUsageSchema = z.strictObject({
       disk: z.int().min(0).exactOptional(),
       gpus: z.array(gpuSchema).readonly().exactOptional(),
     })
-    .describe('what it has'),
+    .describe('its capacity'),
 });
 export type NodeUsage = z.infer<typeof nodeUsageSchema>;
 
 export const usageSchema = z.strictObject({
-  at: z.int().min(0).describe('when the leader answered, in milliseconds since 1970 by its clock'),
+  at: z.int().min(0).describe('when the leader responded, in milliseconds since 1970 by its clock'),
   nodes: z.array(nodeUsageSchema).readonly().describe('nodes that are connected, by name'),
   replicas: z
     .array(replicaUsageSchema)
@@ -83,7 +81,7 @@ const series = z
   .readonly()
   .describe('oldest first, the last one is the newest; null where nothing was measured');
 
-const stepSeconds = z.int().min(1).describe('between two values');
+const stepSeconds = z.int().min(1).describe('interval between two values');
 
 /** What an agent kept of one replica. */
 export const replicaHistorySchema = z.strictObject({
@@ -105,11 +103,11 @@ export const serviceUsageSchema = z.strictObject({
       }),
     )
     .readonly()
-    .describe('by index; a list is shorter for a replica that is younger'),
+    .describe('by index; newer replicas have shorter lists'),
   missing: z
     .array(z.string())
     .readonly()
-    .describe('nodes with replicas of the service that do not tell: not connected, or of an earlier version'),
+    .describe('nodes with replicas of the service that did not report: not connected, or too old'),
 });
 /** `GET /api/services/NAME/usage`: the last 15 minutes. */
 export type ServiceUsage = z.infer<typeof serviceUsageSchema>;

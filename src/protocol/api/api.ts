@@ -1,6 +1,6 @@
-// What the HTTP API answers beside the objects themselves, as docs/reference/http-api.md gives it: shared by the peers, which
-// write it, and the client, which reads it. Fields may be added; none changes its meaning.
-// Types are inferred from schemas, which `GET /api/openapi.json` shows as they are.
+// Responses of the HTTP API other than objects, shared by the peers and the client (docs/reference/http-api.md). Fields
+// may be added, but never change their meaning. Types are inferred from the schemas that `GET /api/openapi.json`
+// publishes.
 
 import { z } from 'zod';
 import type { Origin } from '../../model/command.ts';
@@ -24,18 +24,18 @@ export interface List<T> {
 const versionSchema = z
   .string()
   .regex(/^[0-9]{1,16}$/)
-  .describe('the log index that this is as of');
+  .describe('the log index at which this was read');
 
 export const listSchema = <T extends z.ZodType>(item: T) =>
   z.strictObject({
     items: z.array(item).readonly(),
     resourceVersion: versionSchema,
-    continue: z.string().exactOptional().describe('asks for what comes next, where limit cut the list off'),
+    continue: z.string().exactOptional().describe('token for the next page, if limit truncated the list'),
     remaining: z
       .int()
       .min(0)
       .exactOptional()
-      .describe('how many more there are, where limit cut the list off'),
+      .describe('number of remaining items, if limit truncated the list'),
   });
 
 const changesSchema = z
@@ -51,20 +51,20 @@ const changesSchema = z
 export const applyResponseSchema = z.strictObject({
   status: z
     .enum(['accepted', 'dryRun'])
-    .describe('accepted: the request is committed; that says nothing of what runs'),
+    .describe('accepted: the request is committed; replicas may not be running yet'),
   resourceVersion: versionSchema,
   changes: changesSchema,
-  diff: z.array(objectDiff).readonly().exactOptional().describe('of a dry run: what would change'),
+  diff: z.array(objectDiff).readonly().exactOptional().describe('dry run only: what would change'),
   placement: z
     .array(plannedReplica)
     .readonly()
     .exactOptional()
-    .describe('of a dry run: where the replicas of the services that change would stand'),
+    .describe('dry run only: where the replicas of the changed services would be placed'),
   warnings: z
     .array(z.string())
     .readonly()
     .exactOptional()
-    .describe('likely mistakes, and of a dry run what to think about first, in sentences'),
+    .describe('likely mistakes and, in a dry run, consequences to consider'),
 });
 export type ApplyResponse = z.infer<typeof applyResponseSchema>;
 
@@ -73,29 +73,31 @@ export const lossResponseSchema = z.strictObject({
   placement: z
     .array(plannedReplica)
     .readonly()
-    .describe('where the replicas of the node would stand without it, and those that make room for them'),
+    .describe(
+      'where the replicas of the node would be placed without it, and the replicas that they would preempt',
+    ),
 });
 export type LossResponse = z.infer<typeof lossResponseSchema>;
 
 const revisionSchema = z.strictObject({
   revision: z.int().min(1),
-  time: timestampSchema.describe('when it was asked for'),
-  actor: z.string().describe('who asked for it'),
-  result: z.enum(['progressing', 'complete', 'failed', 'superseded']).describe('what became of its rollout'),
+  time: timestampSchema.describe('when it was requested'),
+  actor: z.string().describe('who requested it'),
+  result: z.enum(['progressing', 'complete', 'failed', 'superseded']).describe('the outcome of its rollout'),
   spec: serviceSpecSchema,
   labels: z.record(z.string(), z.string()),
   repeats: z
     .int()
     .min(1)
     .exactOptional()
-    .describe('the revision that first asked for this workload, where this one runs it again'),
+    .describe('the revision that introduced this workload, if this one repeats it'),
   image: imageIdSchema.exactOptional().describe('the image that its replicas run, once one has started'),
   message: z.string().exactOptional().describe('how it failed, with the last lines of a replica'),
   reverts: z
     .int()
     .min(1)
     .exactOptional()
-    .describe('the revision whose rollout failed, where this one goes back to what ran before'),
+    .describe('the revision whose rollout failed, if this one is the rollback'),
 });
 /** One version of a service. */
 export type RevisionView = z.infer<typeof revisionSchema>;
@@ -107,10 +109,7 @@ export const liveResponseSchema = z.strictObject({ status: z.literal('ok') });
 
 export const readyResponseSchema = z.strictObject({
   status: z.enum(['ok', 'unavailable']),
-  reasons: z
-    .array(z.string())
-    .readonly()
-    .describe('why it cannot serve yet, in sentences; empty when it can'),
+  reasons: z.array(z.string()).readonly().describe('reasons why it cannot serve yet; empty when it can'),
 });
 export type ReadyResponse = z.infer<typeof readyResponseSchema>;
 
@@ -140,7 +139,7 @@ export interface TransferRequest {
 /** What only the leader can do, beside applying commands: passed on to it by the peer that was asked. */
 export type LeaderRequest = MemberAsked | TransferRequest | { readonly kind: 'stats' };
 
-/** A change of members, and who asked for it. */
+/** A change of members, and who requested it. */
 export type MemberAsked = MemberRequest & { readonly origin: Origin };
 
 const memberSchema = z.strictObject({
@@ -151,7 +150,7 @@ const memberSchema = z.strictObject({
 });
 
 const configurationViewSchema = z.strictObject({
-  index: z.int().min(0).describe('log index from which on it is in effect'),
+  index: z.int().min(0).describe('log index at which it takes effect'),
   voters: z.array(memberSchema).readonly(),
   learners: z
     .array(z.strictObject({ ...memberSchema.shape, wants: z.enum(['voter', 'learner']) }))
@@ -161,22 +160,22 @@ export type ConfigurationView = z.infer<typeof configurationViewSchema>;
 
 const beforeAndAfterSchema = z.strictObject({
   before: z.int().min(0),
-  after: z.int().min(0).describe('once everything has come true that was asked, promotions included'),
+  after: z.int().min(0).describe('once the change is complete, including promotions'),
 });
 
 /** Answers a change of members. */
 export const membersResponseSchema = z.strictObject({
   configuration: configurationViewSchema,
   voters: beforeAndAfterSchema,
-  tolerance: beforeAndAfterSchema.describe('how many voters may be lost while the others still decide'),
+  tolerance: beforeAndAfterSchema.describe('how many voters may fail without loss of quorum'),
 });
 export type MembersResponse = z.infer<typeof membersResponseSchema>;
 
 /** Answers a transfer. */
 export const transferResponseSchema = z.strictObject({
   ...membersResponseSchema.shape,
-  before: z.string().describe('who led when it was asked for'),
-  leader: z.string().describe('who leads now'),
+  before: z.string().describe('the leader at the time of the request'),
+  leader: z.string().describe('the current leader'),
 });
 export type TransferResponse = z.infer<typeof transferResponseSchema>;
 
@@ -188,7 +187,7 @@ export type PauseResponse = z.infer<typeof pauseResponseSchema>;
 
 const peerViewSchema = z.strictObject({
   id: z.string(),
-  storeId: z.string().nullable().describe('null while its disk has not been heard of'),
+  storeId: z.string().nullable().describe('null until its disk is known'),
   api: z.string(),
   raft: z.string(),
   role: z.enum(['leader', 'follower', 'candidate', 'learner', 'unknown']),
@@ -198,10 +197,10 @@ const peerViewSchema = z.strictObject({
     .enum(['probe', 'replicate', 'snapshot'])
     .nullable()
     .describe(
-      'leader only: how it is kept up to date; probe: the leader looks for where their logs part; replicate: it is ' +
-        "sent what is new; snapshot: it needs what the leader's log no longer holds, and is sent the whole state",
+      'leader only: replication state; probe: the leader searches for where their logs diverge; replicate: it is ' +
+        'sent new entries; snapshot: it needs entries that the leader has compacted, and is sent the whole state',
     ),
-  lastContactMs: z.number().min(0).nullable().describe('milliseconds since it was last heard by this peer'),
+  lastContactMs: z.number().min(0).nullable().describe('milliseconds since this peer last heard from it'),
   version: z.string().nullable(),
   level: z
     .int()
@@ -209,7 +208,7 @@ const peerViewSchema = z.strictObject({
     .nullable()
     .exactOptional()
     .describe(
-      'highest feature level that its build supports; null while this peer has no connection to it, absent in answers of the first release',
+      'highest feature level that its build supports; null while this peer has no connection to it, absent in responses of the first release',
     ),
 });
 export type PeerView = z.infer<typeof peerViewSchema>;
@@ -244,26 +243,25 @@ export const clusterViewSchema = z.strictObject({
       active: z
         .int()
         .min(1)
-        .describe('what the whole cluster can do; it rises once every member supports more'),
+        .describe('the feature level of the cluster; it rises once every member supports more'),
       supported: z.int().min(1).describe('highest level that the build of this peer supports'),
     })
     .exactOptional()
-    .describe('feature levels, for upgrades one box at a time; absent in answers of the first release'),
+    .describe('feature levels, for rolling upgrades; absent in responses of the first release'),
   quorum: z.strictObject({
     need: z.int(),
     have: z
       .int()
       .nullable()
-      .describe('voters that the leader heard within an election time-out, itself included; null elsewhere'),
+      .describe(
+        'voters that the leader heard from within an election timeout, including itself; null on other peers',
+      ),
     voters: z.int(),
   }),
   log: z
     .strictObject({ base: z.int().min(0), lastIndex: z.int().min(0), bytes: z.int().min(0) })
-    .describe("this peer's own: entries up to base were cut off"),
-  alarms: z
-    .array(alarmViewSchema)
-    .readonly()
-    .describe('what is wrong with any peer, as far as this one has heard of it'),
+    .describe('the log of this peer; entries up to base have been compacted'),
+  alarms: z.array(alarmViewSchema).readonly().describe('problems of any peer that this one knows about'),
 });
 export type ClusterView = z.infer<typeof clusterViewSchema>;
 
@@ -278,12 +276,12 @@ const diskShape = {
 
 /** `GET /api/cluster/stats`, and with `ageMs` the event `stats` of a watch. */
 export const leaderStatsSchema = z.strictObject({
-  at: z.int().min(0).describe('when the leader looked, in milliseconds since 1970 by its clock'),
+  at: z.int().min(0).describe('when the leader collected this, in milliseconds since 1970 by its clock'),
   cluster: clusterViewSchema,
   disk: z.strictObject(diskShape).describe("the leader's"),
   peers: z
     .record(z.string(), z.strictObject({ ...diskShape, appliedIndex: z.int().min(0) }))
-    .describe('by id: every peer that the leader has heard of'),
+    .describe('by id: every peer that the leader has heard from'),
   nodes: z
     .record(
       z.string(),
@@ -297,7 +295,7 @@ export const leaderStatsSchema = z.strictObject({
           .exactOptional()
           .describe('build of its proxy; null if that does not report it'),
         level: z.int().min(1).exactOptional().describe('highest feature level that its agent supports'),
-        atMs: z.int().min(0).describe('when it was heard, in milliseconds since 1970'),
+        atMs: z.int().min(0).describe('when it was reported, in milliseconds since 1970'),
       }),
     )
     .describe('by name: every node whose agent has a session'),

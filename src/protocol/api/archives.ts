@@ -17,8 +17,8 @@ import { archiveDigestSchema } from '../../model/services/source-schema.ts';
 
 export const archiveStatusSchema = z.strictObject({
   digest: archiveDigestSchema,
-  state: z.enum(['complete', 'partial', 'absent']).describe('absent: it is not here, in no part'),
-  received: z.int().min(0).describe('uncompressed bytes that are here: where an upload goes on'),
+  state: z.enum(['complete', 'partial', 'absent']).describe('absent: this peer has no part of it'),
+  received: z.int().min(0).describe('uncompressed bytes received; the offset at which to resume an upload'),
 });
 export type ArchiveStatus = Readonly<z.infer<typeof archiveStatusSchema>>;
 
@@ -31,7 +31,7 @@ export const archiveCopiesSchema = z.strictObject({
   copies: z.int().min(0).describe('voters that hold all of it'),
   needed: z.int().min(1).describe('a majority of the voters'),
   received: z.int().min(0).describe('bytes that all voters together have'),
-  problems: z.array(z.string()).readonly().describe('why voters do not copy it, in sentences'),
+  problems: z.array(z.string()).readonly().describe('reasons why voters cannot copy it'),
 });
 export type ArchiveCopies = Readonly<z.infer<typeof archiveCopiesSchema>>;
 

@@ -1,4 +1,4 @@
-// The answer of a dry run, beside the changes: `POST /api/apply?dryRun=true`.
+// The diff and placement in the response to `POST /api/apply?dryRun=true`.
 
 import { z } from 'zod';
 import { manifestKinds } from '../../model/manifest/sections.ts';
@@ -7,9 +7,9 @@ export const objectDiff = z
   .strictObject({
     kind: z.enum(manifestKinds).describe('Kind of the object.'),
     name: z.string().describe('Name of the object.'),
-    path: z.string().describe('Dotted path of one value in the object, as `spec.replicas`.'),
-    before: z.unknown().exactOptional().describe('What stands there now; absent when nothing does.'),
-    after: z.unknown().exactOptional().describe('What would stand there; absent when nothing would.'),
+    path: z.string().describe('Dotted path of one value in the object, such as `spec.replicas`.'),
+    before: z.unknown().exactOptional().describe('The current value; absent if unset.'),
+    after: z.unknown().exactOptional().describe('The new value; absent if it would be unset.'),
   })
   .describe('One value that would change. A list counts as one value.');
 
@@ -18,11 +18,11 @@ export type ObjectDiff = z.infer<typeof objectDiff>;
 export const plannedReplica = z
   .strictObject({
     service: z.string().describe('Name of the service.'),
-    index: z.number().int().describe('Which of its replicas, from 0.'),
+    index: z.number().int().describe('Replica index, from 0.'),
     node: z
       .string()
       .nullable()
-      .describe('The node that it stands on, or would be placed on; null when none fits.'),
+      .describe('The node that it runs on, or would be placed on; null when none fits.'),
     reason: z.string().exactOptional().describe('Why no node fits, counted over all nodes.'),
   })
   .describe('One replica of a service that would change.');

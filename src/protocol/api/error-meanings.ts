@@ -1,7 +1,7 @@
-// What an error's code means over HTTP: one table. docs/reference/http-api.md lists the codes; a test compares both.
-// It stands here, and not with the API, because apply writes the status of a refusal down with the operation.
+// Maps error codes to HTTP statuses and hints. docs/reference/http-api.md lists the codes; a test compares both.
+// It is not part of the API server because apply records the status of a rejection with the operation.
 //
-// E1. 503 says "certainly not applied", 504 says "may have been applied"; nothing else may say either.
+// E1. 503 means "certainly not applied", and 504 "may have been applied". No other status has these meanings.
 
 import type { ErrorCode } from '../../lib/errors.ts';
 

@@ -1,5 +1,5 @@
-// Which names a request may call a peer by. A browser page that rebinds its own name to 127.0.0.1, or a form that
-// posts here from elsewhere, carries a foreign Host or Origin; a program or a person at this machine does not.
+// The host names that a peer accepts. DNS rebinding and cross-site form posts carry a foreign Host or Origin; local
+// programs and users do not.
 
 /** True for `localhost`, names below it, 127.0.0.0/8 and `[::1]`; `host` without its port. */
 function isLoopback(host: string): boolean {

@@ -1,7 +1,8 @@
-// Every shape that the HTTP API takes or gives, by name, as JSON Schema (2020-12): the `components` of its OpenAPI document.
+// Every request and response body of the HTTP API as named JSON Schema (2020-12): the `components` of its OpenAPI
+// document.
 //
-// J1. What is shown is generated from the schemas by which bodies are judged and from which the types of answers are inferred.
-//     (Bodies of one field are judged by hand, for speed; their schemas here say the same, which the fuzz test holds.)
+// J1. They are generated from the schemas that validate requests and define the response types. (Bodies with one field
+//     are validated by hand, for speed; the fuzz test checks that their schemas here agree.)
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -108,7 +109,11 @@ const taken = {
   }),
   ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
   UndoBody: z.strictObject({
-    revision: z.int().min(1).optional().describe('one that is kept; absent: the one before what runs'),
+    revision: z
+      .int()
+      .min(1)
+      .optional()
+      .describe('a retained revision; absent: the one before the running revision'),
   }),
   RestartBody: z.strictObject({
     pull: z
@@ -128,7 +133,7 @@ const taken = {
     action: z
       .enum(rolloutActions)
       .describe(
-        'promote: go on without waiting for the canary; abort: back to the last complete revision; pause: replace nothing more; resume: go on',
+        'promote: continue without waiting for the canary; abort: roll back to the last complete revision; pause: stop replacing replicas; resume: continue',
       ),
   }),
   PromoteBody: z.strictObject({}),
@@ -145,7 +150,7 @@ const taken = {
   AddPeerBody: addSchema,
   PauseBody: z.strictObject({ seconds: z.int().min(1).max(limits.pauseSecondsMax) }),
   TransferBody: z.strictObject({
-    to: z.string().min(1).optional().describe('id of a voter; absent: the one that holds most'),
+    to: z.string().min(1).optional().describe('id of a voter; absent: the voter with the longest log'),
   }),
 };
 

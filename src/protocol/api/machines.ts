@@ -1,4 +1,5 @@
-// How machines join a protected cluster and renew their certificates, and what people hear of that: bodies and answers over HTTP.
+// Requests and responses with which machines join a secure cluster and renew their certificates, and its security
+// status.
 
 import { z } from 'zod';
 import { apiAddress, isDialable, parseAddress } from '../../lib/address.ts';
@@ -18,8 +19,8 @@ const ipSchema = z.union([z.ipv4(), z.ipv6()]);
 export const newMachineSchema = z.strictObject({
   role: roleSchema,
   name: nameSchema,
-  publicKey: pemSchema.describe('PEM, of the key that it made and keeps'),
-  box: boxKeySchema.describe('what is secret for this machine is sealed to it'),
+  publicKey: pemSchema.describe('public key (PEM); the machine keeps the private key'),
+  box: boxKeySchema.describe('secrets for this machine are sealed to this key'),
   addresses: z
     .array(ipSchema)
     .max(limits.certificateAddressesMax)
@@ -31,7 +32,7 @@ export const newMachineSchema = z.strictObject({
       raft: z.string().refine((text) => isDialable(parseAddress(text)), 'HOST:PORT'),
     })
     .exactOptional()
-    .describe('of a peer: where users and other peers reach it'),
+    .describe('for a peer: where users and other peers reach it'),
   proof: z.string().max(256).describe('signature of all this by its key, in base64url'),
 });
 export type NewMachine = z.infer<typeof newMachineSchema>;
@@ -51,11 +52,11 @@ export const provedText = (
   JSON.stringify([secret, role, name, publicKey, box, addresses, joins?.api ?? '', joins?.raft ?? '']);
 
 const trustShape = {
-  authorities: z.array(z.string()).readonly().describe('PEM of those that are trusted, the current one last'),
+  authorities: z.array(z.string()).readonly().describe('PEM of the trusted CAs, the current one last'),
   crosses: z
     .array(z.string())
     .readonly()
-    .describe('PEM of authorities that earlier ones signed: to be sent along with the certificate'),
+    .describe('PEM of CAs cross-signed by earlier ones, to be sent with the certificate'),
 };
 
 export const joinResponseSchema = z.strictObject({
@@ -66,7 +67,7 @@ export const joinResponseSchema = z.strictObject({
     .array(z.strictObject({ id: z.string(), api: z.string(), raft: z.string() }))
     .readonly()
     .describe('the members of the cluster'),
-  next: z.string().exactOptional().describe('token for another box, after a peer has joined'),
+  next: z.string().exactOptional().describe('join token for another machine, after a peer has joined'),
 });
 export type JoinResponse = z.infer<typeof joinResponseSchema>;
 
@@ -83,7 +84,7 @@ export type RenewResponse = z.infer<typeof renewResponseSchema>;
 
 /** `POST /api/invites`. */
 export const inviteBodySchema = z.strictObject({
-  role: roleSchema.default('peer').describe('peer: a box with peer and agent'),
+  role: roleSchema.default('peer').describe('peer: a machine with peer and agent'),
 });
 
 export const inviteResponseSchema = z.strictObject({
@@ -97,26 +98,28 @@ export const rotateBodySchema = z.strictObject({
   finish: z
     .boolean()
     .default(false)
-    .describe('forget the earlier authority now, though machines have not renewed their certificates'),
+    .describe('remove the previous CA now, even if machines have not renewed their certificates'),
 });
 
 /** `POST /api/security/offer`, of a peer to another one, and `credentials.offer` to an agent. */
 export const nonceSchema = z
   .string()
   .regex(/^[0-9a-f]{32}$/)
-  .describe('drawn by the caller: the machine signs it with its key');
+  .describe('a random value from the caller; the machine signs it with its key');
 export const offerBodySchema = z.strictObject({ nonce: nonceSchema });
 
 /** `POST /api/security/lock`. */
 export const lockBodySchema = z.strictObject({
   recoveryKey: boxKeySchema
     .exactOptional()
-    .describe('public half of the recovery key: begins, and the cluster takes plain text and TLS'),
-  finish: z.boolean().default(false).describe('end plain text'),
+    .describe(
+      'public half of the recovery key: starts the conversion, during which the cluster accepts plain text and TLS',
+    ),
+  finish: z.boolean().default(false).describe('disable plain text'),
   force: z
     .boolean()
     .default(false)
-    .describe('finish, though machines are cut off that still speak plain text'),
+    .describe('finish even if that disconnects machines that still use plain text'),
 });
 export type LockBody = z.infer<typeof lockBodySchema>;
 export type LockRequest = z.input<typeof lockBodySchema>;
@@ -134,15 +137,15 @@ export const securityResponseSchema = z.strictObject({
       }),
     )
     .readonly()
-    .describe('those that are trusted, the current one last'),
+    .describe('the trusted CAs, the current one last'),
   machines: z
     .array(
       z.strictObject({
         role: roleSchema,
         name: z.string(),
         since: timestampSchema.describe('when it joined'),
-        expires: timestampSchema.describe('end of its certificate'),
-        renewed: z.boolean().describe('whether the current authority signed that'),
+        expires: timestampSchema.describe('when its certificate expires'),
+        renewed: z.boolean().describe('whether the current CA signed its certificate'),
       }),
     )
     .readonly(),
@@ -157,7 +160,7 @@ export const securityResponseSchema = z.strictObject({
     )
     .readonly()
     .describe(
-      'while the cluster is converting: machines that still speak plain text, and would be cut off when that ends',
+      'while the cluster is converting: machines that still use plain text, and would be disconnected by finishing',
     ),
   secretKey: secretKeySchema
     .exactOptional()
@@ -169,6 +172,6 @@ export const securityResponseSchema = z.strictObject({
   token: z
     .string()
     .exactOptional()
-    .describe('after earlier keys were forgotten: takes the place of the access token of this request'),
+    .describe('after earlier keys were removed: replaces the access token of this request'),
 });
 export type SecurityResponse = z.infer<typeof securityResponseSchema>;

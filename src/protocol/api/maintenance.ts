@@ -1,4 +1,4 @@
-// What people ask of a node over HTTP: `POST /api/nodes/NAME/drain` and `/labels`.
+// The bodies of `POST /api/nodes/NAME/drain` and `/labels`.
 
 import { z } from 'zod';
 import { labelsSchema } from '../../model/metadata.ts';
@@ -12,12 +12,12 @@ export const drainBodySchema = z.strictObject({
     .min(0)
     .max(deadlineSecondsMax)
     .optional()
-    .describe('After which the replicas that are left are stopped. Absent: as before, or never.'),
+    .describe('Time after which the remaining replicas are stopped. Absent: the previous deadline, or none.'),
 });
 
 export const labelsBodySchema = z.strictObject({
   labels: z
     .record(labelsSchema.keyType, labelsSchema.valueType.nullable())
     .refine((labels) => Object.keys(labels).length > 0, 'name at least one label')
-    .describe('Labels to set, and with null those to remove.'),
+    .describe('Labels to set; null removes a label.'),
 });

@@ -1,4 +1,4 @@
-// Changes of members as they come over HTTP: `POST /api/cluster/peers`.
+// The body of `POST /api/cluster/peers`.
 
 import { z } from 'zod';
 import { apiAddress, isDialable, parseAddress } from '../../lib/address.ts';

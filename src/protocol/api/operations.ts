@@ -1,4 +1,4 @@
-// What the API tells of users' writes: `GET /api/operations/:id` and `GET /api/audit`.
+// The responses of `GET /api/operations/:id` and `GET /api/audit`.
 
 import { z } from 'zod';
 import type { ErrorCode } from '../../lib/errors.ts';
@@ -16,21 +16,21 @@ const namesSchema = z.strictObject({
 });
 
 export const operationSchema = z.strictObject({
-  id: z.string().describe('names the operation; with an Idempotency-Key it follows from that'),
+  id: z.string().describe('identifies the operation; derived from the Idempotency-Key if there is one'),
   state: z.enum(['applied', 'refused']),
   index: z.int().min(1).describe('log index at which it was applied, or refused'),
   time: z.string().describe('when, as RFC 3339'),
-  actor: z.string().describe('who asked; anonymous until there are tokens'),
+  actor: z.string().describe('the caller; anonymous in an insecure cluster'),
   method: z.string(),
   path: z.string(),
-  from: z.string().describe('remote address of whoever asked'),
+  from: z.string().describe('remote address of the caller'),
   agent: z.string().describe('their User-Agent'),
   bodyDigest: z
     .string()
     .exactOptional()
     .describe('with an Idempotency-Key: digest of body, query and preconditions'),
   code: (z.string() as unknown as z.ZodType<'OK' | ErrorCode>).describe('OK, or why it was refused'),
-  status: z.int().describe('the status with which it was answered'),
+  status: z.int().describe('the HTTP status of the response'),
   message: z.string().exactOptional().describe('why it was refused, or what was done, in a sentence'),
   object: z
     .strictObject({ kind: z.string(), name: z.string(), uid: z.string(), resourceVersion: z.string() })
@@ -40,18 +40,18 @@ export const operationSchema = z.strictObject({
   members: z
     .strictObject({ before: namesSchema, after: namesSchema })
     .exactOptional()
-    .describe('of a change of members: ids of the peers before, and once it has ended'),
+    .describe('for a membership change: ids of the peers before and after'),
   leader: z
     .strictObject({ before: z.string(), after: z.string() })
     .exactOptional()
-    .describe('of a transfer: ids of who led before and then'),
+    .describe('for a transfer: ids of the leader before and after'),
 });
 export type OperationView = z.infer<typeof operationSchema>;
 
 export const auditResponseSchema = z.strictObject({
   items: z.array(operationSchema).readonly().describe('newest first'),
-  resourceVersion: z.string().describe('the log index that this is as of'),
-  continue: z.string().exactOptional().describe('asks for the next page; absent on the last'),
+  resourceVersion: z.string().describe('the log index at which this was read'),
+  continue: z.string().exactOptional().describe('token for the next page; absent on the last'),
   remaining: z.int().min(1).exactOptional().describe('how many older ones there are'),
 });
 export type AuditResponse = z.infer<typeof auditResponseSchema>;

@@ -1,4 +1,4 @@
-// What a peer's refusal says: its problem document as an error of ours.
+// Converts a peer's problem document to an OrionError.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Problem } from './api.ts';
@@ -24,7 +24,10 @@ export class ProblemError extends OrionError {
 export function problemError(status: number, body: string): OrionError {
   const problem = parsedProblem(body);
   if (problem === undefined)
-    return new OrionError('INTERNAL', `This is no answer of orion: status ${status}.`);
+    return new OrionError(
+      'INTERNAL',
+      `Unexpected response with status ${status}; the server does not appear to be orion.`,
+    );
   return new ProblemError(problem);
 }
 

@@ -1,10 +1,10 @@
-// `GET /api/rebalance` and `POST /api/services/NAME/move`: replicas that move so that nodes become even.
+// The bodies of `GET /api/rebalance` and `POST /api/services/NAME/move`.
 
 import { z } from 'zod';
 
 const plannedMove = z.strictObject({
   service: z.string().describe('Name of the service.'),
-  index: z.int().min(0).describe('Which of its replicas, from 0.'),
+  index: z.int().min(0).describe('Replica index, from 0.'),
   assignment: z.string().describe('The assignment that is replaced.'),
   from: z.string().describe('Its node.'),
   to: z.string().describe('The node of its replacement.'),
@@ -16,7 +16,7 @@ export const rebalanceResponseSchema = z.strictObject({
   moves: z
     .array(plannedMove)
     .readonly()
-    .describe('In order: each is planned on what the one before leaves. Empty if nodes are even.'),
+    .describe('In order: each assumes that the previous ones are complete. Empty if the nodes are balanced.'),
 });
 
 export type RebalanceResponse = z.infer<typeof rebalanceResponseSchema>;

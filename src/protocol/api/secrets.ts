@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 
 export const secretKeySchema = z.strictObject({
-  generation: z.int().min(1).describe('Another one after each `orion cert rotate`.'),
+  generation: z.int().min(1).describe('Increases with each `orion cert rotate`.'),
   publicKey: z.string().describe('X25519, in base64url.'),
 });
 
@@ -29,12 +29,12 @@ const sealedBodySchema = z.strictObject({
     .refine((data) => secretBytesOf(data) <= limits.secretBytesMax, {
       message: `a secret holds at most ${limits.secretBytesMax} bytes`,
     })
-    .describe('The secret, encrypted with a key of its own (AES-256-GCM).'),
+    .describe('The secret, encrypted with its own key (AES-256-GCM).'),
   key: z
     .string()
     .regex(/^[\w-]{43}\.[\w-]{80}$/)
     .describe('That key, sealed to the public key of the cluster.'),
-  generation: z.int().min(1).describe('Of that public key.'),
+  generation: z.int().min(1).describe('Generation of that public key.'),
 });
 
 /** `PUT /api/secrets/NAME`: one of them. */

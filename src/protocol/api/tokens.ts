@@ -1,12 +1,12 @@
-// Access tokens, as they are asked for and answered.
+// Requests and responses for access tokens and dashboard sessions.
 
 import { z } from 'zod';
 import { objectSchemas } from '../../model/objects.ts';
 import { roles } from '../../model/security/roles.ts';
 
 export const newTokenSchema = z.strictObject({
-  token: z.string().describe('For the header `Authorization: Bearer TOKEN`. Nobody can read it again.'),
-  object: objectSchemas.Token.describe('What the cluster keeps of it.'),
+  token: z.string().describe('For the header `Authorization: Bearer TOKEN`. It cannot be retrieved later.'),
+  object: objectSchemas.Token.describe('The stored object.'),
 });
 
 export const tokenBodySchema = z.strictObject({
@@ -22,7 +22,7 @@ export type NewToken = z.infer<typeof newTokenSchema>;
 export type WhoAmI = z.infer<typeof whoAmISchema>;
 
 export const sessionResponseSchema = z.strictObject({
-  name: z.string().describe('Of the token that the session acts for.'),
+  name: z.string().describe('Name of the token that the session acts for.'),
   role: z.enum(roles).describe('What the session may do.'),
   ticket: z
     .string()

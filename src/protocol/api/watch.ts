@@ -1,6 +1,5 @@
-// What a watch tells (`GET /api/watch`, docs/reference/http-api.md), shared by the peers, which write it, and the client, which
-// reads it. Over server-sent events `event` and `id` are fields of their own, and `data` is JSON; over a WebSocket each
-// message is one JSON text.
+// The messages of `GET /api/watch` (docs/reference/http-api.md), shared by the peers and the client. With server-sent
+// events, `event` and `id` are separate fields and `data` is JSON; over a WebSocket, each message is one JSON text.
 
 import type { OrionObject } from '../../model/objects.ts';
 import type { ClusterView, Problem } from './api.ts';
@@ -59,7 +58,7 @@ export interface LeaderStats {
   readonly cluster: ClusterView;
   /** The leader's. */
   readonly disk: DiskStats;
-  /** By id: every peer that the leader has heard of. */
+  /** By id: every peer that the leader has heard from. */
   readonly peers: Readonly<Record<string, PeerStats>>;
   /** By name: every node with a session. */
   readonly nodes: Readonly<Record<string, NodeStats>>;
